@@ -33,6 +33,8 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
   },
+  // Scripts and styles find each other by relative paths, so that the site also works below the key of `muster view`.
+  experimental: { renderBuiltUrl: (_file: string, { hostType }: { hostType: string }) => (hostType === 'html' ? undefined : { relative: true }) },
   server: { proxy: { '/api': 'http://127.0.0.1:30001' } },
   test: { include: ['src/**/*_test.ts', 'test/*_test.ts'], environment: 'node' },
 } as Parameters<typeof defineConfig>[0]);

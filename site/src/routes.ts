@@ -1,6 +1,7 @@
 // Paths are matched here and nowhere else; the server knows the same patterns and answers
 // 404 to any other path, with this page all the same.
 import type { Component } from 'svelte';
+import { kBase } from './lib/access/base.ts';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- Each page has its own properties.
 type Load = () => Promise<{ default: Component<any> }>;
@@ -60,7 +61,12 @@ function decoded(part: string): string {
   }
 }
 
-export function match(path: string): Found {
+// The pages that `muster view` has. Its first page is the list of runs.
+const kLocalPages = /^\/(jobs|compare|leaderboard|models|docs)(\/|$)/;
+
+export function match(path: string, is_local = kBase !== ''): Found {
+  if (is_local && path === '/') return match('/jobs', true);
+  if (is_local && !kLocalPages.test(path)) return { load: kNotFound, params: {} };
   for (const { pattern, names, load } of kRoutes) {
     const found = pattern.exec(path);
     if (found) return { load, params: Object.fromEntries(names.map((name, i) => [name, decoded(found[i + 1]!)])) };

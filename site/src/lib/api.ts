@@ -1,6 +1,8 @@
 // The API, typed by docs/openapi.json, with every failure as a Problem: also one that is no answer at all.
 import createClient from 'openapi-fetch';
 import type { components, paths } from '../generated/api.d.ts';
+import { kBase } from './access/base.ts';
+import { link_keys_for } from './access/link_keys.ts';
 
 export type Schemas = components['schemas'];
 export type Problem = Schemas['Problem'];
@@ -18,13 +20,15 @@ export function use_csrf(word: string | null, over: () => void) {
 }
 
 const client = createClient<paths>({
-  baseUrl: '/api/v1',
+  baseUrl: `${kBase}/api/v1`,
   credentials: 'same-origin',
   querySerializer: { array: { style: 'form', explode: false } },  // state=running,waiting
 });
 client.use({
   onRequest({ request }) {
-    if (request.method === 'GET') return undefined;
+    const keys = link_keys_for(request.url);
+    if (keys !== '') request.headers.set('X-Muster-Link-Keys', keys);
+    if (request.method === 'GET') return request;
     // A request without a body says so, too: it is how the server tells our pages from a foreign form.
     request.headers.set('Content-Type', 'application/json');
     if (csrf !== null) request.headers.set('X-Muster-CSRF', csrf);

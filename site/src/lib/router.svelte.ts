@@ -1,12 +1,16 @@
 // The current URL, navigation and scroll positions.
+import { keep_links_below_base, with_base, without_base } from './access/base.ts';
+import { take_link_key } from './access/link_keys.ts';
 import { keep_focus } from './keep_focus.ts';
+
+const current_path = () => without_base(location.pathname);
 
 // Where we are: the address of the page that is there. `next` is the path that is gone to: until the code of its page is
 // there the one before stays, and asks for nothing else.
 class Place {
-  path = $state(location.pathname);
+  path = $state(current_path());
   query = $state.raw(new URLSearchParams(location.search));
-  next = $state(location.pathname);
+  next = $state(current_path());
 
   // What was gone to is there from now on.
   enter() {
@@ -63,18 +67,18 @@ export function scroll_back(to: number, tries = 60) {
 
 function arrive(changed_page: boolean, scroll: number | null) {
   clearTimeout(returning);
-  place.next = location.pathname;
+  place.next = current_path();
   if (changed_page) pending_scroll = scroll;
   else if (place.next === place.path) place.enter();  // Else its page is on its way.
 }
 
 export function go(url: string, how: { replace?: boolean } = {}) {
-  const to = new URL(url, location.href);
+  const to = new URL(with_base(url), location.href);
   if (to.origin !== location.origin) {
     location.assign(to);
     return;
   }
-  const changed_page = to.pathname !== location.pathname;
+  const changed_page = without_base(to.pathname) !== current_path();
   leave();
   if (!how.replace) entry = Date.now();
   history[how.replace ? 'replaceState' : 'pushState']({ [kEntry]: entry }, '', to);
@@ -94,7 +98,7 @@ function followed(event: MouseEvent) {
   if (event.defaultPrevented || event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;
   const link = (event.target as Element | null)?.closest?.('a');
   if (!link || link.target || link.hasAttribute('download') || link.origin !== location.origin) return;
-  if (link.pathname.startsWith('/api/')) return;
+  if (without_base(link.pathname).startsWith('/api/')) return;
   if (link.hash !== '' && link.pathname === location.pathname && link.search === location.search) return leave();
   event.preventDefault();
   go(link.href);
@@ -107,7 +111,7 @@ function followed(event: MouseEvent) {
 }
 
 function back_or_forward(event: PopStateEvent) {
-  const known = event.state?.[kEntry] as number | undefined, changed_page = location.pathname !== place.next;
+  const known = event.state?.[kEntry] as number | undefined, changed_page = current_path() !== place.next;
   // To a place within this page: the browser has made the entry, and goes there by itself.
   if (known === undefined && !changed_page) return name_entry();
   leave();
@@ -117,7 +121,19 @@ function back_or_forward(event: PopStateEvent) {
   if (!changed_page) scroll_back(scroll);
 }
 
+// The key leaves the address bar, so that a copied address does not share the texts.
+function hide_link_key(): boolean {
+  const has_key = take_link_key(location);
+  if (has_key) history.replaceState(history.state, '', location.pathname + location.search);
+  return has_key;
+}
+
 export function start_router() {
+  hide_link_key();
+  addEventListener('hashchange', () => {
+    if (hide_link_key()) location.reload();
+  });
+  keep_links_below_base(document.body);
   history.scrollRestoration = 'manual';
   read_scrolls();
   name_entry(history.state?.[kEntry] as number | undefined);

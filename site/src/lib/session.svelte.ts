@@ -1,15 +1,18 @@
 // Who is signed in. Asked until it is known; signing in and out say it anew.
+import { kBase } from './access/base.ts';
 import { GET, type Problem, type Schemas, answer, patience, use_csrf } from './api.ts';
 
 const kFirstWait_s = 1, kMostWait_s = 30;
+const kOnlyInPools = ['accounts', 'machines', 'operator', 'shares', 'submit'];
 
 class Session {
+  readonly is_local = kBase !== '';  // The website is that of `muster view`: one user's runs, without a pool.
   user = $state.raw<Schemas['User'] | null>(null);
   known = $state(false);  // The server has answered.
   problem = $state.raw<Problem | null>(null);  // Why it has not.
   // How the website admits users. Until the server has answered, it is assumed to be open.
   site = $state.raw<Schemas['Site']>({ registration: 'open', requires_sign_in: false, has_mailer: true });
-  private missing = $state.raw<readonly string[]>([]);
+  private missing = $state.raw<readonly string[]>(this.is_local ? kOnlyInPools : []);
   #wait_s = kFirstWait_s;
   #retry: ReturnType<typeof setTimeout> | undefined;
 

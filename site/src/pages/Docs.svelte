@@ -1,12 +1,13 @@
 <script lang="ts">
   import LmEvalNote from '../parts/scores/LmEvalNote.svelte';
+  import { session } from '../lib/session.svelte.ts';
 
   const pages = [
     { to: '/docs/scores', title: 'Understanding scores', text: 'Confidence intervals, ranks, votes, differences from lm-eval, and a glossary.' },
     { to: '/docs/lending', title: 'Lending a machine', text: 'What a worker receives and uses, how to stop it, and what quarantine means.' },
     { to: '/docs/api', title: 'API', text: 'The website’s data as JSON, with API tokens and a live event stream.' },
     { to: '/docs/problems', title: 'Errors', text: 'What each error means and how to resolve it.' },
-  ];
+  ].filter((page) => !session.is_local || page.to !== '/docs/lending');
 </script>
 
 <svelte:head><title>Docs · muster</title></svelte:head>
@@ -24,7 +25,7 @@
   {/each}
 </ul>
 <p class="prose">
-  The <a href="/submit">submit page</a> and <code>muster ls tasks</code> list the built-in tasks, and <code>muster --help</code> lists the
+  {#if session.is_local}<code>muster ls tasks</code> lists{:else}The <a href="/submit">submit page</a> and <code>muster ls tasks</code> list{/if} the built-in tasks, and <code>muster --help</code> lists the
   commands. The full manual is in the folder <code>docs</code> of muster’s source.
 </p>
 

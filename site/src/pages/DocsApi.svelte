@@ -4,8 +4,10 @@
   import Copy from '../parts/controls/Copy.svelte';
   import Marked from '../parts/display/Marked.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import { with_base } from '../lib/access/base.ts';
   import { GET } from '../lib/api.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { session } from '../lib/session.svelte.ts';
 
   interface Operation { operationId: string; summary: string; description?: string; tags?: string[]; security?: object[] }
   interface Description { info: { description: string }; tags: { name: string; description: string }[]; paths: Record<string, Record<string, Operation>> }
@@ -13,11 +15,11 @@
   const methods = ['get', 'post', 'put', 'patch', 'delete'];
   const of_tag = (all: Description, tag: string) => Object.entries(all.paths).flatMap(([path, operations]) => methods.filter((method) => operations[method]?.tags?.includes(tag)).map((method) => ({ path, method, operation: operations[method]! })));
   const needs = (operation: Operation) => (operation.security?.some((one) => Object.keys(one).length === 0) ? '' : 'session' in (operation.security?.[0] ?? {}) ? 'requires authentication' : '');
-  const example = `curl -s ${location.origin}/api/v1/pool`;
+  const example = `curl -s ${location.origin}${with_base(session.is_local ? '/api/v1/jobs' : '/api/v1/pool')}`;
 </script>
 
 <Article title="API">
-  <p>The website gets all its data from this API. An API token can do everything that you can do here, except for the actions on the Account and Operator pages. Create one under <a href="/account/tokens">Account › API tokens</a> and send it as <code>Authorization: Bearer muster_…</code>.</p>
+  <p>The website gets all its data from this API. {#if session.is_local}Here it needs no token, because the key is in the address. It lacks the paths for accounts, machines and submitting.{:else}An API token can do everything that you can do here, except for the actions on the Account and Operator pages. Create one under <a href="/account/tokens">Account › API tokens</a> and send it as <code>Authorization: Bearer muster_…</code>.{/if}</p>
   <p class="row"><code>{example}</code><Copy text={example} what="the command" /></p>
   <p><a href="/api/v1/openapi.json" download>openapi.json</a> (OpenAPI 3.1) describes every field, unit and error.</p>
   <Shown of={description} what="The API description" bars={8}>

@@ -13,6 +13,7 @@
   import Progress from '../parts/display/Progress.svelte';
   import Reasons from '../parts/display/Reasons.svelte';
   import Reported from '../parts/jobs/Reported.svelte';
+  import RunActions from '../parts/jobs/RunActions.svelte';
   import Shape from '../parts/display/Shape.svelte';
   import Shown from '../parts/display/Shown.svelte';
   import SweepLink from '../parts/scores/SweepLink.svelte';
@@ -89,7 +90,8 @@
   const title = $derived.by(() => {
     const data = detail.data;
     if (!data) return `job ${short(job)} · muster`;
-    return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.label ?? data.model.name}` : `${kJobWords[data.state]}: ${data.model.label ?? data.model.name} · muster`;
+    const name = data.name ?? data.model.label ?? data.model.name;
+    return data.state === 'running' && !data.open ? `${percent(data.settled, data.total)} ${name}` : `${kJobWords[data.state]}: ${name} · muster`;
   });
   const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored' || task.scores.length > 0) ?? false);
   const below = $derived(detail.data?.task_details.reduce((sum, task) => sum + (task.counts.below ?? 0), 0) ?? 0);
@@ -98,6 +100,7 @@
 
   const parts_of = ({ job, run, tasks }: Schemas['JobDetail'], text: string) => linked(text, tasks, (task, number) => item_path(job, run, task, number));
 
+  const local_command = (command: string) => command.replace(/^muster run/, '$& --local').replace(/ --redundancy \w+$/, '');
   const form_settings = $derived(settings_of_run(detail.data?.run_settings ?? {}));
   // The form, filled in with what was asked, of the very same weights.
   function again_path(data: Schemas['JobDetail']): string {
@@ -125,11 +128,12 @@
   {#snippet children(data)}
     <header class="stack tight">
       <div class="row apart">
-        <h1 class="title"><Shape of={data.state} size={18} /> <ModelLink model={data.model} with_commit /> <span class="tasks second" dir="auto">{task_names(data, 6)}</span></h1>
+        <h1 class="title"><Shape of={data.state} size={18} /> {#if data.name !== undefined}<bdi class="name">{data.name}</bdi>{/if} <span class={{ model: data.name !== undefined }}><ModelLink model={data.model} with_commit /></span> <span class="tasks second" dir="auto">{task_names(data, 6)}</span></h1>
         <div class="row no-print">
           {#if data.can_cancel}<button onclick={() => ((cancel_problem = ''), confirm?.ask())}>Cancel</button>{/if}
           {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !data.uploaded && form_settings && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
           {#if data.state === 'done' && is_scored && !session.lacks('items')}<a class="button" href="/compare?a={run_word(data.job, data.run)}">Compare with…</a>{/if}
+          {#if data.can_change}<RunActions detail={data} {is_over} changed={(fresh) => (detail.data = fresh)} />{/if}
         </div>
       </div>
       <p class="facts second small-text">
@@ -137,7 +141,7 @@
         {#if data.private}<strong>private: only its owner and operators see it</strong>{/if}
         {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
         <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
-        <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>
+        {#if !session.is_local}<span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>{/if}
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
       </p>
     </header>
@@ -146,7 +150,11 @@
       <p class="card" role="status">The pool cannot get the few-shot examples of tinyHellaswag, so it runs 0-shot. Its score differs from that of lm-eval’s default.</p>
     {/if}
     <section class={['card', 'standing', data.state]} aria-label="Status">
-      {#if data.state === 'running' || (data.state === 'waiting' && data.settled > 0)}
+      {#if data.open && !is_over}
+        <p class="big">{counted(data.settled, 'item')} answered</p>
+        {#if data.state === 'waiting'}<p><strong>Waiting</strong>{because(data)}</p>{/if}
+        <p class="second small-text">The job is open: its submitter adds items until they close it.</p>
+      {:else if data.state === 'running' || (data.state === 'waiting' && data.settled > 0)}
         <div class="row apart baseline"><p class="big">{progress(data.settled, data.total)}</p><p class="second">{data.seconds_left === null ? '' : about(data.seconds_left)}</p></div>
         <Progress settled={data.settled} total={data.total} label={progress(data.settled, data.total)} />
         {#if data.state === 'waiting'}<p><strong>Waiting</strong>{because(data)}</p>{/if}
@@ -177,7 +185,7 @@
 
     <JobSettings settings={data.run_settings ?? {}} />
     {#if data.report && !data.reported}<Reported report={data.report} by={data.by} />{/if}
-    {#if data.timeline}<Timeline timeline={data.timeline} />{/if}
+    {#if data.timeline && !session.is_local}<Timeline timeline={data.timeline} />{/if}
 
     {#snippet more()}
       <div class="columns">
@@ -215,11 +223,11 @@
         <div class="stack">
           <section class="card stack tight">
             {#if data.command === ''}
-              <h2>Uploaded job</h2>
-              <p class="second small-text">The submitter built these requests with the lm-eval plugin or from a file. The same command on the same input attaches to this job.</p>
+              <h2>{session.is_local ? 'Files' : 'Uploaded job'}</h2>
+              {#if !session.is_local}<p class="second small-text">The submitter built these requests with the lm-eval plugin or from a file. The same command on the same input attaches to this job.</p>{/if}
             {:else}
               <h2>Equivalent command</h2>
-              <Command command={data.command} />
+              <Command command={session.is_local ? local_command(data.command) : data.command} />
               {#if data.uploaded}<p class="second small-text">The submitter’s machine built these tasks. They may also need --include_path, --confirm_run_unsafe_code or access to their data.</p>{/if}
               {#if data.command_is_redacted}<p class="second small-text">Only the job’s owner and operators see where the model’s files are{data.uploaded ? ', and the system prompt' : ''}. Replace the paths with those of your own copy.</p>{/if}
             {/if}
@@ -238,7 +246,7 @@
         </div>
       </div>
     {/snippet}
-    {#if data.task_details.length > 0 && data.total !== null && !session.lacks('items')}<ItemExplorer detail={data} {is_over} children={more} />{:else}{@render more()}{/if}
+    {#if data.task_details.length > 0 && (data.total !== null || data.settled > 0) && !session.lacks('items')}<ItemExplorer detail={data} {is_over} children={more} />{:else}{@render more()}{/if}
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
       <p><bdi>{data.model.label ?? data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
@@ -250,7 +258,9 @@
 
 <style>
   .title { display: flex; flex-wrap: wrap; align-items: center; gap: 0.25rem 0.6rem; min-width: 0; max-width: 100% }
-  .tasks { font-weight: 400; font-size: var(--size-17) }
+  .title > * { min-width: 0; max-width: 100% }
+  .name { overflow-wrap: anywhere }
+  .tasks, .model { font-weight: 400; font-size: var(--size-17) }
   .job { display: inline-flex; align-items: center; gap: 0.4rem }
   .facts { display: flex; flex-wrap: wrap; gap: 0.1rem 1.25rem; align-items: center }
   .by { display: inline-block; max-width: 16rem; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; vertical-align: bottom }

@@ -18,7 +18,9 @@
   import Pager from '../parts/controls/Pager.svelte';
   import Search from '../parts/controls/Search.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import SubmitLink from '../parts/controls/SubmitLink.svelte';
   import Underscored from '../parts/display/Underscored.svelte';
+  import { with_base } from '../lib/access/base.ts';
   import { GET, type Schemas } from '../lib/api.ts';
   import { kMoreColumns, room_for_more, text_in } from '../lib/board_columns.ts';
   import { kDefinitions } from '../lib/definitions.ts';
@@ -66,7 +68,7 @@
     fresh = 0;
   });
 
-  const link = $derived(location.origin + with_query({}, true));
+  const link = $derived(location.origin + with_base(with_query({}, true)));
   const file = (kind: 'csv' | 'json') => {
     const query = new URLSearchParams();
     for (const [name, value] of Object.entries(view)) if (value !== undefined && String(value) !== '') query.set(name, String(value));
@@ -127,10 +129,10 @@
       {/if}
       {#if data.items.length === 0}
         {@const of_which = `${view.show ? '' : 'all items of '}${shown_tasks.join(' or ')}`}
-        {#if data.models === 0}<Empty says="There are no results yet."><a class="button" href="/submit">Run an evaluation</a></Empty>
+        {#if data.models === 0}<Empty says="There are no results yet."><SubmitLink /></Empty>
         {:else}
           <Empty says={view.q ? `No model matching “${view.q}” has been evaluated on ${of_which}.` : `No model has been evaluated on ${of_which} yet.`}>
-            {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<a class="button" href="/submit">Run an evaluation</a>{/if}
+            {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<SubmitLink />{/if}
             {#if !view.show}<a class="button" href={with_query({ show: 'all' })}>Include partial runs</a>{/if}
           </Empty>
         {/if}

@@ -11,6 +11,7 @@
   import NotesButton from '../parts/scores/NotesButton.svelte';
   import ScorerNote from '../parts/scores/ScorerNote.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import SubmitLink from '../parts/controls/SubmitLink.svelte';
   import Sweeps from '../parts/scores/Sweeps.svelte';
   import Underscored from '../parts/display/Underscored.svelte';
   import UnrankedScores from '../parts/jobs/UnrankedScores.svelte';
@@ -56,7 +57,7 @@
 <Shown of={detail} what="This model" bars={6}>
   {#snippet missing(problem)}
     <Missing {problem} what="model" {asked} />
-    {#if organisation !== 'dir'}<p><a class="button primary" href="/submit?model={encodeURIComponent(asked)}">Evaluate this model</a></p>{/if}
+    {#if organisation !== 'dir'}<p><SubmitLink model={asked} text="Evaluate this model" primary /></p>{/if}
   {/snippet}
   {#snippet children(data)}
     <header class="stack tight">
@@ -64,7 +65,7 @@
         <div class="row named"><h1 dir="auto">{data.model.label ?? data.model.name}</h1><Copy text={data.model.name} what="the model’s name" /></div>
         <span class="row no-print">
           {#if data.hub_url}<a class="button" href={data.hub_url} rel="noopener">View on Hugging Face</a>{/if}
-          {#if !data.model.is_directory}<a class="button" href="/submit?model={encodeURIComponent(data.model.name + (commit === '' ? '' : '@' + data.model.commit))}">Run again</a>{/if}
+          {#if !data.model.is_directory}<SubmitLink model={data.model.name + (commit === '' ? '' : '@' + data.model.commit)} text="Run again" />{/if}
           {#if compared}<a class="button" href="/compare?a={run_word(compared.job, compared.run)}">Compare with…</a>{/if}
         </span>
       </div>
@@ -82,7 +83,7 @@
       {#if data.scores.length === 0 && of_commit.some((job) => listed_scores(job).some((one) => one.label !== ''))}<p class="second">No ranked run has finished yet. The other scores are below.</p>
       {:else if data.scores.length === 0}
         <Empty says={data.jobs.length === 0 ? 'This model has not been evaluated yet.' : 'No ranked run has finished yet.'}>
-          {#if !data.model.is_directory}<a class="button primary" href="/submit?model={encodeURIComponent(data.model.name)}">Evaluate this model</a>{/if}
+          {#if !data.model.is_directory}<SubmitLink model={data.model.name} text="Evaluate this model" primary />{/if}
         </Empty>
       {:else}
         <table class="table">

@@ -55,6 +55,7 @@
 {:else if is_sent && !session.site.has_mailer}
   <Sheet title="Ask an operator to confirm your account">
     <p>Email is not set up for this pool, so you will not receive a confirmation link. Tell an operator that you have registered as <strong dir="auto">{name.trim()}</strong>. You can <a href="/sign-in">sign in</a> once they have confirmed the account.</p>
+    <p class="second small-text">If you run this pool, enter <code>muster user confirm NAME --role operator</code> on its server. Your account then owns the runs that you submit there.</p>
   </Sheet>
 {:else if is_sent}
   <Sheet title="Check your email">

@@ -25,6 +25,7 @@
   let limit = $state(place.query.get('limit') ?? '');
   let shots = $state(place.query.get('shots') ?? '');
   let votes = $state<string>((kVotes.find(([value]) => value === place.query.get('votes')) ?? kVotes[0])[0]);
+  let name = $state(place.query.get('name') ?? '');
   let is_private = $state(place.query.has('private'));
   let settings = $state(settings_from(place.query));
   let estimate = $state.raw<Schemas['Estimate'] | null>(null);
@@ -39,7 +40,7 @@
     default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes) || undefined, private: is_private, ...request_fields(settings),
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
-  const key = $derived.by(() => (void request, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
+  const key = $derived.by(() => (void request, void name, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
 
   $effect(() => {
     const body = request;
@@ -62,7 +63,7 @@
   // Said where it is, and once more where it is sent.
   const wrong = $derived({
     Model: form.wrong('model') || found('/model'), Tasks: form.wrong('tasks') || found('/tasks'),
-    Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot') || form.wrong('task_fewshot') || found('/task_fewshot'),
+    Name: form.wrong('name'), Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot') || form.wrong('task_fewshot') || found('/task_fewshot'),
     ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, refused(key)])),
     Generation: Object.values(setting_problems(settings))[0] ?? (refused('gen_kwargs') || refused('repeats') || refused('think_end_token')),
   });
@@ -80,6 +81,7 @@
     if (limit.trim() !== '') query.set('limit', limit.trim());
     if (shots.trim() !== '') query.set('shots', shots.trim());
     if (votes !== kVotes[0][0]) query.set('votes', votes);
+    if (name.trim() !== '') query.set('name', name.trim());
     if (is_private) query.set('private', '1');
     add_to_query(settings, query);
     const text = query.toString().replaceAll('%2F', '/').replaceAll('%2C', ',');
@@ -91,7 +93,7 @@
   async function run(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
     const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, num_fewshot: shots_wrong, ...setting_problems(settings) };
-    const got = await form.send(event.currentTarget, own, () => answer(POST('/jobs', { body: request as Schemas['SubmitRequest'], params: { header: { 'Idempotency-Key': key } } })));
+    const got = await form.send(event.currentTarget, own, () => answer(POST('/jobs', { body: { ...request, name: name.trim() || undefined } as Schemas['SubmitRequest'], params: { header: { 'Idempotency-Key': key } } })));
     if (got !== null && got !== true) go(run_path(got.job, got.run) + (got.warning ? '?notice=zero-shot' : ''));
   }
   const whole = (seconds: number) => Math.max(1, Math.round(seconds));
@@ -124,6 +126,7 @@
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
         </div>
         {#if known.data}<SettingFields bind:settings has_lm_eval={known.data.has_lm_eval ?? false} template_warning={estimate?.template_warning ?? ''} {refused} />{/if}
+        <Field label="Name (optional)" bind:value={name} hint="Only you and the operators see it." problem={wrong.Name} autocomplete="off" spellcheck="false" maxlength={100} />
         <div>
           <label class="option"><input type="checkbox" bind:checked={is_private} aria-describedby="private-hint" /> Private run</label>
           <p id="private-hint" class="second small-text">Only you and the operators see the run, and it is not on the leaderboard. The machines that compute it still see the model and the prompts.</p>

@@ -1,6 +1,7 @@
 <script lang="ts">
   // Asked for, and not there: a page of ours with a way on.
   import type { Problem } from '../../lib/api.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { capital, model_path } from '../../lib/words.ts';
   let { problem, what, asked }: { problem: Problem; what: string; asked: string } = $props();
 </script>
@@ -10,5 +11,6 @@
 {#if problem.near && problem.near.length > 0}
   <p>Similar names: {#each problem.near as name, i (name)}{i > 0 ? ', ' : ''}<a href={model_path({ name, commit: '', is_directory: false })}>{name}</a>{/each}</p>
 {/if}
-{#if what === 'job' || what === 'machine'}<p class="second prose">You requested <code>{asked}</code>. Check that this {what} ID has 16 hexadecimal digits and belongs to this pool.</p>{/if}
-<p class="row"><a class="button" href="/">Pool overview</a><a class="button" href="/jobs">Jobs</a><a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/machines">Machines</a></p>
+{#if (what === 'job' || what === 'machine') && !session.is_local}<p class="second prose">You requested <code>{asked}</code>. Check that this {what} ID has 16 hexadecimal digits and belongs to this pool.</p>{/if}
+{#if session.is_local}<p class="row"><a class="button" href="/">All runs</a></p>
+{:else}<p class="row"><a class="button" href="/">Pool overview</a><a class="button" href="/jobs">Jobs</a><a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/machines">Machines</a></p>{/if}

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { GET } from '../../lib/api.ts';
   import { resource } from '../../lib/resource.svelte.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { chosen, type Theme } from '../../lib/theme.svelte.ts';
   import { zone } from '../../lib/time.ts';
   const pool = resource((signal) => GET('/pool', { signal }));
@@ -13,7 +14,7 @@
       <a href="/docs">Docs</a>
       <a href="/docs/scores">Understanding scores</a>
       <a href="/docs/api">API</a>
-      <a href="/machines">Machines</a>
+      {#if !session.is_local}<a href="/machines">Machines</a>{/if}
     </nav>
     {#if pool.data?.version}<span>muster {pool.data.version}</span>{/if}
     <span>Time zone: {zone()}</span>

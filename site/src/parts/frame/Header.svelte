@@ -12,8 +12,9 @@
     { to: '/compare', text: 'Compare', at: (path: string) => path === '/compare' },
     { to: '/join', text: 'Lend a machine', at: (path: string) => path === '/join' },
   ];
-  const links = $derived(all.filter((link) => link.to !== '/compare' || !session.lacks('items')));
-  const more = $derived([
+  const local = [{ to: '/', text: 'Runs', at: (path: string) => path === '/' || path.startsWith('/jobs') }, ...all.filter((link) => ['/compare', '/leaderboard'].includes(link.to))];
+  const links = $derived(session.is_local ? local : all.filter((link) => link.to !== '/compare' || !session.lacks('items')));
+  const more = $derived(session.is_local ? [] : [
     ...(session.user && !session.lacks('machines') ? [{ to: '/machines/mine', text: 'My machines' }] : []),
     ...(session.user ? [{ to: '/account', text: 'Account' }] : []),
     ...(session.user || session.lacks('accounts') ? [] : [{ to: sign_in_path([place.path, String(place.query)].filter((part) => part !== '').join('?')), text: 'Sign in' }]),
@@ -36,7 +37,7 @@
     </nav>
     <div class="end">
       <LiveDot />
-      <nav class="wide" aria-label="User">
+      <nav class="wide" aria-label="User" hidden={session.is_local}>
         {#each more as link (link.to)}
           <a href={link.to} aria-current={place.next.startsWith(link.to) ? 'page' : undefined}>{link.text}</a>
         {/each}
@@ -61,6 +62,7 @@
   .inside { max-width: 85rem; margin: 0 auto; padding: 0 1.5rem; min-height: 3.5rem; display: flex; align-items: center; gap: 1.5rem }
   .brand { display: flex; align-items: center; gap: 0.5rem; color: var(--text); font-weight: 600; font-size: var(--size-17); text-decoration: none; letter-spacing: -0.01em }
   nav.wide { display: flex; gap: 0.25rem; align-self: stretch }
+  nav.wide[hidden] { display: none }
   nav.wide a { display: flex; align-items: center; padding: 0 0.65rem; color: var(--text-2); text-decoration: none; border-block: 2px solid transparent; white-space: nowrap }
   nav.wide a:hover { color: var(--text) }
   nav.wide a[aria-current] { color: var(--text); border-bottom-color: var(--link) }

@@ -1,13 +1,14 @@
 <script lang="ts">
   // The keyboard: / search, j k rows, Enter opens, [ ] the item before and after, g and a letter goes somewhere, ? this list.
   import { go } from '../../lib/router.svelte.ts';
+  import { session } from '../../lib/session.svelte.ts';
   let dialog = $state<HTMLDialogElement>();
   let after_g = false;
 
   const places: Record<string, string> = { p: '/', l: '/leaderboard', j: '/jobs', c: '/compare' };
   const list: [string[], string][] = [
     [['/'], 'Search this page'], [['j', 'k'], 'Next or previous row'], [['Enter'], 'Open the selected row'],
-    [['[', ']'], 'Previous or next item'], [['g', 'p'], 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], 'Go to Jobs'],
+    [['[', ']'], 'Previous or next item'], [['g', 'p'], session.is_local ? 'Go to the first page' : 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], 'Go to Jobs'],
     [['g', 'c'], 'Go to Compare'], [['?'], 'Show this list'],
   ];
 

@@ -3,6 +3,7 @@
   import ByTask from './ByTask.svelte';
   import Copy from '../controls/Copy.svelte';
   import Underscored from '../display/Underscored.svelte';
+  import { with_link_keys } from '../../lib/access/link_keys.ts';
   import { GET, answer, type Schemas } from '../../lib/api.ts';
   import { session } from '../../lib/session.svelte.ts';
   let { detail }: { detail: Schemas['JobDetail'] } = $props();
@@ -24,7 +25,7 @@
 
 {#snippet samples(tasks: Schemas['JobTask'][])}
   {#each tasks as task (task.task)}
-    <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl{query}" download><Underscored text="samples_{task.task}" /><wbr />.jsonl</a> <span class="second">prompts and answers{is_partial && task.counts.settled !== task.items ? ', incomplete' : ''}</span></li>
+    <li><a href={with_link_keys(`${base}/samples/${encodeURIComponent(task.task)}.jsonl${query}`)} download><Underscored text="samples_{task.task}" /><wbr />.jsonl</a> <span class="second">prompts and answers{is_partial && task.counts.settled !== task.items ? ', incomplete' : ''}</span></li>
   {/each}
 {/snippet}
 
@@ -40,7 +41,7 @@
     </details>
   {/if}
 {/if}
-{#if detail.state === 'done' && !detail.uploaded}
+{#if detail.state === 'done' && !detail.uploaded && !session.is_local}
   <details ontoggle={ask}>
     <summary>Cite</summary>
     {#if cite}

@@ -3,6 +3,7 @@
   import type { Schemas } from '../../lib/api.ts';
   import { counted, score } from '../../lib/format.ts';
   import { checkpoint_label, with_options } from '../../lib/model_options.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { about, span } from '../../lib/time.ts';
   import { because, kJobWords, progress, run_path } from '../../lib/words.ts';
@@ -22,6 +23,7 @@
     return job.ended_at_ms === null ? '' : span((job.ended_at_ms - job.accepted_at_ms) / 1000);
   }
   const asked = (job: Schemas['Job']) => `${task_names(job, 1)}${job.limit === null ? '' : `, limit ${job.limit}`}`;
+  const subject = (job: Schemas['Job']) => with_options(of_one ? asked(job) : checkpoint_label(job.model), job.model);
   // Those wanted; of a run that is done, how many the item with the fewest has.
   function votes(job: Schemas['Job']): string {
     const least = Math.min(job.votes_wanted, ...[...job.scores, ...(job.upload_scores ?? [])].map((value) => value.votes));
@@ -34,8 +36,10 @@
 
 {#if !brief}
   <div class="head small-text" style:--by={by_width}>
-    <span></span><span><Definition term="model" text="Model" /></span><span><Definition term="progress" text="Progress" /></span>
-    <span><Definition term="votes" text="Votes" /></span><span><Definition term="accepted" text="Submitted" /></span>{#if by_width !== '0px'}<span><Definition term="by" text="User" /></span>{/if}
+    <span></span>
+    {#if session.is_local}<span>Run</span><span>Scores</span><span></span>
+    {:else}<span><Definition term="model" text="Model" /></span><span><Definition term="progress" text="Progress" /></span><span><Definition term="votes" text="Votes" /></span>{/if}
+    <span><Definition term="accepted" text="Submitted" /></span>{#if by_width !== '0px'}<span><Definition term="by" text="User" /></span>{/if}
   </div>
 {/if}
 <ul class={['plain-list', brief && 'brief']} style:--by={by_width}>
@@ -43,17 +47,20 @@
     <li>
       <span class="shape"><Shape of={job.state} /></span>
       <div class="what">
-        <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? task_names(job, 20) : checkpoint_label(job.model), job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : checkpoint_label(job.model), job.model)}</a>
+        <a class="cut name" href={run_path(job.job, job.run)} title={job.name ?? with_options(of_one ? task_names(job, 20) : checkpoint_label(job.model), job.model)} dir="auto" data-row>{job.name ?? subject(job)}</a>
+        {#if job.name !== undefined}<span class="second cut tasks" dir="auto">{subject(job)}</span>{/if}
         {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}{checkpoint_label(job.model).includes('@') ? ` (${job.model.revision})` : ''}</span>
         {:else}<span class="second cut tasks" title={task_names(job, 20)}>{asked(job)}</span>{/if}
         {#if job.private}<span class="second small-text">private</span>{/if}
       </div>
       <div class="how">
-        {#if job.state === 'running'}
+        {#if job.state === 'running' && job.open}
+          <span class="small-text">Open: {counted(job.settled, 'item')} answered</span>
+        {:else if job.state === 'running'}
           <Progress settled={job.settled} total={job.total} label={progress(job.settled, job.total)} />
           <span class="row apart small-text"><span>{progress(job.settled, job.total)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
         {:else if job.state === 'done'}
-          {@const all = listed_scores(job)}
+          {@const all = listed_scores(job, session.is_local)}
           {@const shown = all.slice(0, kMaxScores)}
           {@const more = all.length - shown.length + (job.more_scores ?? 0)}
           {@const labels = new Set(shown.map((one) => one.label))}
@@ -75,7 +82,7 @@
         {/if}
       </div>
       {#if !brief}
-        <span class="small-text second votes"><span class="visually-hidden">votes: </span>{votes(job)}</span>
+        <span class="small-text second votes">{#if !session.is_local}<span class="visually-hidden">votes: </span>{votes(job)}{/if}</span>
         <span class="small-text second when"><When ms={job.accepted_at_ms} /></span>
         <span class="small-text second cut by" dir="auto" title={job.by?.name}>{job.by?.name ?? ''}</span>
       {/if}

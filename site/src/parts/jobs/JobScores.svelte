@@ -2,6 +2,7 @@
   // The scores that a run has so far, each group above its parts. The tasks within a group's score are shown on request.
   import type { Schemas } from '../../lib/api.ts';
   import { count } from '../../lib/format.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { by_task, task_tree } from '../../lib/task_tree.ts';
   import LmEvalNote from '../scores/LmEvalNote.svelte';
   import Notes from '../scores/Notes.svelte';
@@ -28,7 +29,9 @@
   <p class="no-print"><button class="small" aria-expanded={shows_all} onclick={() => (shows_all = !shows_all)}>{shows_all ? 'Hide' : 'Show'} the {count(rows.length - outer.length)} tasks of the groups</button></p>
 {/if}
 <Notes notes={detail.notes} />
-{#if detail.reported}
+{#if session.is_local && detail.uploaded}
+  {#if detail.reported}<p class="second small-text"><strong>Reported scores.</strong> muster computed the model’s answers, and <bdi>{detail.report?.source || 'your program'}</bdi> scored them.</p>{/if}
+{:else if detail.reported}
   <p class="second small-text"><strong>Reported scores.</strong> The pool computed the model’s answers, and the submitter scored {#if detail.report?.source}them with <bdi>{detail.report.source}</bdi>{:else}them{/if}. Such scores are not checked and never ranked.</p>
 {:else if detail.uploaded}
   <p class="second small-text">{scores.length > 0 || incomplete.some((one) => one.metrics.length > 0) ? 'These scores use the submitter’s own questions and expected answers.' : 'The pool computes no scores for this job.'} Uploaded jobs are never ranked, whatever their tasks are called.</p>

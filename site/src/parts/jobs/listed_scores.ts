@@ -15,25 +15,27 @@ export interface ListedScore {
   settings: string;
 }
 
-function label_of(job: Job, score: Schemas['Score']): string {
+function label_of(job: Job, score: Schemas['Score'], is_local: boolean): string {
   const labels = [
-    score.reported ? 'reported' : score.uploaded ? 'uploaded' : '',
+    score.reported ? 'reported' : score.uploaded && !is_local ? 'uploaded' : '',
     job.private ? 'private' : '',
     score.n < score.documents ? `${count(score.n)} of ${count(score.documents)} items` : '',
   ].filter((label) => label !== '');
+  if (is_local) return labels.join(', ');
   return labels.length === 0 && score.not_ranked === undefined ? '' : [...labels, 'not ranked'].join(', ');
 }
 
 const named = (of: { metric: string; filter: string }, higher_is_better: boolean | null) => metric(of.metric, of.filter) + (higher_is_better === false ? ' ↓' : '');
 
-export function listed_scores(job: Job): ListedScore[] {
+// `is_local`: the labels are for a user's own runs, to whom ranks matter little.
+export function listed_scores(job: Job, is_local = false): ListedScore[] {
   const scored = [...job.scores, ...(job.upload_scores ?? [])].map((score): ListedScore => ({
-    task: score.task, metric: named(score, score.higher_is_better), value: score.value, label: label_of(job, score), notes: score.notes ?? [],
+    task: score.task, metric: named(score, score.higher_is_better), value: score.value, label: label_of(job, score, is_local), notes: score.notes ?? [],
     by_scorer: score.muster_acc ? { metric: named(score.muster_acc, true), value: score.muster_acc.value } : null,
     settings: [score.shots > 0 ? `${String(score.shots)}-shot` : '', score.settings?.label ?? ''].filter((part) => part !== '').join(', '),
   }));
   const reported = (job.reported_metrics ?? []).map((one): ListedScore => ({
-    task: one.task, metric: named(one, one.higher_is_better), value: one.value, by_scorer: null, label: 'reported, not ranked', notes: [], settings: '',
+    task: one.task, metric: named(one, one.higher_is_better), value: one.value, by_scorer: null, label: is_local ? 'reported' : 'reported, not ranked', notes: [], settings: '',
   }));
   return [...scored, ...reported];
 }

@@ -1,0 +1,67 @@
+<script lang="ts">
+  // The owner's buttons on a run's page: rename, make private and remove.
+  import { DELETE, PATCH, answer, type Schemas } from '../../lib/api.ts';
+  import { Form } from '../../lib/form.svelte.ts';
+  import { go } from '../../lib/router.svelte.ts';
+  import { session } from '../../lib/session.svelte.ts';
+  import { task_names } from '../../lib/task_tree.ts';
+  import { capital } from '../../lib/words.ts';
+  import Confirm from '../controls/Confirm.svelte';
+  import Field from '../controls/Field.svelte';
+  const { detail, is_over, changed }: { detail: Schemas['JobDetail']; is_over: boolean; changed: (detail: Schemas['JobDetail']) => void } = $props();
+
+  const params = $derived({ path: { job: detail.job, run: detail.run } });
+  const patch = (body: Schemas['RunPatch']) => answer(PATCH('/jobs/{job}/runs/{run}', { params, body }));
+  const id = $props.id();
+  const form = new Form();
+  let renaming = $state<HTMLDialogElement>(), hiding = $state<{ ask: () => void }>(), removing = $state<{ ask: () => void }>();
+  let name = $state('');
+
+  function open(show: () => void) {
+    name = detail.name ?? '';
+    form.problem = null;
+    show();
+  }
+  async function rename(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
+    event.preventDefault();
+    const got = await form.send(event.currentTarget, {}, () => patch({ name: name.trim() }));
+    if (got === null || got === true) return;
+    changed(got);
+    renaming?.close();
+  }
+  async function make_private(): Promise<boolean> {
+    const got = await form.send(null, {}, () => patch({ private: true }));
+    if (got !== null && got !== true) changed(got);
+    return got !== null;
+  }
+  async function remove(): Promise<boolean> {
+    const got = await form.send(null, {}, () => answer(DELETE('/jobs/{job}/runs/{run}', { params })));
+    if (got !== null && got !== true) go(got.kept_for_others ? '/jobs?notice=kept' : '/jobs', { replace: true });
+    return got !== null;
+  }
+</script>
+
+{#snippet which()}<p>{#if detail.name !== undefined}<strong><bdi>{detail.name}</bdi></strong>:{/if} <bdi>{detail.model.label ?? detail.model.name}</bdi> on {task_names(detail)}, run {detail.run}.</p>{/snippet}
+
+<button onclick={() => { open(() => renaming?.showModal()); }}>Rename</button>
+{#if is_over && !detail.private && !session.is_local}<button onclick={() => { open(() => hiding?.ask()); }}>Make private</button>{/if}
+{#if is_over}<button onclick={() => { open(() => removing?.ask()); }}>Remove</button>{/if}
+
+<dialog bind:this={renaming} aria-labelledby={id}>
+  <form class="stack" onsubmit={rename} novalidate>
+    <h2 {id}>Rename this run</h2>
+    <Field label="Name" bind:value={name} problem={capital(form.wrong('name'))} maxlength={100} autocomplete="off" spellcheck="false"
+      hint={`Leave it empty to remove the name.${session.is_local ? '' : ' Only you and the operators see it.'}`} />
+    {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
+    <div class="row"><button class="primary" disabled={form.is_busy}>Save name</button><button type="button" onclick={() => renaming?.close()}>Close</button></div>
+  </form>
+</dialog>
+<Confirm bind:this={hiding} title="Make this run private?" act="Make run private" safe="Keep public" danger={make_private} problem={form.says}>
+  {@render which()}
+  <p>Only its owner and operators will see the job and its runs. It leaves the leaderboard, and other users no longer reuse its answers. This cannot be undone.</p>
+</Confirm>
+<Confirm bind:this={removing} title="Remove this run?" act="Remove run" safe="Keep run" danger={remove} problem={form.says}>
+  {@render which()}
+  <p>Its scores and answers are erased, with the texts that no other run uses. This cannot be undone.</p>
+  {#if !session.is_local}<p>If you and another researcher have both submitted it, it stays for them.</p>{/if}
+</Confirm>
