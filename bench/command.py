@@ -61,7 +61,7 @@ class Commands:
     def __init__(self, arguments: argparse.Namespace, scratch: Path) -> None:
         model = os.path.abspath(arguments.model) if os.path.isdir(arguments.model) else arguments.model
         self._data, self._scratch = arguments.data_dir.resolve(), scratch
-        self._muster = [str(arguments.bin.resolve() / "muster"), "run", "--local"]
+        self._muster = [str(arguments.bin.resolve() / "muster"), "run", "--local", "--no_keep"]
         self._lm_eval = [str(DEPS / "transformers/bin/lm_eval"), "--model=hf"]
         self._flags = [f"--model_args=pretrained={model},dtype=float32", "--device=cpu", "--num_fewshot=0"]
         self._environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}

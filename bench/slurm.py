@@ -28,7 +28,7 @@ def main() -> None:
         hub = FakeHub()
         stack.callback(hub.stop)
         pool.environment |= {"HF_ENDPOINT": hub.url, "HF_HUB_CACHE": pool.path("hub"), "HF_HUB_OFFLINE": ""}
-        run = pool.begin_job(items, "--slurm", str(WORKERS), models=["lab/tiny"])
+        run = pool.begin_job(items, "--slurm", str(WORKERS), "--no_keep", models=["lab/tiny"])
         runs = Path(pool.path("state", "muster", "local-runs"))
         eventually(lambda: any(log.stat().st_size for log in runs.glob("*/worker/*/log")), "no worker has started")
         started = time.monotonic()

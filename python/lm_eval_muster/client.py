@@ -66,9 +66,10 @@ class Client:
             raise MusterError(f"answers of job {job.id} are missing; repeat the command to read them", EXIT_FAILED)
         return job
 
-    def report(self, job: Job, report: Mapping[str, object]) -> None:
+    def report(self, job: Job, report: Mapping[str, object], is_local: bool = False) -> None:
         output, text = Output(quiet=True), json.dumps(report, allow_nan=False).encode()
-        output.exit_code = self._run(["report", job.id, "--run", str(job.run)], [text], output)
+        arguments = ["report", job.id, "--run", str(job.run), *(["--local"] if is_local else [])]
+        output.exit_code = self._run(arguments, [text], output)
         output.check()
 
     def show_note(self, note: str) -> None:

@@ -25,7 +25,17 @@ from muster.lm_eval_adapter import Evaluation, observe_evaluations, runs_as_comm
 
 _DEFAULT_SEED = 1234
 # Arguments that become flags of the same name.
-_JOB_FLAGS = ("redundancy", "quorum_wait", "username", "force", "private", "share_weights", "share_with")
+_JOB_FLAGS = (
+    "redundancy",
+    "quorum_wait",
+    "username",
+    "name",
+    "no_keep",
+    "force",
+    "private",
+    "share_weights",
+    "share_with",
+)
 _SERVER_FLAGS = ("token_file", "insecure")
 _IGNORED = ("batch_size", "max_batch_size", "device")  # lm-eval adds them to every model's arguments.
 _GPU_DRIVERS = ("/dev/nvidiactl", "/dev/kfd", "/dev/dxg")
@@ -193,8 +203,8 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def report(self, evaluation: Evaluation, results: Results) -> None:
         """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
-        if self._is_local:
-            return  # Each job had a pool of its own, which is gone.
+        if self._is_local and ("--no_keep" in self._job_flags or os.environ.get("MUSTER_NO_KEEP", "") not in ("", "0")):
+            return
         jobs, self._reported_jobs = self._jobs[self._reported_jobs :], len(self._jobs)
         own = {"template_args": self._chat_template_args, "think_end_token": self._think_end_token}
         given = reported_settings(evaluation.arguments) | own
@@ -205,7 +215,7 @@ class MusterLM(LM):  # type: ignore[misc]
                     for task in report["tasks"]:
                         if notes := dict.fromkeys(filter(None, [task.get("note"), *self._template_notes])):
                             task["note"] = "; ".join(notes)
-                    self._client.report(job, report | {"settings": settings})
+                    self._client.report(job, report | {"settings": settings}, self._is_local)
             except Exception as error:
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
 

@@ -10,6 +10,7 @@ from typing import Literal, Unpack, cast
 from muster.api.errors import JobCancelledError, JobFailedError, MusterError, TryLaterError, UsageError
 from muster.api.options import (
     ConnectionOptions,
+    JobLocation,
     OutputOptions,
     RunOptions,
     StrPath,
@@ -32,7 +33,7 @@ def run(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **options: 
     """Evaluates a Hub model or a directory, and waits for the result. The options are the flags of `muster run`.
 
     Messages and progress go to sys.stderr unless `quiet`. After a KeyboardInterrupt, a job on a standing pool keeps
-    running, and the same call attaches to it.
+    running, and the same call attaches to it. A run with `local` or `slurm` is kept on this machine, unless `no_keep`.
     """
     output = call("run", run_arguments(model, tasks, options), quiet).check()
     return read_result(output.events("done"), output.warnings)
@@ -61,9 +62,9 @@ def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **option
 
 
 class Job:
-    """A job on a standing pool. It outlives this process, and `Job(id)` finds it again."""
+    """A job on a standing pool, or a kept local run. It outlives this process, and `Job(id)` finds it again."""
 
-    def __init__(self, id: str, *, quiet: bool = False, **connection: Unpack[ConnectionOptions]) -> None:
+    def __init__(self, id: str, *, quiet: bool = False, **connection: Unpack[JobLocation]) -> None:
         self._parts = id.split()
         if not self._parts or not all(re.fullmatch(r"[0-9a-f]+(\.\d+)?", part) for part in self._parts):
             raise UsageError(f"{id!r} is not a job id; 'muster jobs' lists them")

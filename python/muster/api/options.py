@@ -23,6 +23,12 @@ class ConnectionOptions(TypedDict, total=False):
     insecure: bool
 
 
+class JobLocation(ConnectionOptions, total=False):
+    """Where `Job` looks for a job. `local` selects the runs that are kept on this machine."""
+
+    local: bool
+
+
 class OutputOptions(TypedDict, total=False):
     output_path: StrPath | None
     log_samples: bool
@@ -56,6 +62,7 @@ class SubmitOptions(ConnectionOptions, total=False):
     redundancy: int | Literal["auto"] | None
     quorum_wait: float | None
     username: str | None
+    name: str | None
     force: bool
     private: bool
     share_weights: bool
@@ -80,6 +87,7 @@ class RunOptions(SubmitOptions, OutputOptions, total=False):
     """The options of `run`. `sbatch_args` are the words after `--`."""
 
     local: bool
+    no_keep: bool
     device: str | None
     slurm: int | None
     slurm_address: str | None
