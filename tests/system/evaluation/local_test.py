@@ -33,7 +33,7 @@ class Local(PoolTest):
     def assert_nothing_runs(self):
         eventually(lambda: not self.parts(), "a process of the local pool is left")
 
-    def test_two_runs_at_once_print_their_tables_and_leave_nothing(self):
+    def test_two_runs_at_once_print_their_tables_and_leave_only_their_runs(self):
         runs = [self.begin_run("--local", *SHORT_JOB) for _ in range(2)]
         (code, table, notes), (other_code, other_table, _) = (run.end() for run in runs)
         self.assertEqual((code, other_code), (0, 0), notes)
@@ -41,7 +41,7 @@ class Local(PoolTest):
         self.assertEqual(table, other_table)
         self.assertIn("the result was not cross-checked", notes)
         self.assert_nothing_runs()
-        self.assertEqual((self.folders(), os.listdir(self.path("state", "muster"))), ([], ["local-runs"]))
+        self.assertEqual((self.folders(), sorted(os.listdir(self.path("state", "muster")))), ([], ["local-runs", "runs"]))
 
     def test_a_sweep_with_a_failed_model_also_says_that_nothing_was_cross_checked(self):
         models = f"{NEOX},{self.path('missing')}"
@@ -52,7 +52,7 @@ class Local(PoolTest):
     def test_a_model_that_this_machine_cannot_run_fails_each_time(self):
         job = ("--local", "--model_args", f"pretrained={NEOX},max_length=64", "--tasks", "tinyMMLU")
         for _ in range(2):  # The second server finds the first one's state, and accepts the job.
-            self.assert_fails(self.muster("run", *job, env={"MUSTER_TRANSFORMERS_ENGINE": ""}), 78, "transformers")
+            self.assert_fails(self.muster("run", *job, "--no_keep", env={"MUSTER_TRANSFORMERS_ENGINE": ""}), 78, "transformers")
 
     def test_an_interrupted_run_leaves_no_process_and_resumes(self):
         first = self.begin_run("--local", "--device", "cpu", *LONG_JOB)
@@ -81,8 +81,8 @@ class Local(PoolTest):
         items = "".join(json.dumps({"task": "t", "doc_id": i, "requests": [r]}) + "\n" for i, r in enumerate(requests))
         for _ in range(2):
             self.assertNotEqual(self.muster("ask", "--local", "--llm_name", NEOX, typed=items).returncode, 0)
-        (folder,) = self.folders()
-        with contextlib.closing(sqlite3.connect(Path(folder, "server", "server.db"))) as database:
+        self.assertEqual(self.folders(), [])
+        with contextlib.closing(sqlite3.connect(self.path("state", "muster", "runs", "runs.db"))) as database:
             first, second = database.execute("SELECT marks FROM item_marks ORDER BY run")
             self.assertEqual(first, second)
             self.assertEqual(database.execute("SELECT run, items FROM machine_shares").fetchall(), [(1, 2)])
@@ -120,7 +120,7 @@ class Local(PoolTest):
             done = self.muster("run", "--local", *SHORT_JOB, *flags, env={"CUDA_VISIBLE_DEVICES": "3"})
             self.assert_fails(done, 2, message)
         Path(self.path("file")).touch()
-        done = self.muster("run", "--local", *SHORT_JOB, env={"XDG_STATE_HOME": self.path("file")})
+        done = self.muster("run", "--local", *SHORT_JOB, env=dict.fromkeys(("XDG_STATE_HOME", "TMPDIR"), self.path("file")))
         self.assert_fails(done, 74, "set XDG_STATE_HOME")
 
 
