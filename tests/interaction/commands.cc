@@ -84,6 +84,24 @@ pb::JobRequest request_of(const CommandLine& line) {
   return request;
 }
 
+void open_job(Stage& stage, const CommandLine& line) {
+  pb::JobRequest request = request_of(line);
+  sim::make_open(line.get("id"), request);
+  stage.submit(request, "", line.get("researcher", "ada"));
+}
+
+void append(Stage& stage, const CommandLine& line) {
+  std::optional<uint32_t> parent;
+  if (line.has("parent")) parent = static_cast<uint32_t>(line.count("parent", 0));
+  std::vector<eval::Item> items;
+  for (int i = 0; i < line.count("items", 1); ++i) {
+    items.push_back(sim::turn_item("/m", static_cast<int>(stage.appended()) + i, 0, parent));
+    if (line.get("kind") == "impossible")
+      items.back().requests.front().context = sim::kImpossiblePrompt;
+  }
+  stage.append(std::move(items));
+}
+
 std::string result_of(const Stage& stage) {
   const pb::JobRow row = stage.row();
   std::string text;
@@ -103,9 +121,10 @@ std::string result_of(const Stage& stage) {
     for (const std::string& name : task.numeric_classes())
       if (row.numeric_classes_size() > 1 || name != "test") text += " class=" + name;
     if (task.items_below() > 0) text += " (" + std::to_string(task.items_below()) + " items below)";
+    if (row.request().is_open() && !task.note().empty()) text += "; " + task.note();
     text += "\n";
   }
-  if (row.state() == pb::JOB_STATE_DONE) {
+  if (row.state() == pb::JOB_STATE_DONE && !row.request().is_open()) {
     text += stage.result_equals_alone() ? "equal to one process alone\n"
                                         : "NOT what one process alone gives\n";
   }
@@ -114,8 +133,10 @@ std::string result_of(const Stage& stage) {
 
 void pool(Stage& stage, const CommandLine& line) {
   const int workers = line.count("workers", 4), agreed = line.count("agreed", 0);
+  if (line.get("own_worker") == "yes") stage.expect_no_other_worker();
   if (line.has("retain")) stage.set_retain(from_seconds(line.number("retain", 0)));
   for (int i = 1; agreed > 0 && i <= workers; ++i) stage.know("w" + std::to_string(i), agreed);
+  for (int i = 1; i <= line.count("trusted", 0); ++i) stage.trust("w" + std::to_string(i));
   stage.start_server();
   for (int i = 1; i <= workers; ++i) {
     stage.join("w" + std::to_string(i),
@@ -130,6 +151,7 @@ void show(Stage& stage, const CommandLine& line) {
   if (line.subject == "view") stage.transcript += stage.show_view() + "\n";
   if (line.subject == "machines") stage.transcript += stage.show_machines();
   if (line.subject == "records") stage.transcript += stage.show_records();
+  if (line.subject == "replies") stage.transcript += stage.show_replies();
   if (line.subject == "result") stage.transcript += stage.with_names(result_of(stage));
 }
 
@@ -146,8 +168,9 @@ struct Command {
 const std::vector<Command> kCommands = {
     // A server, workers w1 .. wN and coordinators c1 .. cN that join in this order; each worker has
     // agreed with others on so many items, and what is over is kept for `retain` seconds. The first
-    // `storage` workers do not compute.
-    {"pool", "workers=N storage=N coordinators=N agreed=N retain=N loud", pool},
+    // `storage` workers do not compute, and the operator trusts the first `trusted`.
+    {"pool",
+     "workers=N storage=N coordinators=N agreed=N trusted=N retain=N own_worker=yes|no loud", pool},
     {"join",
      "NAME role=auto|compute|storage|coordinator owner=NAME release=older bytes_per_second=N loud",
      [](Stage& stage, const CommandLine& line) {
@@ -162,6 +185,14 @@ const std::vector<Command> kCommands = {
      [](Stage& stage, const CommandLine& line) {
        stage.submit(request_of(line), line.get("key"), line.get("researcher"));
      }},
+    // An open job, its requests for text, and a wait until each has a result.
+    {"open", "redundancy=N|auto quorum_wait=N researcher=NAME id=NAME loud", open_job},
+    {"append", "items=N parent=N kind=impossible", append},
+    {"await", "within=N",
+     [](Stage& stage, const CommandLine& line) {
+       stage.await_replies(from_seconds(line.number("within", 600)));
+     }},
+    {"close", "", [](Stage& stage, const CommandLine&) { stage.close(); }},
     {"cancel", "", [](Stage& stage, const CommandLine&) { stage.cancel(); }},
     {"why", "job|NODE", [](Stage& stage, const CommandLine& line) { stage.why(line.subject); }},
     {"pardon", "NODE", [](Stage& stage, const CommandLine& line) { stage.pardon(line.subject); }},
@@ -177,7 +208,7 @@ const std::vector<Command> kCommands = {
      }},
 
     // What there is now.
-    {"show", "view|machines|records|result", show},
+    {"show", "view|machines|records|replies|result", show},
 
     // Processes and lines.
     {"kill", "NODE", [](Stage& stage, const CommandLine& line) { stage.kill(line.subject); }},
@@ -286,7 +317,7 @@ Status check(const Stage& stage, const Command& command, const CommandLine& line
 // nothing, and a job does not say who is lent to it, unless the script says that they be `loud`.
 Stage::Told told_of(const Stage& stage, const CommandLine& line) {
   if (line.loud) return Stage::Told::kAll;
-  if (line.word == "job") return Stage::Told::kAllButLending;
+  if (line.word == "job" || line.word == "open") return Stage::Told::kAllButLending;
   if (line.word == "pool" || (line.word == "join" && !stage.has_job()))
     return Stage::Told::kNothing;
   return Stage::Told::kAll;

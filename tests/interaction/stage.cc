@@ -181,7 +181,16 @@ void Stage::know(const std::string& name, uint64_t agreed) {
   node("server").database.machines[row.machine()] = row;
 }
 
+void Stage::trust(const std::string& name) {
+  const std::string machine = wire::machine_id(sim::keys_of(name).public_key());
+  pb::MachineRow& row = node("server").database.machines[machine];
+  row.set_machine(machine);
+  row.set_trusted(true);
+}
+
 void Stage::set_retain(Duration retain) { pool_.server_options.retain = retain; }
+
+void Stage::expect_no_other_worker() { pool_.server_options.has_own_worker = true; }
 
 void Stage::pardon(const std::string& name) {
   pb::Envelope envelope = wire::envelope_to_server();
@@ -271,6 +280,8 @@ void Stage::on_send(const sim::Node& from, const pb::Envelope& e) {
                                      (reply.attached() ? " attached" : "");
   } else if (e.has_job_update() && !e.job_update().message().empty()) {
     text = e.job_update().message();
+  } else if (e.has_append_reply() && e.append_reply().has_failure()) {
+    text = "refused: " + e.append_reply().failure().message();
   } else if (e.has_cancel_reply()) {
     text = e.cancel_reply().has_failure() ? e.cancel_reply().failure().message() : "cancelled";
   } else if (e.has_commit_class() && e.commit_class().numeric_class() != "test") {
@@ -307,7 +318,7 @@ void Stage::submit(const pb::JobRequest& request, const std::string& idempotency
   envelope.mutable_submit()->set_idempotency_key(idempotency_key);
   pb::JobRequest complete = request;
   if (complete.redundancy() == 0) complete.set_redundancy(2);
-  job_ = *roles::server::job_id(complete, request.directory_pin());
+  job_ = *roles::server::job_id(complete, request.directory_pin(), researcher);
   ask(envelope);
   envelope.mutable_watch()->set_job(job_);
   ask(envelope);
@@ -317,6 +328,77 @@ void Stage::cancel() {
   pb::Envelope envelope = wire::envelope_to_server();
   envelope.mutable_cancel_job()->set_job(job_);
   ask(envelope);
+}
+
+void Stage::ask_to_append(pb::Append append) {
+  pb::Envelope envelope = wire::envelope_to_server();
+  *envelope.mutable_holder() = wire::make_holder(pb::POOL_ROLE_RESEARCHER, row().researcher());
+  append.set_job(job_);
+  append.set_run(row().run());
+  append.set_first(appended());
+  *envelope.mutable_append() = std::move(append);
+  ask(std::move(envelope));
+}
+
+void Stage::append(std::vector<eval::Item> items) {
+  pb::Append append;
+  *append.mutable_page() = pool_.pages.store(std::move(items));
+  ask_to_append(std::move(append));
+}
+
+void Stage::close() {
+  pb::Append append;
+  append.set_close(true);
+  ask_to_append(std::move(append));
+}
+
+void Stage::await_replies(Duration limit) {
+  const Instant until = pool_.now() + limit;
+  const auto& items = node("server").database.items;
+  const auto is_of_job = [this](const auto& entry) { return std::get<0>(entry.first) == job_; };
+  const uint32_t awaited = appended();
+  while (std::ranges::count_if(items, is_of_job) < awaited && pool_.agenda.run_next(until)) {
+  }
+  advance({});
+}
+
+void Stage::offer_for_reuse() {
+  std::vector<roles::ReusableAnswer> answers;
+  for (const auto& [item, result] : replies()) answers.push_back({item, result});
+  pool_.reusable = roles::ReusableAnswers(answers);
+}
+
+uint32_t Stage::appended() const {
+  const pb::JobRow job = row();
+  uint32_t items = 0;
+  for (const pb::AppendedPage& page : job.appended()) items += page.items();
+  return items;
+}
+
+std::map<uint32_t, pb::ItemResult> Stage::replies() const {
+  std::map<uint32_t, pb::ItemResult> found;
+  for (const auto& [key, chunk] : pool_.nodes().at("server")->database.items) {
+    if (std::get<0>(key) == job_) found[chunk.first()] = chunk.results(0);
+  }
+  return found;
+}
+
+std::string Stage::show_replies() const {
+  const auto found = replies();
+  std::string text;
+  for (uint32_t item = 0; item < appended(); ++item) {
+    text += "item " + std::to_string(item) + ":";
+    const auto reply = found.find(item);
+    if (reply == found.end()) {
+      text += " no reply\n";
+    } else if (const pb::ItemResult& result = reply->second; wire::is_failed(result.marks())) {
+      text += (result.is_impossible() ? " impossible: " : " failed: ") + result.failure() + "\n";
+    } else {
+      text += " tokens=" + std::to_string(result.responses(0).tokens()) +
+              " votes=" + std::to_string(result.votes_size()) + "\n";
+    }
+  }
+  return with_names(text);
 }
 
 void Stage::run_job(Duration limit) {

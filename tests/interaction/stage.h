@@ -1,6 +1,8 @@
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "sim/world/world.h"
 
@@ -51,13 +53,22 @@ class Stage final : private sim::Observer {
   void set_class(const std::string& name, const std::string& numeric_class);
   // Before the server starts: what it has committed about a machine that is still to join.
   void know(const std::string& name, uint64_t agreed);
-  void set_retain(Duration retain);  // Before the server starts.
+  void trust(const std::string& name);  // Likewise: the operator has marked it.
+  void set_retain(Duration retain);     // Before the server starts.
+  void expect_no_other_worker();        // The same.
   void pardon(const std::string& name);
   void why(const std::string& what);  // A node's name, or "job".
 
   void submit(const pb::JobRequest& request, const std::string& idempotency_key = "",
               const std::string& researcher = "");
   void cancel();
+  // These three are for an open job.
+  void append(std::vector<eval::Item> items);
+  void close();
+  // Until every appended item has a result, or for `limit` of virtual time.
+  void await_replies(Duration limit);
+  // Later jobs find the answers of this one.
+  void offer_for_reuse();
   void advance(Duration duration);
   // Until the job is over, or for `limit` of virtual time.
   void run_job(Duration limit);
@@ -65,6 +76,10 @@ class Stage final : private sim::Observer {
   // The job's row as the server has committed it.
   [[nodiscard]] pb::JobRow row() const;
   [[nodiscard]] int64_t stored_answers() const;  // The settled items in the server's database.
+  [[nodiscard]] Instant now() const { return pool_.now(); }
+  [[nodiscard]] uint32_t appended() const;
+  [[nodiscard]] std::map<uint32_t, pb::ItemResult> replies() const;  // Of an open job, by item.
+  [[nodiscard]] std::string show_replies() const;
   [[nodiscard]] std::string show_view() const;
   // How many records each store holds, acknowledged answers being on all of them.
   [[nodiscard]] std::string show_records() const;
@@ -88,6 +103,7 @@ class Stage final : private sim::Observer {
   void on_note(const sim::Node& from, const roles::Note& note) override;
   sim::Node& node(const std::string& name);
   void ask(pb::Envelope envelope);
+  void ask_to_append(pb::Append append);
   void tell(const std::string& who, const std::string& text);
   [[nodiscard]] std::string name_of(const pb::Address& address) const;
 
