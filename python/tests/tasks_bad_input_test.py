@@ -70,7 +70,8 @@ def test_a_directorys_excerpts_are_all_that_a_coordinator_reads(child):
     (folder / "chat_template.jinja").write_text("on the disk")
     child.hub.asked.clear()
     model = sent(chat_template="{{ bos_token }}", bos_token="<s>") | {"name": "lab/sent"}
-    assert render(child, model)["prompts"] == ["<s>"]
+    reply = render(child, model, has_adapter=True, adapter=sent(chat_template="another"))
+    assert reply["prompts"] == ["<s>"] and "the adapter has its own chat template" in reply["note"]
     check_error(render(child, model | {"files": {"a": 1}}), "invalid argument", "has no chat template")
     model["files"]["tokenizer_config.json"] = [1]
     check_error(render(child, model), "invalid argument", "not a JSON object")

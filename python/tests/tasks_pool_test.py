@@ -4,7 +4,6 @@ import json
 import os
 import shutil
 
-import peft
 import pytest
 import stock_tasks
 import tiny
@@ -101,8 +100,8 @@ def test_equals_the_hf_backend(scorer, settings, is_directory, run, model, task_
 
 
 def test_a_directorys_template_gives_the_same_run_on_the_coordinator_and_here(run, model, tmp_path):
-    """The end of a turn is an added token at which the model does not stop, and the adapter has a template too."""
-    own, adapter = shutil.copytree(model, tmp_path / "own"), tmp_path / "adapter"
+    """The end of a turn is an added token at which the model does not stop."""
+    own = shutil.copytree(model, tmp_path / "own")
     template = "{# unpublished #}" + stock_tasks.TEMPLATE.replace("{{ eos_token }}", "<|eot|>")
     (own / "chat_template.jinja").write_text(template)
     settings = json.loads((own / "tokenizer.json").read_text())
@@ -110,10 +109,8 @@ def test_a_directorys_template_gives_the_same_run_on_the_coordinator_and_here(ru
     settings["model"]["vocab"]["<|eot|>"] = settings["model"]["vocab"].pop(token)
     settings["added_tokens"].append(settings["added_tokens"][0] | {"id": 200, "content": "<|eot|>"})
     (own / "tokenizer.json").write_text(json.dumps(settings))
-    peft.get_peft_model(tiny.model("llama"), peft.LoraConfig(r=1, target_modules=["q_proj"])).save_pretrained(adapter)
-    (adapter / "chat_template.jinja").write_text("Another.")
     flags = ["--tasks=gsm8k_cot_zeroshot", "--apply_chat_template", "--limit=2", "--gen_kwargs=max_gen_toks=8"]
-    flags += [f"--model_args=peft={adapter}", "--log_samples", "--output_path"]
+    flags += ["--log_samples", "--output_path"]
     seen = []
     for more in ([], ["--score_locally"]):
         out = tmp_path / f"out{len(more)}"
@@ -124,7 +121,7 @@ def test_a_directorys_template_gives_the_same_run_on_the_coordinator_and_here(ru
         samples = [path.read_text() for path in out.glob("**/samples_*")]
         seen.append([results["results"], results["chat_template_sha"], results["muster"]["task_notes"], samples])
     assert seen[0] == seen[1]
-    assert all(words in str(seen[0][2]) for words in ("texts stop at <|eot|>", "the adapter has its own chat template"))
+    assert "texts stop at <|eot|>" in str(seen[0][2])
     shutil.rmtree(own)  # As for any other user.
     (results,) = (json.loads(path.read_text()) for path in tmp_path.glob("out0/**/results_*.json"))
     later = run.pool.muster("results", results["muster"]["job"], "--json").stdout

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A stand-in for muster-lm-eval that starts at once. Every name is a task with two documents, of which the first is
 always right. STEP_crashes, STEP_hangs and STEP_dawdles do so in that step, and a coordinator refuses `unsafe`.
-STEP_waits logs the step in $NLTK_DATA/steps, and goes on once $NLTK_DATA/go exists."""
+STEP_waits logs the step and its request in $NLTK_DATA/steps, and goes on once $NLTK_DATA/go exists."""
 
 import json
 import os
@@ -57,7 +57,7 @@ def reply_to(step, request, folder):
     if f"{step}_waits" in tasks:
         shared = Path(os.environ["NLTK_DATA"])
         with (shared / "steps").open("a") as log:
-            print(step, file=log)
+            print(json.dumps({"step": step} | request), file=log)
         while not (shared / "go").exists():
             time.sleep(0.02)
     if f"{step}_toils" in tasks:  # For longer than the timeout, but with progress.

@@ -36,9 +36,9 @@ class OwnTemplate(PoolTest):
     def results(self, model: Path, *flags: str, env: dict[str, str] | None = None) -> Any:
         return self.run_job("--tasks", "quiz", *CHAT, *flags, model=str(model), env=env)[-1]["results"]
 
-    def steps(self) -> list[str]:
-        log = Path(self.path("steps"))
-        return log.read_text().split() if log.exists() else []
+    def requests(self, step: str) -> list[Any]:
+        logged = map(json.loads, Path(self.path("steps")).read_text().splitlines())
+        return [request for request in logged if request["step"] == step]
 
     def stored_templates(self) -> int:
         with closing(sqlite3.connect(Path(self.server.state, "server.db"))) as database:
@@ -52,7 +52,7 @@ class OwnTemplate(PoolTest):
         Path(self.path("go")).touch()
         flags = ("run", self.path("run", "checkpoint-*"), *CHAT, "--detach", "--tasks")
         self.assert_fails(self.muster(*flags, "resolve_waits"), 0)
-        self.assertEqual(self.steps(), ["resolve"] * 2)
+        self.assertEqual(len(self.requests("resolve")), 2)
         Path(self.path("go")).unlink()
         submitted = self.muster(*flags, "build_waits")
         self.assertNotIn("--score_locally", submitted.stderr)
@@ -63,7 +63,7 @@ class OwnTemplate(PoolTest):
         self.assertEqual(summary.stdout.count("0.5000"), 4, summary.stdout + summary.stderr)
         self.assertNotIn("eported", summary.stdout)
         # The first build may begin before the other jobs are accepted, which then share a second one.
-        self.assertIn(self.steps().count("build"), (2, 3))
+        self.assertIn(len(self.requests("build")), (2, 3))
         self.assert_fails(self.muster("compare", *jobs[:2]), 0)
         eventually(lambda: self.stored_templates() == 0, "a run that has ended keeps its template")
 
@@ -92,9 +92,15 @@ class OwnTemplate(PoolTest):
             "added_tokens_decoder": added("<|eot|>", "<end7>", "<unused8>", "word"),
         }
         (tokenizer / "tokenizer_config.json").write_text(json.dumps(settings))
-        flags = ("--apply_chat_template", "rag", "--model_args", f"tokenizer={tokenizer}")
-        request = self.results(model, *flags)["configs"]["quiz"]["request"]
-        self.assertNotIn(self.folder, json.dumps([request["tokenizer"], request["model"]]))
+        (adapter := Path(self.path("adapter"))).mkdir()
+        for name in ("adapter_config.json", "adapter_model.safetensors", "chat_template.jinja"):
+            (adapter / name).write_text("{}")
+        flags = ("--apply_chat_template", "rag", "--model_args", f"tokenizer={tokenizer},peft={adapter}")
+        Path(self.path("go")).touch()
+        self.muster("run", str(model), "--tasks", "resolve_waits", *flags, "--detach")
+        (request,) = self.requests("resolve")
+        self.assertNotIn(self.folder, json.dumps([request[part] for part in ("tokenizer", "model", "adapter")]))
+        self.assertEqual(request["adapter"]["files"], {"tokenizer_config.json": {}, "chat_template.jinja": "{}"})
         self.assertEqual(request["model"]["files"], {"generation_config.json": {"eos_token_id": [0, 1]}})
         files = request["tokenizer"]["files"]
         tokens = files.pop("tokenizer.json")
