@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "io/database/accounts/drawn_words.h"
 #include "io/database/jobs/revise_job.h"
 #include "io/database/kept/copy_run.h"
 #include "io/database/schema/message_text.h"
@@ -103,6 +104,13 @@ Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
   Connection& store = *runs->store_;
   MUSTER_TRY_STATUS(store.open());
   if (stored_schema(store) != kSchema) MUSTER_TRY_STATUS(bring_up_to_date(store));
+  MUSTER_TRY_STATUS(try_on_database(store, kMaxStoreWriteAttempts, [&]() -> Status {
+    pb::PoolRow pool = read_pool_row(store.session());
+    if (!pool.pool().empty()) return {};
+    pool.set_pool(drawn_id());  // The website signs its cursors with it.
+    write_row(store.session(), pool);
+    return {};
+  }));
   return runs;
 }
 
