@@ -86,6 +86,11 @@ class TokenizerFiles:
         """The ids at which the model's settings end a text."""
         return end_tokens_in(self._optional("generation_config.json"), lambda: self._optional("config.json"))
 
+    def max_new_tokens(self) -> int:
+        """0 if generation_config.json does not state it."""
+        limit = self._optional("generation_config.json").get("max_new_tokens")
+        return limit if type(limit) is int and limit > 0 else 0
+
     def context_length(self) -> int:
         """In tokens. 0 if config.json does not state it."""
         config = self._optional("config.json")
