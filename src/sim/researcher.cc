@@ -11,6 +11,15 @@ Researcher::Researcher(World& world, const JobPlan& plan, std::string name)
 
 void Researcher::start() {
   world_.agenda.at(plan_.submitted, [this] { act(); });
+  if (plan_.turns == 0) return;
+  conversations_.emplace(world_, plan_, name_);
+  world_.agenda.at(plan_.submitted, [this] { converse(); });
+}
+
+void Researcher::converse() {
+  if (done_) return;
+  conversations_->poll(job_);
+  world_.agenda.in(plan_.poll, [this] { converse(); });
 }
 
 pb::Envelope Researcher::submission() const {
@@ -25,6 +34,7 @@ pb::Envelope Researcher::submission() const {
   request.set_adaptive(plan_.adaptive);
   request.set_quorum_wait_ms(plan_.quorum_wait_ms);
   request.set_force(force_);
+  if (plan_.turns > 0) make_open(name_, request);
   return envelope;
 }
 
@@ -56,6 +66,7 @@ void Researcher::hear(const pb::Envelope& envelope) {
   const pb::JobRow& row = envelope.job_update().row();
   if (row.job() != job_) return;
   if (row.run() < run_) return job_.clear();  // It was accepted by a server whose database is lost.
+  if (conversations_) conversations_->on_progress(row);
   if (wire::is_over(row.state())) on_over(row);
 }
 

@@ -1,14 +1,16 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
+#include "sim/conversations.h"
 #include "sim/world/plan.h"
 #include "sim/world/world.h"
 
 namespace muster::sim {
 
 // One person with one job: submits until it is accepted, watches until it is over, asks again when
-// nothing is heard; cancels or forces when the plan says so.
+// nothing is heard; cancels or forces when the plan says so. An open job gets its Conversations.
 class Researcher {
  public:
   // Both outlive the object.
@@ -25,6 +27,7 @@ class Researcher {
 
  private:
   void act();
+  void converse();
   void ask(pb::Envelope envelope);
   void on_over(const pb::JobRow& row);
   [[nodiscard]] pb::Envelope submission() const;
@@ -36,6 +39,7 @@ class Researcher {
   bool done_ = false, force_ = false;
   pb::JobState state_ = pb::JOB_STATE_UNSPECIFIED;
   std::string reason_;
+  std::optional<Conversations> conversations_;
 };
 
 }  // namespace muster::sim

@@ -5,6 +5,7 @@
 //   sim_seeds FIRST ITEMS liars     the rates of wrong answers, as muster sim --liars
 //   sim_seeds FIRST NODES nodes     what a large pool costs, as muster sim --nodes
 //   sim_seeds FIRST COUNT batches   pools that generate in large batches
+//   sim_seeds FIRST COUNT conversations   the speed and cache use of open jobs
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -13,6 +14,7 @@
 #include "sim/campaign.h"
 #include "sim/detection.h"
 #include "sim/liars.h"
+#include "sim/open_load.h"
 #include "sim/world/plan.h"
 
 int main(int argc, char** argv) {
@@ -22,6 +24,7 @@ int main(int argc, char** argv) {
   const uint64_t count = std::strtoull(argv[2], nullptr, 10);
   if (only == "liars") return muster::sim::print_liars(count, first);
   if (only == "batches") return muster::sim::print_batches(first, count);
+  if (only == "conversations") return muster::sim::print_conversations(first, count);
   if (only == "nodes") {
     return muster::sim::print_detection({.nodes = static_cast<int>(count), .seed = first});
   }

@@ -4,13 +4,15 @@
 #include <algorithm>
 #include <tuple>
 
+#include "wire/job_limits.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::sim {
 namespace {
 
 // If only one machine has reported an item's failure, or only one of several owners, the item may
-// fail only after a quorum wait in which no other machine was able to take a lease.
+// fail only after a quorum wait in which no other machine was able to take a lease. In an open
+// job, the researcher's own machine needs no wait.
 class NoItemFailsByOneVoice final : public Checker {
  public:
   using Checker::Checker;
@@ -21,11 +23,17 @@ class NoItemFailsByOneVoice final : public Checker {
   }
   void on_send(const Node& node, const pb::Envelope& envelope) override {
     on_let_through(node, envelope);
-    if (envelope.has_assign())
-      epoch_of(wire::key_of(envelope.assign().row())).request = envelope.assign().row().request();
-    if (envelope.has_commit_frozen())
-      epoch_of(envelope.commit_frozen().key()).items =
-          static_cast<uint32_t>(envelope.commit_frozen().items());
+    if (envelope.has_assign()) {
+      const pb::JobRow& row = envelope.assign().row();
+      epoch_of(wire::key_of(row)).request = row.request();
+      epoch_of(wire::key_of(row)).researcher = row.researcher();
+    }
+    if (envelope.has_commit_frozen()) {
+      Epoch& epoch = epoch_of(envelope.commit_frozen().key());
+      epoch.items = epoch.request.is_open()
+                        ? wire::kMaxOpenJobItems
+                        : static_cast<uint32_t>(envelope.commit_frozen().items());
+    }
     if (envelope.has_grant())
       epoch_of(envelope.grant().key()).grants.emplace_back(world_.now(), envelope.to().machine());
     if (envelope.has_lend()) {
@@ -43,6 +51,7 @@ class NoItemFailsByOneVoice final : public Checker {
   using Reports = std::map<std::string, Instant>;  // Each machine's first.
   struct Epoch {
     pb::JobRequest request;
+    std::string researcher;
     uint32_t items = 1;
     bool has_many_owners = true;                // At all times.
     std::map<std::string, std::string> owners;  // By machine.
@@ -74,6 +83,7 @@ class NoItemFailsByOneVoice final : public Checker {
     for (const auto& [machine, time] : reports) {
       voices.insert(epoch.has_many_owners ? epoch.owners[machine] : machine);
       since = std::min(since, time);
+      if (epoch.request.is_open() && epoch.owners[machine] == epoch.researcher) return true;
     }
     if (voices.size() > 1) return true;
     // Clocks run up to 2 % fast.

@@ -281,6 +281,7 @@ class NumbersAreRight final : public Checker {
   void on_committed(const Node&, const roles::Change& change) override {
     const auto* save = std::get_if<roles::SaveJob>(&change);
     if (save == nullptr || save->row.state() != pb::JOB_STATE_DONE) return;
+    if (save->row.request().is_open()) return;
     const pb::JobRow& row = save->row;
     for (const KnownRecord* known : ledger_.acknowledged_across_a_loss()) {
       if (!known->record.has_settled()) continue;
@@ -340,7 +341,8 @@ class NoWrongTextIsSettled final : public Checker {
     for (const pb::ItemRequests& item : envelope.grant().items()) {
       if (item.requests(0).kind() != pb::REQUEST_KIND_GENERATE) continue;
       const ItemKey asked{key.job(), key.run(), item.item()};
-      asked_.try_emplace({asked, item.prefix().empty() ? "" : item.digest()},
+      const bool has_digest = !item.prefix().empty() || envelope.grant().is_urgent();
+      asked_.try_emplace({asked, has_digest ? item.digest() : ""},
                          wire::unpack_requests(item.requests()).front(),
                          Tokens(item.prefix().begin(), item.prefix().end()));
     }
@@ -420,6 +422,7 @@ class ItemsAreKept final : public Checker {
   void on_committed(const Node& server, const roles::Change& change) override {
     const auto* save = std::get_if<roles::SaveJob>(&change);
     if (save == nullptr || save->row.state() != pb::JOB_STATE_DONE) return;
+    if (save->row.request().is_open()) return;
     for (const KnownRecord* known : ledger_.acknowledged_across_a_loss()) {
       if (!known->record.has_settled()) continue;
       const ItemKey key = item_key(known->record, known->record.settled().item());

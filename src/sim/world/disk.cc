@@ -259,7 +259,8 @@ std::vector<pb::TaskMarks> ServerDisk::marks_of(const pb::JobRow& row) const {
     pb::TaskMarks& task = tasks[chunk.task()];
     task.set_task(chunk.task());
     task.set_task_digest(chunk.task_digest());
-    task.mutable_marks()->resize(chunk.items(), wire::kOpenItem);
+    task.mutable_marks()->resize(std::max<size_t>(task.marks().size(), chunk.items()),
+                                 wire::kOpenItem);
     for (int i = 0; i < chunk.results_size(); ++i) {
       (*task.mutable_marks())[chunk.first() + static_cast<size_t>(i)] =
           wire::to_mark(chunk.results(i).marks());

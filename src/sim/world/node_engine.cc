@@ -208,7 +208,7 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
     return fail(Code::kFailed, "the engine crashed");
   }
   if ((node_.engine.objects_to_items && question % 2 == 0) ||
-      (node_.engine.refuses_some && question % 16 == 3)) {
+      (node_.engine.refuses_some && question % 16 == 3) || first_context == kImpossiblePrompt) {
     return fail(Code::kUnsupported, "the request is longer than the model's context");
   }
   const uint64_t draw = world_.rng.next();

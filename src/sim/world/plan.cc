@@ -573,6 +573,22 @@ static void shrink_memory(Rng& rng, Plan& plan) {
   }
 }
 
+// The first job is open, and sometimes the others too. Some of the pool may be the researcher's.
+static void open_jobs(Rng& rng, Plan& plan) {
+  const bool are_all_open = one_in(rng, 3), has_own_machines = one_in(rng, 2);
+  for (JobPlan& job : plan.jobs) {
+    if (job.items > 1000) return;
+    const bool is_long = job.model.ends_with(kLongTextModel);
+    job.items = 1 + static_cast<int>(rng.below(is_long ? 3 : 10));
+    job.turns = 1 + static_cast<int>(rng.below(is_long ? 2 : 5));
+    job.poll = between(rng, milliseconds(100), seconds(4));
+    job.force = false;
+    if (one_in(rng, 5)) job.closed = job.submitted + between(rng, {}, seconds(30));
+    if (has_own_machines && job.researcher == "ada") job.researcher = "owner-0";
+    if (!are_all_open) return;
+  }
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -600,6 +616,7 @@ constexpr NatureDraw kNatures[] = {
     {"poison items", 12, poison_items},
     {"huge claim", 20, bring_a_huge_claim},
     {"small memory", 20, shrink_memory},
+    {"open job", 8, open_jobs},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -671,6 +688,8 @@ std::string describe(const Plan& plan) {
             (job.adaptive ? "auto" : std::to_string(job.redundancy)) + ", at " +
             seconds_text(job.submitted) +
             (job.cancelled ? ", cancelled at " + seconds_text(*job.cancelled) : "") +
+            (job.turns > 0 ? ", open for " + std::to_string(job.turns) + " turns each" : "") +
+            (job.closed ? ", closed at " + seconds_text(*job.closed) : "") +
             (job.force ? ", forced again" : "") + "\n";
   }
   if (plan.freezing > Duration()) {

@@ -40,6 +40,10 @@ struct JobPlan {
   bool adaptive = false;    // --redundancy auto.
   bool force = false;       // The same request once more when it is over.
   bool nobody_has = false;  // The model: it can only fail.
+  // Above 0, the job is open, and has `items` conversations of so many turns.
+  int turns = 0;
+  Duration poll{milliseconds(250)};  // How often its client looks for replies.
+  std::optional<Instant> closed{};   // By its client, whatever is unanswered.
 };
 
 enum class FaultKind {

@@ -24,6 +24,36 @@ void NodeCompute::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
   });
 }
 
+// Where building is slow, reading takes up to a quarter of that time, and sometimes fails.
+void NodeCompute::read_appended(pb::Role owner, const roles::ReadAppended& read) {
+  std::vector<eval::Item> items;
+  for (const pb::AppendedPage& page : read.pages) {
+    const std::vector<eval::Item>& own = world_.pages.read(page);
+    items.insert(items.end(), own.begin(), own.end());
+  }
+  const size_t first = read.earlier->size();
+  std::vector<roles::ReusableAnswer> found;
+  for (roles::ReusableAnswers all = world_.reusable; auto answer = all.take();) {
+    if (answer->item >= first && answer->item < first + items.size())
+      found.push_back(std::move(*answer));
+  }
+  roles::AppendedRead result{.run = read.run,
+                             .items = std::make_shared<const eval::ItemList>(std::move(items)),
+                             .reusable = roles::ReusableAnswers(found),
+                             .call = read.call};
+  Duration takes{};
+  if (world_.freezing > Duration()) {
+    takes = Duration(static_cast<int64_t>(
+                world_.rng.below(static_cast<uint64_t>(world_.freezing.count())))) /
+            4;
+    if (world_.rng.below(8) == 0)
+      result.items = fail(Code::kTryLater, "the pages cannot be read now");
+  }
+  world_.in_process_after(node_, takes, [this, owner, result](Process& process) {
+    process.driver().deliver(node_.local(world_.now()), owner, result);
+  });
+}
+
 void NodeCompute::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
   world_.in_process_after(node_, {}, [this, owner, evaluate](Process& process) {
     process.driver().deliver(

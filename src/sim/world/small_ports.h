@@ -23,6 +23,7 @@ class NodeCompute final : public host::Compute {
  public:
   NodeCompute(World& world, Node& node) : world_(world), node_(node) {}
   void freeze(pb::Role owner, const roles::FreezeRequests& freeze) override;
+  void read_appended(pb::Role owner, const roles::ReadAppended& read) override;
   void evaluate(pb::Role owner, const roles::Evaluate& evaluate) override;
 
  private:

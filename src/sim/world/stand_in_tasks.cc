@@ -77,7 +77,8 @@ eval::Scoring choice_scoring() {
 }
 
 Result<std::shared_ptr<const roles::FrozenTasks>> bundled_tasks(const pb::JobRequest& request) {
-  if (kind_of(request) != eval::Kind::kLoglikelihood) return stand_in_tasks(request);
+  if (kind_of(request) != eval::Kind::kLoglikelihood || request.is_open())
+    return stand_in_tasks(request);
   auto tasks = std::make_shared<roles::FrozenTasks>();
   eval::TaskOptions options;
   if (request.has_limit()) options.limit = request.limit();
@@ -91,6 +92,10 @@ Result<std::shared_ptr<const roles::FrozenTasks>> bundled_tasks(const pb::JobReq
 
 Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRequest& request) {
   auto tasks = std::make_shared<roles::FrozenTasks>();
+  if (request.is_open()) {
+    tasks->push_back({.task = request.tasks(0), .scoring = {.output = eval::Output::kUnscored}});
+    return tasks;
+  }
   for (const std::string& name : request.tasks()) {
     MUSTER_TRY(const eval::Task* task, eval::find_task(name));
     const eval::Kind kind = tasks->empty() ? kind_of(request) : eval::Kind::kLoglikelihood;

@@ -17,6 +17,7 @@
 #include "sim/world/lines.h"
 #include "sim/world/record_entries.h"
 #include "sim/world/stand_in_model.h"
+#include "sim/world/stand_in_pages.h"
 #include "wire/release.h"
 
 namespace muster::sim {
@@ -50,6 +51,9 @@ constexpr char kSwapsChoices[] = "swaps choices";
 constexpr char kEchoesDrafts[] = "echoes drafts";
 // The lie of a machine that generates text which only some honest machines accept.
 constexpr char kWritesAtTheEdge[] = "writes at the edge";
+
+// Every engine refuses a request with this context.
+constexpr char kImpossiblePrompt[] = "impossible";
 
 // How a node's disk behaves.
 struct DiskTraits {
@@ -146,6 +150,7 @@ class World {
                                               .pool_secret = kPoolSecret};
   Duration freezing{};              // Building a job's requests takes up to so much.
   roles::ReusableAnswers reusable;  // What every job finds from earlier ones.
+  StandInPages pages;
   // Each role is looked through after each step (it costs time).
   bool roles_are_checked = false;
   // Whoever measures what processes cost: gets each of their steps, and does it.
