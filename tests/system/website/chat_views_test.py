@@ -29,7 +29,7 @@ class ChatViews(PagesTest):
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=CHILD)
         scored = self.job("--repeats", "2", "--system_instruction=-It's\n$HOME", "-so", self.path("out"))
         thinking = ("--model_args", 'enable_thinking=True,think_end_token=</think>,chat_template_args={"a":1,"b":2}')
-        chat = ("--apply_chat_template", "--fewshot_as_multiturn=false")
+        chat = ("--apply_chat_template", "--fewshot_as_multiturn=false", "--score_locally")
         reported = self.job("--repeats", "3", "--seed", "5", *chat, *thinking)
         self.open_website()
 
