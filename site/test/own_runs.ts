@@ -8,7 +8,7 @@ import { axe, launch, open, overflow, settled } from './browser.ts';
 const [mode, link, name, text] = process.argv.slice(2) as [string, string, string, string];
 const browser = await launch();
 const { page, complaints, foreign } = await open(browser, mode === 'view' ? link : new URL(link).origin, '', { width: 1280, height: 900, dark: false });
-page.setDefaultTimeout(60_000);
+page.setDefaultTimeout(30_000);
 const press = (label: string) => page.getByRole('button', { name: label, exact: true }).click();
 
 async function check_page(): Promise<void> {

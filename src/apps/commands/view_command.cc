@@ -1,4 +1,6 @@
 // The command view: the website on the runs that --local and --slurm have kept.
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -93,7 +95,8 @@ Result<std::unique_ptr<web::Website>> open_view(const std::optional<cli::RunSour
     no_machines.set_version(MUSTER_VERSION);
     return no_machines;
   };
-  if (source) {
+  const bool is_writable = ::access(cli::kept_runs_file().c_str(), W_OK) == 0;
+  if (source && is_writable) {
     options.acts.change_job = [access = source->access()](const pb::ChangeJob& change) {
       return client::PoolClient(access).change_job(change);
     };

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <soci/sqlite3/soci-sqlite3.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
@@ -27,6 +28,17 @@ void make_private(int folder, const Path& file) {
       ::openat(folder, file.filename().c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
 }
 
+// SQLite cannot read a WAL database without creating its log, unless it is told that the file never
+// changes. That is assumed only of a store of kept runs, which has the marker FILE.used. A pool's
+// database may be written by a server that starts later.
+bool is_frozen_store(const Path& file) {
+  const auto has_beside = [&](const char* suffix) {
+    return ::access((file.string() + suffix).c_str(), F_OK) == 0;
+  };
+  return has_beside(".used") && !has_beside("-wal") &&
+         ::access(file.parent_path().c_str(), W_OK) != 0;
+}
+
 }  // namespace
 
 Status SqliteConnection::open() {
@@ -38,8 +50,11 @@ Status SqliteConnection::open() {
   }
   make_private(folder.fd, file_);
   try {
-    sql_.open(soci::sqlite3, "dbname=/proc/self/fd/" + std::to_string(folder.fd) + "/" +
-                                 file_.filename().string() + " timeout=5");
+    const std::string name =
+        "/proc/self/fd/" + std::to_string(folder.fd) + "/" + file_.filename().string();
+    const bool is_frozen = is_frozen_store(file_);
+    sql_.open(soci::sqlite3,
+              "dbname=" + (is_frozen ? "file:" + name + "?immutable=1" : name) + " timeout=5");
     // A removed run's texts are overwritten, and its space can be returned. The second setting must
     // precede a new file's first write, and would take the write lock of any other file.
     sql_ << "PRAGMA secure_delete = ON";
