@@ -1,6 +1,7 @@
 // status, jobs, cancel, why, pardon: one question to the pool each.
 #include <algorithm>
 #include <cstdio>
+#include <optional>
 
 #include "base/json.h"
 #include "base/printable.h"
@@ -19,6 +20,7 @@
 #include "wire/bounds.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
@@ -53,12 +55,16 @@ std::string items_of(const pb::JobRow& row) {
 struct MainScore {
   std::string task;
   pb::Metric metric;
+  std::optional<pb::Metric> by_scorer{};  // muster_acc, if it is not the main metric.
 };
 
 std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
   std::vector<MainScore> scores;
   for (const pb::TaskResult& task : wire::outermost_scores(row.result())) {
-    if (const pb::Metric* main = wire::main_metric(task)) scores.push_back({task.task(), *main});
+    const pb::Metric *main = wire::main_metric(task), *other = wire::scorer_metric(task.metrics());
+    if (main == nullptr) continue;
+    scores.push_back({task.task(), *main});
+    if (other != nullptr && other != main) scores.back().by_scorer = *other;
   }
   return scores;
 }
@@ -72,14 +78,17 @@ std::string scores_cell(const pb::JobRow& row) {
     const bool is_whole_job = scores[i].task == joined_tasks(wire::selection_of(row.request()));
     cell += (i == 0 ? "" : ", ") + (is_whole_job ? "" : scores[i].task + " ") +
             wire::to_words(scores[i].metric);
+    if (scores[i].by_scorer) cell += " and " + wire::to_words(*scores[i].by_scorer);
   }
   return scores.size() > kMaxShownScores ? cell + ", ..." : cell;
 }
 
 Json scores_json(const pb::JobRow& row) {
   Json scores = Json::array();
-  for (const auto& [task, metric] : main_scores_of(row))
+  for (const auto& [task, metric, by_scorer] : main_scores_of(row)) {
     scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
+    if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
+  }
   return scores;
 }
 
