@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <future>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -85,8 +86,10 @@ void print_closing_notes() {
     std::fprintf(stderr, "muster: %s\n", printable(warning, 4000).c_str());
 }
 
-Status submit_to_own_pool(LocalPool::Options options, const LocalRunTarget& target,
-                          const std::string& input_digest, const std::function<Status()>& submit) {
+Status submit_to_own_pool(LocalPool::Options options,
+                          const std::function<std::string()>& find_setup,
+                          const LocalRunTarget& target, const std::string& input_digest,
+                          const std::function<Status()>& submit) {
   const std::string proxy = target.server.proxy;
   if (!proxy.empty()) options.node_flags = {"--proxy=" + proxy};
   if (!keeps_nothing()) options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
@@ -96,7 +99,11 @@ Status submit_to_own_pool(LocalPool::Options options, const LocalRunTarget& targ
                                   uses_slurm ? LocalRunFolder::Place::kStateHome
                                              : LocalRunFolder::Place::kAnywhere));
   options.folder = folder.path();
+  // It starts Python to find the engines, which takes as long as the pool's start.
+  auto setup = std::async(std::launch::async,
+                          [&] { return keeps_nothing() ? std::string() : find_setup(); });
   MUSTER_TRY(auto pool, LocalPool::start(std::move(options)));
+  own_pool.setup = setup.get();
   if (uses_slurm || !target.prepares_each_job) MUSTER_TRY_STATUS(pool->wait_for_worker());
   adapt_to_own_pool(target);
   target.server = pool->address();
@@ -119,8 +126,8 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
                              .variables = {{"MUSTER_PRIORITY", "normal"}}};
   options.variables.insert(device.variables.begin(), device.variables.end());
   own_pool.kind = kLocalKind;
-  if (!keeps_nothing()) own_pool.setup = local_setup(device);
-  return submit_to_own_pool(std::move(options), target, input_digest, submit);
+  const auto find_setup = [&] { return local_setup(device); };
+  return submit_to_own_pool(std::move(options), find_setup, target, input_digest, submit);
 }
 
 // A server without a worker also attaches to a run whose scores it would otherwise correct.
@@ -238,8 +245,8 @@ Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& ta
     device = given.mapped().substr(0, given.mapped().find(':'));
     options.worker_flags.push_back("--device=" + device);
   }
-  if (!keeps_nothing()) own_pool.setup = slurm_setup(device, slurm.sbatch_args);
-  return submit_to_own_pool(std::move(options), target, "", submit);
+  const auto find_setup = [&] { return slurm_setup(device, slurm.sbatch_args); };
+  return submit_to_own_pool(std::move(options), find_setup, target, "", submit);
 }
 
 std::vector<std::string> flags_for_own_pool() {

@@ -31,7 +31,8 @@ class KeptRuns(PoolTest):
         os.symlink(ENGINE, self.path("engine", "info"))
         self.environment |= self.engine.env | {"TMPDIR": self.path("tmp")}
         self.store = Path(self.path("state", "muster", "runs", "runs.db"))
-        rows = [{"context": f"{'early' if n < 3 else 'late'} {n}?", "choices": ["a", "b"], "gold": n % 2} for n in range(6)]
+        words = ["early"] * 3 + ["late"] * 3
+        rows = [{"context": f"{word} {n}?", "choices": ["a", "b"], "gold": n % 2} for n, word in enumerate(words)]
         Path(self.path("quiz.jsonl")).write_text("".join(json.dumps(row) + "\n" for row in rows))
         self.job = ("--local", "--llm_name", NEOX, "--tasks", self.path("quiz.jsonl"))
 
@@ -94,7 +95,8 @@ class KeptRuns(PoolTest):
         item = {"task": "t", "doc_id": 0, "requests": [{"kind": "loglikelihood", "context": "a", "continuation": " b"}]}
         asked = self.succeeds("ask", "--local", "--json", "--llm_name", NEOX, typed=json.dumps(item))
         job = json.loads(asked.stdout.splitlines()[0])["job"]
-        self.succeeds("report", "--local", job, typed=json.dumps({"metrics": [{"task": "t", "metric": "own", "value": 0.25}]}))
+        report = {"metrics": [{"task": "t", "metric": "own", "value": 0.25}]}
+        self.succeeds("report", "--local", job, typed=json.dumps(report))
         self.assertIn("0.25", self.query("SELECT report FROM reports")[0][0])
 
     def test_no_keep_neither_writes_nor_reads(self) -> None:

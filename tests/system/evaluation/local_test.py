@@ -41,7 +41,8 @@ class Local(PoolTest):
         self.assertEqual(table, other_table)
         self.assertIn("the result was not cross-checked", notes)
         self.assert_nothing_runs()
-        self.assertEqual((self.folders(), sorted(os.listdir(self.path("state", "muster")))), ([], ["local-runs", "runs"]))
+        self.assertEqual(self.folders(), [])
+        self.assertCountEqual(os.listdir(self.path("state", "muster")), ["local-runs", "runs"])
 
     def test_a_sweep_with_a_failed_model_also_says_that_nothing_was_cross_checked(self):
         models = f"{NEOX},{self.path('missing')}"
@@ -50,9 +51,9 @@ class Local(PoolTest):
         self.assertEqual(done.stderr.count("the result was not cross-checked"), 1)
 
     def test_a_model_that_this_machine_cannot_run_fails_each_time(self):
-        job = ("--local", "--model_args", f"pretrained={NEOX},max_length=64", "--tasks", "tinyMMLU")
+        job = ("--local", "--no_keep", "--model_args", f"pretrained={NEOX},max_length=64", "--tasks", "tinyMMLU")
         for _ in range(2):  # The second server finds the first one's state, and accepts the job.
-            self.assert_fails(self.muster("run", *job, "--no_keep", env={"MUSTER_TRANSFORMERS_ENGINE": ""}), 78, "transformers")
+            self.assert_fails(self.muster("run", *job, env={"MUSTER_TRANSFORMERS_ENGINE": ""}), 78, "transformers")
 
     def test_an_interrupted_run_leaves_no_process_and_resumes(self):
         first = self.begin_run("--local", "--device", "cpu", *LONG_JOB)
@@ -120,7 +121,8 @@ class Local(PoolTest):
             done = self.muster("run", "--local", *SHORT_JOB, *flags, env={"CUDA_VISIBLE_DEVICES": "3"})
             self.assert_fails(done, 2, message)
         Path(self.path("file")).touch()
-        done = self.muster("run", "--local", *SHORT_JOB, env=dict.fromkeys(("XDG_STATE_HOME", "TMPDIR"), self.path("file")))
+        nowhere = {"XDG_STATE_HOME": self.path("file"), "TMPDIR": self.path("file")}
+        done = self.muster("run", "--local", *SHORT_JOB, env=nowhere)
         self.assert_fails(done, 74, "set XDG_STATE_HOME")
 
 
