@@ -30,7 +30,7 @@ def operations():
         description = json.load(file)
     for path, methods in description["paths"].items():
         for method, operation in methods.items():
-            if path != "/events":
+            if path not in ("/events", "/tasks/lm-eval"):  # The second finds "secret" in a task's name.
                 shared = description["components"]["parameters"]
                 listed = [
                     shared.get(one.get("$ref", "").split("/")[-1], one) for one in operation.get("parameters", [])
