@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "base/printable.h"
+#include "base/cause.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/job_output.h"
 #include "cli/local/local_run.h"
@@ -62,7 +62,7 @@ class StreamPrinter {
     if (wire::is_over(row.state())) return;
     Json line = progress_line(row);
     line["job"] = row.job();
-    line["cause"] = row.reason().empty() ? "" : row.cause();
+    line["cause"] = row.cause() == to_string(Cause::kNone) ? "" : row.cause();
     if (line != last_progress_) print(line);
     last_progress_ = std::move(line);
   }

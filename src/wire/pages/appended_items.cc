@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "wire/job_limits.h"
 #include "wire/pages/page_item.h"
 
 namespace muster::wire {
@@ -129,20 +128,15 @@ size_t appended_item_count(const pb::JobRow& run) {
   return items;
 }
 
-size_t AppendedItems::size() const {
-  const std::lock_guard lock(mutex_);
-  return entries_.size();
-}
-
 pb::PageItem AppendedItems::shortened(pb::PageItem item) const {
   if (!item.has_parent() || item.requests().empty()) return item;
-  const std::lock_guard lock(mutex_);
-  const pb::PageItem& stored_parent = entries_.at(item.parent()).item;
+  MUSTER_CHECK(item.parent() < size_);
+  const pb::PageItem& stored_parent = entries_[item.parent()]->item;
   size_t ancestors = 1;
   for (const pb::PageItem* next = &stored_parent;
        next->shared_context_bytes() > 0 || next->shared_messages_bytes() > 0; ++ancestors) {
     if (!next->has_parent()) break;
-    next = &entries_[next->parent()].item;
+    next = &entries_[next->parent()]->item;
   }
   if (ancestors > kMaxSharingAncestors) return item;
   const pb::PageItem parent = whole(stored_parent, item.parent(), eval::Detail::kAll).value();
@@ -160,16 +154,15 @@ AppendedItems::Entry AppendedItems::next_entry(const pb::PageItem& stored) const
               .held_bytes = held_bytes_of(stored),
               .whole_bytes = stored.ByteSizeLong() + stored.shared_context_bytes() +
                              stored.shared_messages_bytes()};
-  if (entries_.empty()) return entry;
-  entry.held_bytes += entries_.back().held_bytes;
-  entry.whole_bytes += entries_.back().whole_bytes;
+  if (size_ == 0) return entry;
+  entry.held_bytes += entries_[size_ - 1]->held_bytes;
+  entry.whole_bytes += entries_[size_ - 1]->whole_bytes;
   return entry;
 }
 
 bool AppendedItems::has_room_for(const pb::PageItem& stored) const {
-  const std::lock_guard lock(mutex_);
   const Entry entry = next_entry(stored);
-  return entries_.size() < kMaxOpenJobItems && entry.held_bytes <= kMaxOpenJobBytes &&
+  return size_ < kMaxOpenJobItems && entry.held_bytes <= kMaxOpenJobBytes &&
          entry.whole_bytes <= kMaxJobBytes;
 }
 
@@ -180,32 +173,27 @@ Status AppendedItems::add(const pb::PageItem& stored) {
   MUSTER_TRY_STATUS(check_whole_item(checked, index));
   if (const auto decoded = from_page_item(checked); !decoded)
     return fail(malformed_appended(index, decoded.error().message));
-  const std::lock_guard lock(mutex_);
   Entry entry = next_entry(stored);
   entry.item = stored;
-  entries_.push_back(std::move(entry));
+  entries_[size_++] = std::make_unique<const Entry>(std::move(entry));
   return {};
 }
 
 void AppendedItems::truncate(size_t size) {
-  const std::lock_guard lock(mutex_);
-  if (size < entries_.size()) entries_.resize(size);
+  while (size_ > size) entries_[--size_].reset();
 }
 
 eval::Item AppendedItems::read(size_t index, eval::Detail detail) const {
-  std::unique_lock lock(mutex_);
-  MUSTER_CHECK(index < entries_.size());
+  MUSTER_CHECK(index < entries_.size() && entries_[index] != nullptr);
   // add() has done the same with this item, so neither step can fail.
-  const pb::PageItem item = whole(entries_[index].item, index, detail).value();
-  lock.unlock();
+  const pb::PageItem item = whole(entries_[index]->item, index, detail).value();
   return from_page_item(item).value();
 }
 
 Result<pb::PageItem> AppendedItems::whole(const pb::PageItem& stored, size_t index,
                                           eval::Detail detail) const {
-  const std::lock_guard lock(mutex_);
   return whole_item(stored, index, detail,
-                    [this](size_t earlier) { return &entries_[earlier].item; });
+                    [this](size_t earlier) { return &entries_[earlier]->item; });
 }
 
 AppendedReader::AppendedReader(const pb::JobRow& run, PageReader read) : read_(std::move(read)) {

@@ -1,13 +1,13 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <map>
-#include <mutex>
+#include <memory>
 #include <vector>
 
 #include "base/result.h"
 #include "eval/item_list.h"
+#include "wire/job_limits.h"
 #include "wire/pages/page_parts.h"
 #include "wire/pb.h"
 
@@ -23,11 +23,11 @@ pb::PageRef to_page_ref(const pb::AppendedPage& page);
 pb::AppendedPage to_appended_page(const pb::PageRef& ref);
 size_t appended_item_count(const pb::JobRow& run);
 
-// All items of one open job, in memory and in their stored form. One thread may change the list
-// while others read it.
+// All items of one open job, in memory and in their stored form. Items never move, so other threads
+// may read() existing items while one thread uses the other methods.
 class AppendedItems {
  public:
-  [[nodiscard]] size_t size() const;
+  [[nodiscard]] size_t size() const { return size_; }
 
   // The stored form of a whole item that is to be added next. Its parent, if any, is below size().
   [[nodiscard]] pb::PageItem shortened(pb::PageItem item) const;
@@ -51,8 +51,8 @@ class AppendedItems {
   [[nodiscard]] Result<pb::PageItem> whole(const pb::PageItem& stored, size_t index,
                                            eval::Detail detail) const;
 
-  mutable std::recursive_mutex mutex_;
-  std::deque<Entry> entries_;
+  std::vector<std::unique_ptr<const Entry>> entries_{kMaxOpenJobItems};  // Null from `size_` on.
+  size_t size_ = 0;
 };
 
 // Reads single items of an open run from its pages. It keeps about 32 MiB of recent pages, and one
