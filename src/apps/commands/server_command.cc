@@ -63,12 +63,13 @@ std::string is_machine_id(const std::string& text) {
 // nobody.
 struct Pool {
   identity::Authority authority;
+  std::unique_ptr<io::RunStore> kept_runs;  // May be null. The database uses it.
   std::unique_ptr<io::ServerDatabase> database;
 };
 Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
                        const std::optional<identity::PoolKey>& key, host::Inbox& inbox,
                        const io::ServerDatabase::Listener& listener,
-                       io::EndedRunStore* ended_runs) {
+                       const KeptRunFlags& kept_run_flags) {
   long long schema = 0;
   MUSTER_TRY(auto authority,
              io::open_authority(address, folder, key, io::unix_ms_now() / 1000, &schema));
@@ -76,9 +77,10 @@ Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
     spdlog::info("migrated the database from schema {} to {}; older servers can no longer open it",
                  schema, io::kSchema);
   }
-  MUSTER_TRY(auto database,
-             io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now(), ended_runs));
-  return Pool{std::move(authority), std::move(database)};
+  MUSTER_TRY(auto kept_runs, kept_run_flags.open(folder, address));
+  MUSTER_TRY(auto database, io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now(),
+                                                     kept_runs.get()));
+  return Pool{std::move(authority), std::move(kept_runs), std::move(database)};
 }
 
 // Whose jobs those are that were submitted with the token in --token_dir.
@@ -226,13 +228,12 @@ Status serve_pool(const ServerOptions& options) {
       .news = [](const std::string& news) { spdlog::warn(news); },
       .unused_weights =
           [&](const auto& keys) { weights.discard(keys, io::WeightStore::Clock::now()); }};
-  MUSTER_TRY(const auto kept_runs, options.kept_runs.open(daemon->folder(), address_of_database));
   MUSTER_TRY(const auto opened, wait_for_database<Pool>(signal, [&] {
                return open_pool(address_of_database, daemon->folder(), key, loop, listener,
-                                kept_runs.get());
+                                options.kept_runs);
              }));
   if (!opened) return {};
-  const auto& [authority, database] = *opened;
+  const auto& [authority, kept_runs, database] = *opened;
   MUSTER_TRY_STATUS(options.state.leave_address(daemon->folder()));
   spdlog::info("the pool's state is in {}", address_of_database.text());
   warn_of_clock(*database);
