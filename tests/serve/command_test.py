@@ -154,9 +154,7 @@ class Harness(ServeTest):
         self.assertEqual((served.wait(120), served.printed), (0, ["waiting", '"Bye"']), served.lines)
 
 
-class OwnPool(ServeTest):
-    """With the real `muster ask` and the native engine."""
-
+class Local(ServeTest):
     def test_local_models_share_one_pool_and_their_runs_are_kept(self) -> None:
         models = [self.model, self.pool.model("judge")]
         harness = ["sh", "-c", '"$@"; exit 3', "sh", sys.executable, "-c", CLIENT, "chat", "A", "judge", "B"]
@@ -164,12 +162,15 @@ class OwnPool(ServeTest):
         self.assertEqual(runs[0].wait(300), 3, runs[0].lines)
         self.assertEqual((runs[0].count("1 reply, 0 reused"), runs[0].count("can read all prompts")), (2, 0))
         self.assert_nothing_is_left()
-        self.assertEqual(self.pool.muster("jobs", "--local").stdout.count("trial"), 2)
+        jobs = self.pool.muster("jobs", "--local").stdout
+        self.assertEqual((jobs.count("trial/chat"), jobs.count("trial/judge")), (1, 1), jobs)
 
         runs.append(self.pool.serve(models, "--local", "--", *harness))
         self.assertEqual((runs[1].wait(300), runs[1].count("1 reply, 1 reused")), (3, 2), runs[1].lines)
         self.assertEqual(runs[1].printed, runs[0].printed)
 
+
+class Slurm(ServeTest):
     def test_no_slurm_job_is_left(self) -> None:
         self.pool.environment |= stand_in.install(self.pool.path("slurm"))
         flags = ["--slurm", "2", "--slurm_address", "127.0.0.1", "--sbatch_arg=--cpus-per-task=2", "--"]

@@ -7,7 +7,19 @@ from pathlib import Path
 
 from tests.serve.script import say
 from tests.serve.support import ENDPOINT, ServePool
-from tests.support.programs import ROOT
+
+# The command `lm_eval` would first spend most of a minute on listing its tasks and importing PyTorch.
+LM_EVAL = """
+import json, os, sys
+from muster.tasks import process
+process.prepare()
+import lm_eval, lm_eval.tasks
+url = os.environ["OPENAI_BASE_URL"] + "/chat/completions"
+results = lm_eval.simple_evaluate(
+    "local-chat-completions", {"model": "chat", "base_url": url, "num_concurrent": 4}, [json.loads(sys.argv[1])],
+    task_manager=lm_eval.tasks.TaskManager(include_defaults=False), apply_chat_template=True)
+print(results["results"]["words"]["exact_match,none"])
+"""
 
 
 class Harnesses(unittest.TestCase):
@@ -70,15 +82,9 @@ class Harnesses(unittest.TestCase):
             "generation_kwargs": {"until": ["\n\n"], "do_sample": False},
             "metric_list": [{"metric": "exact_match"}],
         }
-        Path(self.pool.path("words.yaml")).write_text(json.dumps(task))
-        lm_eval = [str(Path(ENDPOINT).with_name("python")), "-m", "lm_eval", "--model", "local-chat-completions"]
-        lm_eval += ["--apply_chat_template", "--tasks", self.pool.path("words.yaml"), "-o", self.pool.path("results")]
-        script = '"$@" --model_args model=chat,num_concurrent=4,base_url="$OPENAI_BASE_URL/chat/completions"'
-        env = {"XDG_CACHE_HOME": str(ROOT / "build/cache")}
-        served = self.pool.serve([self.pool.model()], "--", "sh", "-c", script, "sh", *lm_eval, env=env)
-        self.assertEqual(served.wait(600), 0, served.lines)
-        (file,) = Path(self.pool.path("results")).rglob("results_*.json")
-        self.assertEqual(json.loads(file.read_text())["results"]["words"]["exact_match,none"], 0.75)
+        python = str(Path(ENDPOINT).with_name("python"))
+        served = self.pool.serve([self.pool.model()], "--", python, "-c", LM_EVAL, json.dumps(task))
+        self.assertEqual((served.wait(600), served.printed[-1:]), (0, ["0.75"]), served.lines)
 
 
 if __name__ == "__main__":

@@ -26,7 +26,9 @@ class Api(unittest.TestCase):
         cls.addClassCleanup(cls.pool.close)
         cls.pool.use_stand_in_for_ask()
         models = [cls.pool.model(form, form) for form in FORMATS]
-        Path(models[-1], "generation_config.json").write_text('{"temperature": 0.6, "top_k": 20, "max_tokens": 500}')
+        Path(models[-1], "generation_config.json").write_text(
+            '{"temperature": 0.6, "top_k": 20, "max_new_tokens": 500}'
+        )
         cls.served = cls.pool.serve(models, "--gen_kwargs", "top_k=7,top_p=0.9", "--seed", "5").ready()
         cls.addClassCleanup(cls.served.stop)
         cls.client = openai.OpenAI(base_url=cls.served.url, api_key=cls.served.key, max_retries=0)

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import select
 import sqlite3
 import threading
 import unittest
@@ -73,6 +74,22 @@ class Scripted(PoolTest):
         served.stop()
         self.assertEqual((len(self.pool.recorded("work")), self.jobs()[0]["total"]), (2, 1))
 
+    def test_a_reply_that_only_a_lender_gave_is_held(self) -> None:
+        self.pool.start_scripted(0)
+
+        def token(owner: str, role: str) -> dict[str, str]:
+            created = self.pool.muster("token", "create", "--owner", owner, "--role", role, "--json")
+            return {"MUSTER_TOKEN": json.loads(created.stdout)["word"]}
+
+        self.pool.start("worker", *self.pool.scripted_flags, env=token("lender", "worker"))
+        served = self.pool.serve([self.pool.model()], "--quorum_wait", "0.1", env=token("user", "researcher")).ready()
+        connection = served.send(CHAT, {"messages": [user(say("rm -r data"))]})
+        served.wait_for("chat: .*held")
+        self.assertEqual(select.select([connection.sock], [], [], 0)[0], [])
+        self.pool.start("worker", *self.pool.scripted_flags, env=token("another", "worker"))
+        self.assertEqual(reply_of(connection).text, "rm -r data")
+        self.assertEqual((served.stop(), served.count("fewest votes: 2")), (130, 1), served.lines)
+
     def test_a_model_and_a_judge_keep_their_workers(self) -> None:
         self.pool.start_scripted(4)
         models = [self.pool.model(), self.pool.model("judge")]
@@ -102,7 +119,7 @@ class Scripted(PoolTest):
         self.assertEqual(reply_of(connection).text, "Read.")
 
 
-class Native(PoolTest):
+class Cache(PoolTest):
     def test_conversations_reuse_the_cache(self) -> None:
         self.pool.start_native(4)
         served = self.pool.serve([self.pool.model()]).ready()
@@ -117,6 +134,8 @@ class Native(PoolTest):
         eventually(lambda: computed() - before > 1.8 * distinct, "two machines have not computed each token")
         self.assertLessEqual(computed() - before, 2.4 * distinct)
 
+
+class Faults(PoolTest):
     def test_killing_a_worker_the_coordinator_and_the_server_changes_no_text(self) -> None:
         self.pool.reuse = False
         self.pool.start_native(3)

@@ -21,7 +21,7 @@ from tests.support.byte_model import END_TOKEN
 
 _CUE = re.compile(
     r"SAY\((?P<say>\w*)\)|LENGTH\((?P<length>\d+)\)|Add (?P<x>\d+) and (?P<y>\d+)|"
-    r"<tool_response>(?P<result>\w*)|(?P<grade>GRADE:)"
+    r"<tool_response>(?P<result>\d+)|(?P<grade>GRADE:)"
 )
 
 

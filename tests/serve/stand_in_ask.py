@@ -5,6 +5,7 @@ import os
 import sys
 import threading
 import time
+from pathlib import Path
 from typing import Any
 
 from tests.serve import script
@@ -43,7 +44,7 @@ def main() -> None:
         print(f"muster: there is no model {model}", file=sys.stderr)
         sys.exit(78)
     settings = os.path.join(model, "generation_config.json")
-    generation = json.loads(open(settings).read()) if os.path.exists(settings) else {}
+    generation = json.loads(Path(settings).read_text()) if os.path.exists(settings) else {}
     pin = {"name": os.path.basename(model), "commit": "0" * 64, "path": model, "generation": generation}
     emit(type="accepted", job="0123456789abcdef", run=1, page="https://pool.example/jobs/0123456789abcdef", model=pin)
     held: list[tuple[int, dict[str, Any]]] = []

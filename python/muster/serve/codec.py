@@ -50,6 +50,8 @@ class Codec:
         self._tokenizer = tokenizer = self._files.tokenizer
         # The pool applies the model's other settings itself, but its fallbacks for these are those of transformers.
         own = {name: value for name, value in pin["generation"].items() if name in _DEFAULTS and value is not None}
+        if limit := self._files.max_new_tokens():
+            own["max_tokens"] = limit
         self._defaults = _DEFAULTS | own | settings.defaults
         self._template, self._tool_template = (self._files.chat_template(with_tools) for with_tools in (False, True))
         self._enables_thinking = settings.template_arguments.get("enable_thinking")

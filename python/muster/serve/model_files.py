@@ -1,6 +1,5 @@
 """Loads the tokenizer and the chat templates of the model that the pool has pinned."""
 
-import os
 from typing import Any
 
 from muster.serve.errors import FatalError
@@ -21,9 +20,9 @@ class ModelFiles:
     def __init__(self, settings: ModelSettings, pin: Json) -> None:
         self._settings = settings
         self._add_bos_token = pin.get("add_bos_token")
-        model = _source(pin, settings.name, settings.revision, pin.get("subfolder") or "", pin.get("gguf_file") or "")
+        model = _source(pin, pin.get("subfolder") or "", pin.get("gguf_file") or "")
         self._model = TokenizerSource() if model.gguf_file else model
-        self._source = _source(pin["tokenizer"], settings.tokenizer) if pin.get("tokenizer") else model
+        self._source = _source(pin["tokenizer"]) if pin.get("tokenizer") else model
         if model.gguf_file and not (pin.get("tokenizer") and pin.get("max_length")):
             raise FatalError(
                 "the endpoint does not read GGUF files; add the original model as tokenizer= and its context as "
@@ -40,6 +39,10 @@ class ModelFiles:
         name = "tool_use" if with_tools and isinstance(own, dict) and "tool_use" in own else ""
         request = Request(tokenizer=self._source, model=self._model, template_args=arguments, template_name=name)
         return ChatTemplate(request, self.tokenizer)
+
+    def max_new_tokens(self) -> int:
+        """The model's own limit for a text, or 0."""
+        return TokenizerFiles(self._model, hub_only=False).max_new_tokens() if self._model.name else 0
 
     def count_tokens(self, prompt: str) -> int:
         """By the engines' rule. They replace an empty prompt with one token."""
@@ -62,11 +65,8 @@ class ModelFiles:
         return int(stated) if 0 < stated < _UNLIMITED_TOKENS else _DEFAULT_CONTEXT_TOKENS
 
 
-def _source(part: Json, typed: str, revision: str = "", subfolder: str = "", gguf_file: str = "") -> TokenizerSource:
-    if not part.get("path"):
-        return TokenizerSource(part["name"], part["commit"], subfolder, gguf_file)
-    if os.path.isdir(part["path"]):
+def _source(part: Json, subfolder: str = "", gguf_file: str = "") -> TokenizerSource:
+    """A repository that --share_weights has sent has no commit. Its revision has just been downloaded."""
+    if part.get("path"):
         return TokenizerSource(part["path"], "", subfolder, gguf_file)
-    # --share_weights pins a Hub model like a directory, and has put it into the cache.
-    name, _, own_revision = typed.partition("@")
-    return TokenizerSource(name, own_revision or revision, subfolder, gguf_file)
+    return TokenizerSource(part["name"], part["commit"] or part["revision"] or "", subfolder, gguf_file)

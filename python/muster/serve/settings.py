@@ -11,8 +11,6 @@ Json = dict[str, Any]
 class ModelSettings:
     name: str  # As the user typed it.
     ask_arguments: list[str] = field(default_factory=list)  # Of `muster ask --stream`.
-    revision: str = ""  # From --model_args.
-    tokenizer: str = ""  # The same.
     response_template: str = "auto"
     defaults: Json = field(default_factory=dict)  # From --gen_kwargs and --seed, with the keys of `muster ask`.
     template_arguments: Json = field(default_factory=dict)

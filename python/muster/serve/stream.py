@@ -25,7 +25,7 @@ class AskStream(Listener):
         self._waiting: dict[int, asyncio.Future[Event]] = {}
         self._accepted = asyncio.Event()
         self._stopping = threading.Event()
-        self._last_reason = ""
+        self._reason = self._shown_kind = ""
         self._input: asyncio.WriteTransport | None = None
         self.ended: asyncio.Future[FatalError] = self._loop.create_future()  # Why the program has ended.
 
@@ -57,6 +57,7 @@ class AskStream(Listener):
         index = next(self._indices)
         self._waiting[index] = self._loop.create_future()
         self._input.write(json.dumps(item, ensure_ascii=False).encode(errors="replace") + b"\n")
+        self._show_reason()
         return index, self._waiting[index]
 
     def add_event(self, event: Event) -> None:
@@ -73,11 +74,16 @@ class AskStream(Listener):
             self.jobs.append(event)
             self._accepted.set()
         elif event["type"] == "progress":
-            # A reason may contain a countdown or a percentage.
-            reason = re.sub(r"\d+", "", event["reason"])
-            if reason and reason != self._last_reason:
-                say(f"{self._settings.name}: {event['reason']}")
-            self._last_reason = reason
+            self._reason = event["reason"]
+            self._show_reason()
+
+    def _show_reason(self) -> None:
+        """Says once why requests wait. A reason may contain a countdown or a percentage."""
+        kind = re.sub(r"\d+", "", self._reason)
+        if kind != self._shown_kind and (self._waiting or not kind):
+            self._shown_kind = kind
+            if kind:
+                say(f"{self._settings.name}: {self._reason}")
 
     def _run(self, input_fd: int) -> None:
         end = FatalError("", EXIT_FAILED)

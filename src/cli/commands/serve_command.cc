@@ -12,6 +12,7 @@
 #include "cli/flags/arguments.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/job_flags.h"
+#include "cli/jobs/named_runs.h"
 #include "cli/local/local_run.h"
 #include "cli/serve/endpoint_process.h"
 #include "cli/serve/endpoint_settings.h"
@@ -93,8 +94,12 @@ Result<Json> endpoint_settings(const ServeOptions& options,
   MUSTER_TRY(const Address listen, parse_address(options.listen));
   const std::vector<std::string> pool_flags = pool_flags_for_ask(options);
   Json settings = {{"host", listen.host}, {"port", listen.port}, {"has_lenders", !runs_locally()}};
-  for (const ServedModel& model : models) {
-    Json own = model.settings;
+  std::vector<std::string> typed;
+  for (const ServedModel& model : models) typed.push_back(model.run.model);
+  const std::vector<std::string> names = sweep_run_names(options.run.name, typed, 1);
+  for (size_t index = 0; index < models.size(); ++index) {
+    Json own = models[index].settings;
+    if (!names[index].empty()) own["ask_arguments"].push_back("--name=" + names[index]);
     for (const std::string& flag : pool_flags) own["ask_arguments"].push_back(flag);
     settings["models"].push_back(std::move(own));
   }
@@ -174,6 +179,7 @@ void add_serve_command(CLI::App& app, Commands& commands, client::HubDownload do
     add_job_flags(*command, options->run);
     add_share_flags(*command, options->share_weights, options->share);
   });
+  std::erase(options->job_flags, command->get_option("--name"));  // Each model has its own.
   options->server_flags =
       flags_declared_by(*command, [&] { add_server_flags(*command, options->server); });
   add_local_flag(*command);

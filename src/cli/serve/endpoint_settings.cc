@@ -102,8 +102,6 @@ Result<std::vector<ServedModel>> plan_served_models(const ServedModelFlags& flag
     MUSTER_TRY(const std::vector<std::string> arguments, model_flags_for_ask(model_flags, name));
     Json settings = {{"name", name},
                      {"ask_arguments", arguments},
-                     {"revision", args.revision},
-                     {"tokenizer", args.options.tokenizer().name()},
                      {"defaults", defaults},
                      {"think_end_token", args.think_end_token}};
     if (!formats.empty()) settings["response_template"] = formats[models.size() % formats.size()];
