@@ -26,7 +26,7 @@ def copy_run(store: Path, copies: int) -> None:
             if not {"job", "run"} <= set(columns):
                 continue
             rows = database.execute(f"SELECT * FROM {table}").fetchall()
-            insert = f"INSERT INTO {table} VALUES ({', '.join('?' * len(columns))})"
+            insert = f"INSERT OR IGNORE INTO {table} VALUES ({', '.join('?' * len(columns))})"
             for number in range(copies):
                 database.executemany(insert, ([with_id(cell, job, f"{number:016x}") for cell in row] for row in rows))
 

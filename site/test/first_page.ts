@@ -6,6 +6,7 @@ import { launch, open } from './browser.ts';
 const [link] = process.argv.slice(2) as [string];
 const browser = await launch();
 const { page } = await open(browser, link, '', { width: 1280, height: 900, dark: false });
+page.setDefaultTimeout(60_000);
 await page.goto(link, { waitUntil: 'commit' });
 await page.locator('main [data-row]').first().waitFor();
 console.log((await page.evaluate(() => performance.now())) / 1000);

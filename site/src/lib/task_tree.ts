@@ -1,4 +1,5 @@
 // Tasks and groups as an indented list.
+import { kBase } from './access/base.ts';
 import type { Schemas } from './api.ts';
 
 export interface TreeRow {
@@ -68,5 +69,5 @@ export function aggregated_names(rows: CatalogRow[]): Set<string> {
 // "mmlu, hellaswag" or "a, b, c and 9 more", of a job's tasks as its submitter named them.
 export function task_names(job: Pick<Schemas['JobRef'], 'tasks' | 'selection' | 'uploaded'> & { reported?: boolean }, most = 3): string {
   const names = job.selection ?? job.tasks, more = names.length - most;
-  return names.slice(0, most).join(', ') + (more > 0 ? ` and ${more} more` : '') + (job.reported ? ' (reported)' : job.uploaded ? ' (uploaded)' : '');
+  return names.slice(0, most).join(', ') + (more > 0 ? ` and ${more} more` : '') + (job.reported ? ' (reported)' : job.uploaded && kBase === '' ? ' (uploaded)' : '');
 }

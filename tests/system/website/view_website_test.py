@@ -77,7 +77,8 @@ class View(OwnRunsTest):
         status, headers, _ = request(link)
         self.assertEqual((status, headers["Referrer-Policy"], headers["Set-Cookie"]), (200, "no-referrer", None))
         sockets = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()]
-        self.assertIn((f"0100007F:{urlsplit(link).port:04X}", "0A"), [(one[1], one[3]) for one in sockets])  # Listening.
+        listening = [one[1] for one in sockets if one[3] == "0A"]
+        self.assertIn(f"0100007F:{urlsplit(link).port:04X}", listening)
 
     def test_two_views_of_runs_that_come_and_go(self):
         port = free_port()

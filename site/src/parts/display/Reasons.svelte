@@ -3,6 +3,7 @@
   import type { Schemas } from '../../lib/api.ts';
   import { short } from '../../lib/format.ts';
   import type { Part } from '../../lib/linked.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import Linked from './Linked.svelte';
   import When from './When.svelte';
   let { reasons, of_job = false, parts = (text: string) => [{ text }] }: { reasons: Schemas['Reason'][]; of_job?: boolean; parts?: (text: string) => Part[] } = $props();
@@ -14,7 +15,7 @@
       <span class="second"><When ms={reason.at_ms} how="local" /></span>
       <span>
         {#if !of_job && reason.job}<a href="/jobs/{reason.job}/{reason.run ?? ''}">job {short(reason.job)}</a>: {/if}
-        {#if of_job && reason.machine}<a href="/machines/{reason.machine}">machine {short(reason.machine)}</a>: {/if}
+        {#if of_job && reason.machine && !session.is_local}<a href="/machines/{reason.machine}">machine {short(reason.machine)}</a>: {/if}
         <Linked parts={parts(reason.text)} />{reason.times > 1 ? ` (${reason.times} times)` : ''}
       </span>
     </li>

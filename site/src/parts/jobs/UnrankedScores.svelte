@@ -2,6 +2,7 @@
   // The scores of a model's runs that the leaderboard leaves out: own files, reported, private and partial runs.
   import type { Schemas } from '../../lib/api.ts';
   import { counted, score } from '../../lib/format.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { run_path } from '../../lib/words.ts';
   import Underscored from '../display/Underscored.svelte';
   import When from '../display/When.svelte';
@@ -18,7 +19,7 @@
 {#if rows.length > 0}
   <section class="card stack tight" aria-labelledby="unranked-title">
     <h2 id="unranked-title">Scores that are not ranked</h2>
-    <p class="second small-text">These are from the latest runs. An uploaded task has the submitter’s own questions, whatever it is called. The pool has not checked reported scores.</p>
+    <p class="second small-text">These are from the latest runs.{#if !session.is_local}{' '}An uploaded task has the submitter’s own questions, whatever it is called. The pool has not checked reported scores.{/if}</p>
     <ul class="plain-list">
       {#each shows_all ? rows : rows.slice(0, kFirst) as { job, one }, index (index)}
         <li>
@@ -28,7 +29,7 @@
           </span>
           <span><bdi class="second small-text">{one.metric}</bdi>&nbsp;<strong>{score(one.value)}</strong></span>
           <span>{#if one.by_scorer}<bdi class="second small-text">{one.by_scorer.metric}</bdi>&nbsp;<strong>{score(one.by_scorer.value)}</strong>{/if}</span>
-          <span class="second small-text">{one.label}{#if job.ended_at_ms !== null}, <When ms={job.ended_at_ms} />{/if}</span>
+          <span class="second small-text">{session.is_local ? one.label.replace('uploaded', 'own questions') : one.label}{#if job.ended_at_ms !== null}, <When ms={job.ended_at_ms} />{/if}</span>
         </li>
       {/each}
     </ul>

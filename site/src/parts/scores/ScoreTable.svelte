@@ -3,6 +3,7 @@
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted, kNone, range, score } from '../../lib/format.ts';
   import { axis_of } from '../../lib/scale.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { board_path, is_of_scorer, is_share, metric, rank } from '../../lib/words.ts';
   import AxisLine from './AxisLine.svelte';
   import Definition from '../display/Definition.svelte';
@@ -21,7 +22,7 @@
     <tr>
       <th>Task</th><th class="wide"><abbr title="Number of few-shot examples">Shots</abbr></th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th>
       <th class="plot"><span class="visually-hidden">Confidence interval</span>{#if proportions.length > 0}<AxisLine {axis} most={5} />{/if}</th>
-      <th class="right wide"><Definition term="n" text="n" /></th><th class="right wide">Stderr</th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th>
+      <th class="right wide"><Definition term="n" text="n" /></th><th class="right wide">Stderr</th>{#if !session.is_local}<th class="wide"><Definition term="votes" text="Votes" /></th>{/if}<th><Definition term="rank" text="Rank" /></th>
     </tr>
   </thead>
   <tbody>
@@ -41,7 +42,7 @@
         </td>
         <td class="right wide">{count(value.n)}</td>
         <td class="right wide">{value.stderr === null ? 'N/A' : score(value.stderr)}</td>
-        <td class="wide">{value.votes} of {value.votes_wanted}{value.items_below > 0 ? ` on ${counted(value.items_below, 'item')}` : ''}</td>
+        {#if !session.is_local}<td class="wide">{value.votes} of {value.votes_wanted}{value.items_below > 0 ? ` on ${counted(value.items_below, 'item')}` : ''}</td>{/if}
         <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.provisional ? 'provisional' : value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
       </tr>
     {/each}
