@@ -127,7 +127,8 @@ Duration ItemFailures::wait_for(const Watched& watched) const {
   const auto is_believed = [this](const std::string& machine) {
     return situation_.machines.is_trusted_or_own(machine);
   };
-  if (items_.can_grow() && std::ranges::any_of(watched.objectors, is_believed)) return {};
+  const bool has_asked_all = items_.can_grow() && !situation_.owners.has_other_machines();
+  if (has_asked_all && std::ranges::any_of(watched.objectors, is_believed)) return {};
   return situation_.owners.wait_for_others(quorum_wait_);
 }
 

@@ -47,9 +47,7 @@ bool QuorumWaits::lacks_voter(Instant now, const Item& item) const {
   if (!item.is_open() || item.votes.size() == 0 || !s.holders(item).empty()) return false;
   if (s.machines.lent().empty() ? s.machines.others_may_come(now) : s.machines.may_return(now))
     return false;
-  return item.needed == 0 || std::ranges::none_of(s.machines.lent(), [&](const auto& entry) {
-           return s.machines.may_serve(entry.first) && may_vote(s, entry.first, item);
-         });
+  return item.needed == 0 || needs_another_machine(s, item);
 }
 
 bool QuorumWaits::has_trusted_or_own_vote(const Item& item) const {

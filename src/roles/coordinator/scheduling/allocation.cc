@@ -178,7 +178,11 @@ size_t machines_wanted(const Situation& s, Instant now) {
     wanted += lease.is_copy || is_young ? 0 : 1;
   }
   if (!s.items.can_grow()) return wanted;
-  return std::max({wanted, s.items.demand().redundancy(), s.machines.lent().size()});
+  const size_t lent = s.machines.lent().size();
+  const auto is_blocked = [&](uint32_t i) { return needs_another_machine(s, s.items[i]); };
+  if (wanted <= lent)
+    wanted = lent + (std::ranges::any_of(s.items.demand().wanting(), is_blocked) ? 1 : 0);
+  return std::max(wanted, s.items.demand().redundancy());
 }
 
 std::vector<std::string> released(const Situation& s, Instant now) {

@@ -67,8 +67,9 @@ class Allocator {
 // Whether a machine has, or may get, anything to do here.
 bool is_useful(const Situation& situation, const std::string& machine);
 // One machine for every vote that is still wanted, and one for each lease that an idle one could
-// copy; those that have been getting ready for long do not count. An open job keeps the machines
-// that it has, and wants one per vote before any request.
+// copy; those that have been getting ready for long do not count. An open job wants one per vote
+// before any request. It keeps the machines that it has, so it wants one more if none of them can
+// serve an item.
 size_t machines_wanted(const Situation& situation, Instant now);
 // Those that have voted on all that is left, cannot serve, or retire: others may have them. An open
 // job releases no machine for being idle.

@@ -3,6 +3,7 @@
 
 #include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/scheduling/leasing.h"
+#include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/bounds.h"
@@ -362,6 +363,67 @@ TEST_F(SamplesTest, TheSamplesOfADocumentStayTogether) {
     EXPECT_EQ(lease.items.front() / 8, lease.items.back() / 8);
   }
   EXPECT_EQ(leases.texts(), 24U);
+}
+
+class OpenTextLeasingTest : public TextLeasingTest {
+ protected:
+  OpenTextLeasingTest() : TextLeasingTest({.redundancy = 1, .items = 0, .is_open = true}) {}
+
+  void append(size_t count, std::optional<uint32_t> parent = {}) {
+    const eval::Request request{
+        std::string(300, 'x'), "", eval::Kind::kGenerate, {.max_tokens = 8}};
+    const std::vector<eval::Item> added(count, {.requests = {request}, .parent = parent});
+    items.append(std::make_shared<const eval::ItemList>(added));
+  }
+};
+
+TEST_F(OpenTextLeasingTest, NoTextWaitsForAMachineThatLoadsOrPauses) {
+  join("a1", 16);
+  join("b1", 16);
+  machines.back_off(now, "b1");
+  arrive({"c1"});
+  append(8);
+  grant();
+  EXPECT_EQ(held("a1").size(), 8U);
+}
+
+TEST_F(OpenTextLeasingTest, WaitsForNothingBeforeTheNextGrant) {
+  join("a1", 16);
+  append(1);
+  EXPECT_EQ(waiting_reason(situation(), false, false).text, "");
+  machines.back_off(now, "a1");
+  EXPECT_THAT(waiting_reason(situation(), false, false).text, testing::HasSubstr("pausing"));
+}
+
+TEST_F(OpenTextLeasingTest, TurnsFollowTheirParentUntilItsMachineIsFull) {
+  join("a1", 4);
+  append(1);
+  grant();
+  reply("a1", 0);
+  join("b1", 16);
+  append(3, 0);
+  grant();
+  EXPECT_EQ(held("a1").size(), 3U);
+  append(5, 0);
+  grant();
+  EXPECT_EQ(held("a1").size(), 4U);
+  EXPECT_EQ(held("b1").size(), 4U);
+}
+
+TEST_F(OpenTextLeasingTest, OneMachineDrainsForATextThatMustRunAlone) {
+  join("a1", 8);
+  join("b1", 8);
+  append(4);
+  grant();
+  append(3);
+  items.limit_batch(4, 1);
+  grant();
+  EXPECT_EQ(held("a1").size(), 2U);
+  EXPECT_EQ(held("b1").size(), 4U);
+  reply_to_oldest("a1", 2);
+  append(1);
+  grant();
+  EXPECT_EQ(held("a1"), Indices{4});
 }
 
 TEST(TokenRate, CoversTheLastTenSecondsWithoutTheLoad) {

@@ -61,6 +61,16 @@ bool awaits_queued_voter(const Situation& s) {
          });
 }
 
+// An open job has no lease between any two requests, and a report may precede the next grant.
+bool is_between_leases(const Situation& s) {
+  if (s.items.rules().classes.empty()) return false;
+  return s.items.demand().wanting().empty() ||
+         std::ranges::any_of(s.machines.lent(), [&](const auto& entry) {
+           return s.machines.may_work(entry.first) && entry.second.failures == 0 &&
+                  is_useful(s, entry.first);
+         });
+}
+
 }  // namespace
 
 bool is_stuck(const Situation& s, Instant now) {
@@ -137,7 +147,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
     return {"waiting for a machine of class " + s.items.rules().classes.back() +
             ", which is the reference class"};
   }
-  if (!s.leases.empty()) return {};
+  if (!s.leases.empty() || (s.items.can_grow() && !is_idle && is_between_leases(s))) return {};
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });
   if (some_cannot || is_idle) return {waiting_for_the_model(s)};

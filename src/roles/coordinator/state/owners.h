@@ -56,6 +56,8 @@ class Owners {
   [[nodiscard]] bool may_come(const std::string& owner) const {
     return others_.contains(owner) || may_return_.contains(owner);
   }
+  // The pool has a suitable machine that is not lent to the job.
+  [[nodiscard]] bool has_other_machines() const { return !others_.empty(); }
   // Votes must be of distinct owners, unless only machines of one can vote and none of another has.
   // That the server sees those of one does not tell: others may be on their way back.
   [[nodiscard]] bool must_be_distinct(const Items& items) const;

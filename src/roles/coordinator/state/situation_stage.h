@@ -22,6 +22,7 @@ struct StageSetting {
   uint32_t max_tokens = 0;  // Above 0, every item generates text.
   size_t prefixes = 1;      // Items whose indices differ by this number have the same context.
   size_t samples = 1;       // Items of each document.
+  bool is_open = false;     // Then `items` must be 0.
 };
 
 // For tests: a job to decide about, made by hand. Values are of class "A" unless a test says
@@ -42,7 +43,7 @@ class SituationStage : public testing::Test {
     }
     Rng rng(1);
     items.set_classes({"A"});
-    items.freeze(tasks, rng);
+    setting.is_open ? items.open_job(tasks->front(), key.job()) : items.freeze(tasks, rng);
     owners.on_vote(now);
   }
   ~SituationStage() override {

@@ -158,6 +158,12 @@ bool has_nobody(const Situation& s, const Item& item) {
          });
 }
 
+bool needs_another_machine(const Situation& s, const Item& item) {
+  return s.holders(item).empty() && std::ranges::none_of(s.machines.lent(), [&](const auto& entry) {
+           return s.machines.may_serve(entry.first) && may_vote(s, entry.first, item);
+         });
+}
+
 size_t count_voices(const Situation& s, const std::set<std::string>& machines) {
   const bool by_owner = s.owners.are_many() || s.owners.able().size() > 1;
   std::set<std::string> voices;

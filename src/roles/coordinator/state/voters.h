@@ -48,6 +48,9 @@ bool owners_are_exhausted(const Situation& situation, const Item& item);
 // Without an answer, and no machine that is lent now may try it; another may yet come.
 bool has_nobody(const Situation& situation, const Item& item);
 
+// The item is not leased, and no machine that is lent now could add a vote to it.
+bool needs_another_machine(const Situation& situation, const Item& item);
+
 // How many independent reports these machines give. Where the pool has several owners, the machines
 // of one count once, because they may share a fault.
 size_t count_voices(const Situation& situation, const std::set<std::string>& machines);
