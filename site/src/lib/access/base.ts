@@ -1,7 +1,7 @@
 // Under `muster view` the site is below /KEY. All other code uses paths from the root; the router and the API client add the base.
 
 // The server writes the base into index.html. A pool's website has none.
-export const kBase = typeof document === 'undefined' ? '' : (document.querySelector('meta[name=base]')?.getAttribute('content') ?? '/').slice(0, -1);
+export const kBase = typeof Document === 'undefined' ? '' : (document.querySelector('meta[name=base]')?.getAttribute('content') ?? '/').slice(0, -1);
 
 const is_below = (url: string, base: string) => url.startsWith(base) && /^([/?#]|$)/.test(url.slice(base.length));
 

@@ -19,7 +19,7 @@
 {#if rows.length > 0}
   <section class="card stack tight" aria-labelledby="unranked-title">
     <h2 id="unranked-title">Scores that are not ranked</h2>
-    <p class="second small-text">These are from the latest runs.{#if !session.is_local}{' '}An uploaded task has the submitter’s own questions, whatever it is called. The pool has not checked reported scores.{/if}</p>
+    <p class="second small-text">These are from the latest runs. {#if !session.is_local}An uploaded task has the submitter’s own questions, whatever it is called. The pool has not checked reported scores.{/if}</p>
     <ul class="plain-list">
       {#each shows_all ? rows : rows.slice(0, kFirst) as { job, one }, index (index)}
         <li>
