@@ -60,9 +60,10 @@ pb::JobRow changed(pb::JobRow run, const wire::JobViewer& viewer, const pb::Chan
 }
 
 TEST(RunNames, ANameIsOneLineThatIsNoIdFlagOrPath) {
-  for (const char* name : {"first", "lr 3e-4", "1.5b-chat", "a/b", "<b>\"x\"|%", "\u00e9t\u00e9"})
+  for (const char* name :
+       {"a", "7b", "1000", "first", "lr 3e-4", "1.5b-chat", "a/b", "<b>\"x\"|%", "\u00e9t\u00e9"})
     EXPECT_TRUE(wire::check_run_name(name)) << name;
-  for (const char* name : {"", "3fa9", "face.2", "--force", "./x", "/x", "~x", " x", "x ", "x/",
+  for (const char* name : {"", "3fa9c2", "facade.2", "--force", "./x", "/x", "~x", " x", "x ", "x/",
                            "x\ny", "x\x1b[2J", "x\xff"})
     EXPECT_FALSE(wire::check_run_name(name)) << name;
   EXPECT_TRUE(wire::check_run_name(std::string(100, 'x')));

@@ -26,8 +26,9 @@ Status check_run_name(std::string_view name) {
 }
 
 bool looks_like_job_id(std::string_view text) {
+  constexpr size_t kMinIdDigits = 6;  // Shorter texts, such as 7b and 1000, are common names.
   const std::string_view job = text.substr(0, text.find('.'));
-  return !job.empty() && is_hex(job, job.size()) &&
+  return job.size() >= kMinIdDigits && is_hex(job, job.size()) &&
          text.find_first_not_of("0123456789", job.size() + 1) == std::string_view::npos;
 }
 

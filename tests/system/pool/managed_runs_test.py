@@ -104,7 +104,7 @@ class ManagedRuns(HubPoolTest):
 
         self.succeed(ada, "rename", "best/checkpoint-20", "best/checkpoint-10")
         self.assert_fails(self.muster("rm", "best", env=ada), 2, *ids.values())
-        self.assert_fails(self.muster("rename", "best", "3fa9", env=ada), 2, "looks like a job id")
+        self.assert_fails(self.muster("rename", "best", "3fa9c2", env=ada), 2, "looks like a job id")
         state = Path(self.server.state)
         self.succeed(ada, "rm", ids["best/checkpoint-20"])
         self.assertTrue(any((state / "shared-weights").iterdir()))
