@@ -19,7 +19,6 @@ from tests.support.descendants import flags_of, processes_with
 from tests.support.programs import MODELS, SMOL
 
 PYTHIA = os.path.join(MODELS, "pythia-14m")
-STEP_SECONDS = 0.02  # Of a sleeping engine, for one token of each text in its batch.
 
 
 @dataclass(frozen=True)
@@ -136,7 +135,7 @@ def throughput(options: argparse.Namespace) -> None:
     generator = random.Random(1)
     prompts = [f"{number} LENGTH({generator.randint(10, 200)})" for number in range(options.items)]
     with new_pool() as pool:
-        pool.start_scripted(8, STEP_SECONDS, options.batch)
+        pool.start_scripted(8, options.step, options.batch)
         model = pool.model()
         closed_job(pool, model, numbered("Warm", 256), 1)
         job = measure(pool, lambda: closed_job(pool, model, prompts, 256))
@@ -159,6 +158,7 @@ def main() -> None:
     parser.add_argument("--cases", default=",".join(CASES), help="Some of " + ", ".join(CASES))
     parser.add_argument("--items", type=int, default=640, help="The texts of the case throughput")
     parser.add_argument("--batch", type=int, default=8, help="The texts that a sleeping engine generates at once")
+    parser.add_argument("--step", type=float, default=0.02, help="Its seconds for one token of each of them")
     options = parser.parse_args()
     for name in options.cases.split(","):
         CASES[name](options)

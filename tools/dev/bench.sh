@@ -18,7 +18,7 @@
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
-#: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N
+#: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N --step S
 #: bench slurm         the efficiency of four workers on a real one-node Slurm; needs root; --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
 source tools/dev/lib/tests.sh
