@@ -11,6 +11,7 @@
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
 #include "target.h"
+#include "wire/pages/appended_items.h"
 #include "wire/pages/asked_items.h"
 #include "wire/pages/pages.h"
 #include "wire/results/report.h"
@@ -37,6 +38,19 @@ std::string outcome(std::string_view input, size_t cut) {
   return packed->manifest;
 }
 
+// With --stream, every valid line can be added to an open job.
+void check_as_stream(std::string_view input) {
+  wire::StreamedItemsReader reader;
+  std::vector<wire::StreamedItem> lines = reader.add(input);
+  for (wire::StreamedItem& last : reader.finish()) lines.push_back(std::move(last));
+  wire::AppendedItems items;
+  for (size_t index = 0; index < lines.size(); ++index) {
+    const wire::StreamedItem& line = lines[index];
+    MUSTER_CHECK(line.index == index && (!line.parent || *line.parent < index));
+    MUSTER_CHECK(!line.item || items.add(*line.item));
+  }
+}
+
 void check_gen_kwargs(std::string_view input) {
   const auto kwargs = eval::parse_gen_kwargs(input);
   if (!kwargs) return;
@@ -51,6 +65,7 @@ void check_gen_kwargs(std::string_view input) {
 void run(std::string_view input) {
   MUSTER_CHECK(outcome<wire::AskedItemsReader>(input, 0) ==
                outcome<cli::AskInput>(input, input.size() / 2));
+  check_as_stream(input);
   check_gen_kwargs(input);
   const auto report = wire::parse_report(input);
   if (!report) return;

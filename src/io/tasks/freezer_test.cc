@@ -11,6 +11,7 @@
 #include "eval/task_data.h"
 #include "io/collecting_inbox.h"
 #include "io/tasks/frozen_run.h"
+#include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
 
 namespace muster::io {
@@ -107,6 +108,53 @@ class FreezerTest : public testing::Test {
   TwoRows data;
   SharedTasks shared;
 };
+
+TEST_F(FreezerTest, OnlyAnOpenJobBeginsWithoutItems) {
+  const wire::PackedJob job = wire::pack_open_job("mine", "id").value();
+  server.pages[job.manifest] = job.pages.back().packed;
+  roles::FreezeRequests command = upload({{"a", "b"}});
+  command.row.mutable_request()->set_is_open(true);
+  EXPECT_EQ(freeze(command).error().code, Code::kDataLoss);
+  command.row.mutable_request()->set_manifest(job.manifest);
+  EXPECT_TRUE(freeze(command).value().tasks.value()->at(0).items.empty());
+  command.row.mutable_request()->set_is_open(false);
+  EXPECT_EQ(freeze(command).error().code, Code::kDataLoss);
+}
+
+TEST_F(FreezerTest, AppendedItemsContinueEarlierOnesAfterAFailedAttempt) {
+  roles::ReadAppended command;
+  command.row.mutable_model()->set_generation_obstacle("it sets typical_p");
+  command.row.mutable_model()->set_obstacle_scope(pb::OBSTACLE_SCOPE_SAMPLING);
+  const auto add_page = [&](const std::string& text, bool samples, uint32_t shared_bytes) {
+    const eval::Generation settings{.max_tokens = 1, .do_sample = samples};
+    pb::Page page;
+    pb::PageItem& item = *page.add_items() =
+        wire::to_page_item({.requests = {{text, "", eval::Kind::kGenerate, settings}}});
+    if (shared_bytes > 0) item.set_parent(0);
+    item.set_shared_context_bytes(shared_bytes);
+    wire::PageWriter writer;
+    command.pages.push_back(
+        wire::to_appended_page(writer.add(page.SerializeAsString(), 1).value()));
+    const wire::PackedJob packed = writer.finish().value();
+    server.pages[packed.pages.front().digest] = packed.pages.front().packed;
+  };
+  OpenRuns runs;
+  add_page("one", false, 0);
+  command.earlier = runs.read(command, server).value().items.value();
+  command.pages.clear();
+  add_page(" two", true, 3);
+  add_page("ce", false, 2);
+  server.lookup = fail(Code::kUnavailable, "down");
+  EXPECT_EQ(runs.read(command, server).error().code, Code::kTryLater);
+  server.lookup = {};
+  const auto items = runs.read(command, server).value().items.value();
+  ASSERT_EQ(items->size(), 2U);
+  EXPECT_EQ(items->at(1).requests.front().context, "once");
+  server.answered.emplace(items->facts()->at(1).digest.view());
+  roles::AppendedRead read = runs.read(command, server).value();
+  EXPECT_EQ(read.reusable.take().value().item, 2U);
+  EXPECT_THAT(read.refused, testing::ElementsAre(testing::Pair(1U, HasSubstr("typical_p"))));
+}
 
 TEST_F(FreezerTest, CheckpointsShareABuildThatBeganAfterTheirSubmission) {
   roles::FreezeRequests command = built_in("piqa");

@@ -240,6 +240,20 @@ class StreamTest(PoolTest):
                 self.assertEqual({one["votes"] for one in results}, {2})
         self.assertEqual(self.engine_count("loads"), 4)
 
+    def test_a_full_job_has_a_successor(self) -> None:
+        self.start_workers(2)
+        stream, hold = self.stream(), self.engine / "hold"
+        hold.touch()
+        prompts = ["SLOW", "SLOW 1", "SLOW 2", "SLOW 3", "SLOW 4"]
+        for index, prompt in enumerate(prompts):
+            stream.send(line_for(prompt, target="x" * (26 << 20), **({"parent": index - 1} if index else {})))
+        stream.wait_until(lambda: len(stream.of_type("accepted")) == 2, "no second job was opened")
+        hold.unlink()
+        self.assertEqual(list(map(text_of, stream.results(range(5)))), list(map(text_for, prompts)))
+        code, done = stream.end()
+        self.assertEqual((code, len(set(done["jobs"]))), (0, 2))
+        self.server.wait_for("job .* is done", 2)
+
     def test_a_repeated_local_stream_computes_nothing(self) -> None:
         line = json.dumps({"requests": [{"kind": "generate_until", "context": "One, two", "max_tokens": 3}]})
         answers = []

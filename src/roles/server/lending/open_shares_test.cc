@@ -71,6 +71,7 @@ TEST_F(OpenSharesTest, AModelAndAJudgeDivideFourMachinesWhetherTheyAreIdleOrNot)
   has_work_ = {{"judge", true}, {"model", false}};
   EXPECT_EQ(loans_after(), "judge=ab model=cd");
   EXPECT_EQ(loans_after(seconds(599)), "judge=ab model=cd");
+  loans_after(seconds(1));  // This plan lifts the judge's limit, and the next one recalls.
   EXPECT_EQ(loans_after(seconds(1)), "judge=abcd model=");
   has_work_["model"] = true;
   EXPECT_EQ(loans_after(), "judge=cd model=ab");
