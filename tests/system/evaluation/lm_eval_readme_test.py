@@ -1,4 +1,4 @@
-"""The README's first command runs as written, with the real lm-eval child and the native engine."""
+"""The README's command for a pool runs as written, with the real lm-eval child and the native engine."""
 
 import json
 import re
@@ -20,9 +20,9 @@ IFEVAL = [
 
 
 class Readme(ChatPoolTest):
-    def test_the_first_command(self) -> None:
-        first = re.findall(r"^    (muster .*)", (ROOT / "README.md").read_text(), re.MULTILINE)[0]
-        words = shlex.split(first, comments=True)[1:]
+    def test_the_command_for_a_pool(self) -> None:
+        command = re.findall(r"^    (muster run (?!--local).*)", (ROOT / "README.md").read_text(), re.MULTILINE)[0]
+        words = shlex.split(command, comments=True)[1:]
         self.publish_model(words[words.index("--llm_name") + 1])
         self.write_splits(GSM8K | {"google/IFEval/train": IFEVAL})
         (self.data / "tokenizers/punkt_tab").mkdir(parents=True)  # Otherwise ifeval would download it.
