@@ -722,7 +722,7 @@ await test('own work: the form finds any task of lm-eval, and keeps it listed on
 await test('own work: a job leads to the answers that changed', '', async (page) => {
   await shown(page, run(kWithGroups));
   await page.getByRole('navigation', { name: 'Answers that changed' }).getByRole('link').first().click();
-  await until('the comparison is open', async () => /^\/compare\?a=.*&only=changed$/.test(await at(page)));
+  await until('the comparison is open', async () => /^\/compare\?a=.*&only=changed/.test(await at(page)));
 });
 await test('own work: a lender of the binary can lend GPUs', 'user=lender', async (page) => {
   await shown(page, '/join');

@@ -20,6 +20,7 @@
   import { kNoText } from '../lib/item_words.ts';
   import { with_options } from '../lib/model_options.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { session } from '../lib/session.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
   import { metric, run_path } from '../lib/words.ts';
   import { go, place, with_query } from '../lib/router.svelte.ts';
@@ -72,10 +73,13 @@
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common{by ? ' that have muster_acc' : ''}, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
+        {#if by === undefined && data.has_muster_acc && data.test === 'mcnemar' && data.counts.both_wrong === data.common}
+          <p>The main metric counts every answer of both runs as wrong. <a href={with_query({ by: 'muster', task: data.task })}>Compare them by the answers found in the texts</a></p>
+        {/if}
         {@render task_picker()}
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
-        {:else if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
+        {:else if data.a.score?.uploaded && !session.is_local}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
         {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
         {#if by === undefined || data.test}<section class="card stack">
           <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>

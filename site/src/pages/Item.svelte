@@ -25,6 +25,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { look_by } from '../lib/marks.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { session } from '../lib/session.svelte.ts';
   import { is_by_length, item_path, run_path } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
 
@@ -45,7 +46,7 @@
   <span class="row">
     {#if number > 0}<a class="button small" rel="prev" href={item_path(job, run, task, number - 1)}>‹ {number - 1}</a>{/if}
     {#if item.data && number + 1 < item.data.items}<a class="button small" rel="next" href={item_path(job, run, task, number + 1)}>{number + 1} ›</a>{/if}
-    {#if typeof item.data?.right === 'boolean'}<NextWrong {job} {run} {task} {number} />{/if}
+    {#if typeof item.data?.right === 'boolean'}<NextWrong {job} {run} {task} {number} has_scorer={item.data.grade?.scorer !== undefined} />{/if}
     <a class="small-text" href="{run_path(job, run)}?task={encodeURIComponent(task)}">All items</a>
   </span>
   <span class="row small-text"><Copy text={location.href} what="the link" label="Copy link" /><a href={raw}>Raw JSON</a></span>
@@ -77,7 +78,7 @@
     {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><LongText text={data.target} /></section>{/if}
     {#if data.sample && data.samples}<Samples item={data} place={data.sample} samples={data.samples} />{/if}
     {#if data.metrics.length > 0 && (data.scored_by || data.sample)}<ItemMetrics item={data} />{/if}
-    {#if data.settled}<VoteList item={data} />{/if}
+    {#if data.settled && (!session.is_local || data.vote_count.wanted > 1)}<VoteList item={data} />{/if}
     {#if data.document !== undefined}<details class="card"><summary>Document</summary><LongText text={data.document} /></details>{/if}
   {/snippet}
 </Shown>

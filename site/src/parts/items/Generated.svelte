@@ -9,6 +9,7 @@
   import MarkedAnswer from './MarkedAnswer.svelte';
   let { generation, grade }: { generation: Schemas['Generation']; grade?: Schemas['Grade'] | undefined } = $props();
 
+  const kMaxRepeated = 80;  // Characters of a text that the table shows again.
   const is_at_limit = $derived(generation.ending ? generation.ending === 'limit' : generation.cut_off === '' && generation.max_tokens !== null && generation.tokens >= generation.max_tokens);
   const has_scorer_row = $derived(grade?.scorer !== undefined && grade.answer !== undefined);
   let shows_thinking = $state(false);  // It can be very long, so it is rendered on request.
@@ -49,7 +50,7 @@
         {#each generation.filters as one, index (index)}
           <tr>
             <td class="whole-words">{one.filter}{#if one.main && (generation.filters.length > 1 || has_scorer_row)}<span class="second">&nbsp;(main)</span>{/if}</td>
-            <td><code dir="auto">{one.text}</code></td>
+            <td>{#if one.text.length > kMaxRepeated && one.text.trim() === generation.text?.trim()}<span class="second">The whole text</span>{:else}<code dir="auto">{one.text}</code>{/if}</td>
             <td><span class="result"><Cell look={one.right ? 'right' : 'wrong'} />{one.right ? 'Correct' : 'Wrong'}</span></td>
           </tr>
         {/each}

@@ -22,6 +22,7 @@
   import { listen } from '../../lib/live.svelte.ts';
   import { bits_of, tally } from '../../lib/marks.ts';
   import { resource } from '../../lib/resource.svelte.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
   let { detail, is_over, children }: { detail: Schemas['JobDetail']; is_over: boolean; children: Snippet } = $props();
@@ -91,8 +92,10 @@
   const all_choices = $derived([
     { value: '', text: 'All', count: size },
     ...(is_judged ? [{ value: 'right', text: 'Correct', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
-    { value: 'disagreed', text: 'Disputed', count: counts?.disagreed ?? task.counts.disagreed },
-    { value: 'below', text: 'Too few votes', count: counts?.below ?? task.counts.below },
+    ...[
+      { value: 'disagreed', text: 'Disputed', count: counts?.disagreed ?? task.counts.disagreed },
+      { value: 'below', text: 'Too few votes', count: counts?.below ?? task.counts.below },
+    ].filter((choice) => !session.is_local || (choice.count ?? 0) > 0),
     ...(task.output_type === 'multiple_choice' ? [{ value: 'ties', text: 'Ties', count: counts?.ties ?? task.counts.ties }] : []),
     ...((counts ?? room).failed > 0 ? [{ value: 'failed', text: 'Failed', count: (counts ?? room).failed }] : []),
     ...(is_over && room.open === 0 ? [] : [{ value: 'open', text: 'Pending', count: counts?.open ?? null }]),  // A run that failed has some.
@@ -139,7 +142,7 @@
       {#if has_scorer && is_judged}<p class="caption">The map follows the task’s main metric, not muster_acc.</p>{/if}
     </div>
   {/if}
-  {#if detail.state === 'done' && is_judged}<OtherRuns {detail} task={name} />{/if}
+  {#if detail.state === 'done' && is_judged}<OtherRuns {detail} task={name} by_muster={has_scorer} />{/if}
   {#if marks.problem}<ProblemBox problem={marks.problem} what="The item map" again={() => void marks.load()} />{/if}
 </section>
 

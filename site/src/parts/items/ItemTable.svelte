@@ -4,6 +4,7 @@
   import { kNone, margin, nats } from '../../lib/format.ts';
   import { ending } from '../../lib/item_words.ts';
   import { look_by } from '../../lib/marks.ts';
+  import { session } from '../../lib/session.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
   import Pips from './Pips.svelte';
@@ -19,6 +20,7 @@
   // An item with several requests, or with private text, has no single answer to show.
   const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => ((kind === 'generate' ? item.answer : item.loglikelihood) ?? null) !== null));
   const has_scorer = $derived(items.some((item) => item.grade?.scorer !== undefined));
+  const has_votes = $derived(!session.is_local || items.some((item) => item.votes.wanted > 1));
   const said = (item: Schemas['ItemRow']) => (has_answers ? (item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null)) : 'settled');
   const remarks = (item: Schemas['ItemRow']) => [
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
@@ -42,7 +44,7 @@
       <th class="answer">{has_scorer ? 'Main metric' : has_answers ? kHeads[kind] : 'Status'}</th>
       {#if has_scorer}<th class="answer"><Definition term="muster_acc" text="muster_acc" /></th>{/if}
       {#if kind === 'multiple_choice'}<th class="right answer"><Definition term="margin" text="Margin" /></th>{/if}
-      <th class="votes"><Definition term="votes" text="Votes" /></th>
+      {#if has_votes}<th class="votes"><Definition term="votes" text="Votes" /></th>{/if}
     </tr>
   </thead>
   <tbody>
@@ -55,7 +57,7 @@
           {:else if item.grade?.marked}<span class="excerpt second" dir="auto"><MarkedAnswer text={item.grade.marked} /></span>{/if}
           {#if remarks(item) !== ''}<span class="caption">{remarks(item)}</span>{/if}
           <span class="phone second">
-            {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else if item.failure !== undefined}<Cell look="failed" /> failed{:else}not settled yet{/if}
+            {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> {#if has_votes}<Pips votes={item.votes} bare={!item.votes.reused} />{/if}{:else if item.failure !== undefined}<Cell look="failed" /> failed{:else}not settled yet{/if}
           </span>
           {#if has_scorer && item.grade}<span class="phone second">muster_acc: <ScorerVerdict grade={item.grade} /></span>{/if}
         </td>
@@ -63,7 +65,7 @@
         <td class="answer">{#if item.settled}<span class="said"><Cell look={look_by(item.right)} /><span class="cut" dir="auto" title={item.answer}>{said(item)}</span>{#if item.right !== null}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span>{/if}</span>{:else if item.failure !== undefined}<span class="said"><Cell look="failed" />failed</span>{:else}<span class="second">pending</span>{/if}</td>
         {#if has_scorer}<td class="answer">{#if item.grade}<ScorerVerdict grade={item.grade} />{/if}</td>{/if}
         {#if kind === 'multiple_choice'}<td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>{/if}
-        <td class="votes"><Pips votes={item.votes} /></td>
+        {#if has_votes}<td class="votes"><Pips votes={item.votes} /></td>{/if}
       </tr>
     {/each}
   </tbody>

@@ -4,7 +4,8 @@
   import { resource } from '../../lib/resource.svelte.ts';
   import { run_word } from '../../lib/words.ts';
   import { changed_path, run_label } from '../scores/comparison.ts';
-  let { detail, task }: { detail: Schemas['JobDetail']; task: string } = $props();
+  // A chat model's answers often all fail the main metric, so the links use muster_acc if the task has it.
+  let { detail, task, by_muster }: { detail: Schemas['JobDetail']; task: string; by_muster: boolean } = $props();
 
   const kMaxListed = 4;
   const own = $derived(run_word(detail.job, detail.run));
@@ -13,14 +14,14 @@
   const alike = $derived(others.data?.items.filter((other) => other.uploaded === detail.uploaded && (!detail.uploaded || other.by?.name === detail.by?.name)) ?? []);
   const listed = $derived(alike.slice(0, kMaxListed));
   // The earlier run is A.
-  const path = (other: Schemas['Job']) => (other.accepted_at_ms <= detail.accepted_at_ms ? changed_path(other, detail, task) : changed_path(detail, other, task));
+  const path = (other: Schemas['Job']) => (other.accepted_at_ms <= detail.accepted_at_ms ? changed_path(other, detail, task, by_muster) : changed_path(detail, other, task, by_muster));
 </script>
 
 <nav class="row small-text no-print" aria-label="Answers that changed">
   {#if listed.length > 0}
     <span class="second">Answers that changed, compared with</span>
     {#each listed as other (run_word(other.job, other.run))}<a class="cut" href={path(other)} dir="auto">{run_label(other)}</a>{/each}
-    {#if alike.length > kMaxListed || others.data?.next}<a href="/compare?b={own}&only=changed">another run…</a>{/if}
+    {#if alike.length > kMaxListed || others.data?.next}<a href="/compare?b={own}&only=changed{by_muster ? '&by=muster' : ''}">another run…</a>{/if}
   {/if}
 </nav>
 

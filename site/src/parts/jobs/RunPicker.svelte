@@ -40,7 +40,7 @@
 
 <div class="picker">
   <label for="run-{side}">Run {letter}</label>
-  <input type="search" aria-label="Search runs for {letter}" placeholder="Search by model" bind:value={q} oninput={typed} maxlength="200" />
+  <input type="search" aria-label="Search runs for {letter}" placeholder="Search by name or model" bind:value={q} oninput={typed} maxlength="200" />
   <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, only: place.query.get('only') === 'changed' ? 'changed' : null }))}>
     <option value="">Select a run</option>
     {#if chosen && !offered.some((job) => run_word(job.job, job.run) === chosen)}<option value={chosen}>{name ?? chosen}</option>{/if}
