@@ -153,13 +153,13 @@ class View(OwnRunsTest):
 
 class OwnPool(OwnRunsTest):
     def account(self, site, name, *confirm_flags):
-        """Registers on the website, has the account confirmed, and returns its cookie."""
+        """Registers on the website, has the account confirmed, and returns its session's headers."""
         login = {"name": name, "email": f"{name}@example.org", "password": PASSWORD}
         self.assertEqual(request(site + "api/v1/auth/register", "POST", login)[0], 202)
         done = self.muster("user", "confirm", name, *confirm_flags)
         self.assertEqual(done.returncode, 0, done.stderr)
-        headers = request(site + "api/v1/auth/sign-in", "POST", {"login": name, "password": PASSWORD})[1]
-        return {"Cookie": headers["Set-Cookie"].split(";")[0]}
+        _, headers, text = request(site + "api/v1/auth/sign-in", "POST", {"login": name, "password": PASSWORD})
+        return {"Cookie": headers["Set-Cookie"].split(";")[0], "X-Muster-CSRF": json.loads(text)["csrf"]}
 
     def test_the_printed_link_and_the_operators_account_show_own_texts(self):
         listen = f"127.0.0.1:{free_port()}"
@@ -183,6 +183,13 @@ class OwnPool(OwnRunsTest):
         self.assertIn(QUESTION, request(item, headers=owner)[2])
         self.assertEqual([one["job"] for one in listed(site, "mine=true", owner)], [job])
         self.walk("link", link, "")
+
+        run = f"{site}api/v1/jobs/{job}/runs/1"
+        changed = json.loads(request(run, "PATCH", {"name": "hidden", "private": True}, owner)[2])
+        self.assertEqual((changed.get("name"), changed.get("private")), ("hidden", True), changed)
+        self.assertEqual(request(item, headers=holder)[0], 404)
+        self.assertEqual(request(run, "DELETE", headers=owner)[0], 200)
+        self.assertEqual(listed(site, headers=owner), [])
 
 
 if __name__ == "__main__":
