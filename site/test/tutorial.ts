@@ -1,0 +1,69 @@
+// The browser's part of docs/tutorial.md. tests/system/website/tutorial_test.py runs the commands and checks what this prints.
+//
+//   node test/tutorial.ts LINK FOLDER WORD
+// LINK is the one that `muster view` printed, FOLDER receives the screenshots, and WORD is searched for among the wrong answers.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { axe, launch, open, overflow, settled } from './browser.ts';
+
+const [link, folder, word] = process.argv.slice(2) as [string, string, string];
+const browser = await launch();
+const { page, complaints, foreign } = await open(browser, link, '', { width: 1100, height: 800, dark: false });
+page.setDefaultTimeout(60_000);
+const texts_of = async (selector: string) => (await page.locator(selector).allInnerTexts()).map((text) => text.replace(/\s+/g, ' ').trim());
+
+async function photograph(name: string, part?: string) {
+  await settled(page);
+  await page.screenshot({ path: path.join(folder, `${name}.png`), fullPage: true });
+  if (part !== undefined) await page.locator(part).screenshot({ path: path.join(folder, `${name}-part.png`) });
+  assert.deepEqual(await axe(page), [], name);
+  assert.equal(await overflow(page), '', name);
+}
+
+// Waits until the list shows the reply to the request that `act` causes.
+async function with_list(act: () => Promise<void>) {
+  const reply = page.waitForResponse((response) => response.url().includes('/items/questions?'));
+  await act();
+  const { items } = (await (await reply).json()) as { items: unknown[] };
+  await page.locator('#list tbody tr').nth(items.length).waitFor({ state: 'detached' });
+}
+
+try {
+  await page.goto(link);
+  const first = page.getByRole('link', { name: /^first\b/ });
+  await first.waitFor();
+  await photograph('1-runs');
+  const runs = await texts_of('main');
+
+  await first.click();
+  const changed_link = page.getByRole('navigation', { name: 'Answers that changed' }).getByRole('link', { name: 'second' });
+  await changed_link.waitFor();
+  await page.locator('#list tbody tr').first().waitFor();
+  await photograph('2-run');
+  await with_list(() => page.getByRole('link', { name: /^Wrong answer:/ }).click());
+  await photograph('3-wrong', '#list');
+  const wrong = await texts_of('#list tbody .question');
+  await with_list(() => page.getByRole('searchbox', { name: 'Search prompts and answers' }).fill(word));
+  await page.locator('#list').getByText(/^In the /).first().waitFor();
+  await photograph('4-search');
+  const found = await texts_of('#list tbody .question');
+
+  await page.locator('#list tbody a').first().click();
+  await page.getByRole('heading', { name: 'Conversation' }).waitFor();
+  await photograph('5-item');
+  const item = await texts_of('main');
+
+  await page.goBack();
+  await changed_link.click();
+  await page.getByRole('group', { name: 'Answer of B' }).first().waitFor();
+  await photograph('6-changed', 'section:has([aria-label="Filter items"])');
+  const changed = await texts_of('main li:has([aria-label="Answer of A"])');
+
+  assert.deepEqual([complaints, foreign], [[], []]);
+  console.log(JSON.stringify({ runs: runs[0], wrong, found, item: item[0], changed }));
+} catch (error) {
+  await page.screenshot({ path: path.join(folder, 'failure.png'), fullPage: true });
+  throw error;
+} finally {
+  await browser.close();
+}

@@ -1,0 +1,105 @@
+"""Follows docs/tutorial.md: its file and its commands as they stand, and its clicks in a browser.
+
+The two models are tiny stand-ins with scripted replies. The screenshots are saved to build/site/tutorial.
+"""
+
+import csv
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+from tests.support.chat_pool import ChatPoolTest
+from tests.support.processes import Process
+from tests.support.programs import ROOT
+from tests.support.system_programs import NODE, require_browser
+
+TUTORIAL = (ROOT / "docs/tutorial.md").read_text()
+QUESTIONS = re.findall(r"```csv\n(.*?)```", TUTORIAL, re.DOTALL)[0]
+COMMANDS = [shlex.split(line) for line in re.findall(r"^\$ muster (.*)", TUTORIAL.replace("\\\n", ""), re.MULTILINE)]
+ROWS = list(csv.DictReader(QUESTIONS.splitlines()))
+PICTURES = ROOT / "build/site/tutorial"
+# By the name of a run, the rows that its model gets wrong and its replies to them.
+MISTAKES = {
+    "first": {0: "It is <b>Sydney</b>.", 4: "The Volga.", 5: "Krypton."},
+    "second": {5: "Krypton.", 9: "The liver."},
+}
+
+
+class Tutorial(ChatPoolTest):
+    def run_scripted(self, words: list[str]) -> str:
+        """Publishes a stand-in for the model of a `muster run`, and returns the command's output."""
+        model, name = (words[words.index(flag) + 1] for flag in ("--llm_name", "--name"))
+        shutil.rmtree(self.path("model"), ignore_errors=True)
+        self.publish_model(model)
+        # The native engine lacks this family, so the scripted engine answers.
+        config = json.loads(self.hub.others[model]["config.json"])
+        config |= {"model_type": "stablelm", "architectures": ["StableLmForCausalLM"]}
+        self.hub.others[model]["config.json"] = json.dumps(config).encode()
+        replies = {row["question"]: MISTAKES[name].get(i, f"It is {row['answer']}.") for i, row in enumerate(ROWS)}
+        Path(self.path("replies.json")).write_text(json.dumps(replies))
+        return self.output_of(words)
+
+    def output_of(self, words: list[str]) -> str:
+        done = subprocess.run(
+            [self.program, *words],
+            cwd=self.folder,
+            env=os.environ | self.env,
+            input="",
+            capture_output=True,
+            text=True,
+            timeout=300,
+        )
+        self.assertEqual(done.returncode, 0, f"{words}: {done.stderr}")
+        return done.stdout
+
+    def browse(self, words: list[str]) -> dict[str, list[str]]:
+        view = Process([self.program, *words], env=self.env)
+        self.daemons.append(view)
+        view.wait_until(lambda: view.printed, "no link was printed")
+        shutil.rmtree(PICTURES, ignore_errors=True)
+        PICTURES.mkdir(parents=True)
+        command = [NODE, "test/tutorial.ts", view.printed[0], str(PICTURES), "SYDNEY"]
+        return json.loads(subprocess.run(command, cwd=ROOT / "site", stdout=subprocess.PIPE, check=True).stdout)
+
+    def check_pages(self, seen: dict[str, list[str]]) -> None:
+        self.assertRegex(seen["runs"], r"second.*0\.8333.*first.*0\.7500")
+        self.assertEqual(len(seen["wrong"]), 3)
+        for text, (row, reply) in zip(seen["wrong"], MISTAKES["first"].items(), strict=True):
+            self.assertIn(f"{ROWS[row]['question']} {reply}", text)
+        self.assertEqual(seen["found"], [f"{ROWS[0]['question']} In the answer: It is <b>Sydney</b>."])
+        self.assertRegex(seen["item"], rf"user {re.escape(ROWS[0]['question'])}.*<b>Sydney</b>.*{ROWS[0]['answer']}")
+        expected = [
+            r"0 .*Only B correct.*first Wrong.*<b>Sydney</b>.*second Correct.*Canberra",
+            r"4 .*Only B correct.*Volga.*Danube",
+            r"9 .*Only A correct.*first Correct.*pancreas.*second Wrong.*liver",
+        ]
+        for text, pattern in zip(seen["changed"], expected, strict=True):
+            self.assertRegex(text, pattern)
+
+    def test_from_a_file_to_the_answers_that_changed(self) -> None:
+        require_browser()
+        self.env |= self.environment | {
+            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
+            "MUSTER_STAND_IN": self.folder,
+        }
+        Path(self.path("questions.csv")).write_text(QUESTIONS)
+        self.assertEqual([words[0] for words in COMMANDS], ["run", "run", "jobs", "compare", "view", "rm"])
+        first, second, jobs, compare, view, remove = COMMANDS
+        self.assertRegex(self.run_scripted(first), r"muster_acc.*0\.75")
+        self.assertRegex(self.run_scripted(second), r"muster_acc.*0\.8333")
+        for name in MISTAKES:
+            self.assertIn(name, self.output_of(jobs))
+        self.assertIn("B answers 1 more correctly than A", self.output_of(compare))
+        self.check_pages(self.browse(view))
+        self.output_of(remove)
+        left = self.output_of(jobs)
+        self.assertEqual([name for name in MISTAKES if name in left], ["second"])
+
+
+if __name__ == "__main__":
+    unittest.main()
