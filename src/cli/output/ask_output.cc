@@ -32,6 +32,7 @@ Json asked_response_json(eval::Kind kind, const pb::Response& response) {
   json["loglikelihood"] = response.loglikelihood();
   if (kind == eval::Kind::kLoglikelihood) json["is_greedy"] = response.is_greedy();
   json["tokens"] = response.tokens();
+  if (response.cut_to() > 0) json["cut_to"] = response.cut_to();
   return json;
 }
 
