@@ -180,6 +180,14 @@ class Formats(unittest.TestCase):
         chat = Chat([user("Hello")], template_arguments={"enable_thinking": False})
         self.assertNotIn("think_end_token", codec.prepare(chat, {}).request)
 
+    def test_the_context_is_that_of_the_engines_and_a_cut_prompt_is_an_error(self) -> None:
+        config = {"model_type": "gemma3", "text_config": {"model_type": "gemma3_text"}}
+        codec = codec_of(files={"config.json": json.dumps(config)})
+        self.assertEqual(codec.describe().context_tokens, 131_072)
+        response = {"text": "a", "token_ids": [97], "ending": "limit", "cut_to": 512}
+        with self.assertRaisesRegex(ApiError, "maximum context length is 512 tokens.*context_length_exceeded"):
+            codec.read(codec.prepare(self.CHAT, {}).reading, response)
+
     def test_an_endless_template_fails_one_request(self) -> None:
         loops = "{% for a in range(99999) %}{% for b in range(99999) %}{% endfor %}{% endfor %}"
         template = "{% if messages[0].content == 'loop' %}" + loops + "{% endif %}{{ messages[0].content }}"

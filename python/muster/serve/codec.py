@@ -108,6 +108,9 @@ class Codec:
 
     def read(self, reading: Reading, response: Json) -> Parsed:
         """`response` is that of a line `answer`."""
+        if context := response.get("cut_to"):
+            message = f"This model's maximum context length is {context} tokens, so an engine had to cut the prompt"
+            raise ApiError(f"{message}; set max_length={context} in --model_args", None, "context_length_exceeded")
         text, ids, is_complete = response["text"], response["token_ids"], response["ending"] == "end_token"
         if reading.keeps_special_tokens and ids:  # `text` lacks them.
             text = self._tokenizer.decode(ids[:-1] if is_complete else ids, clean_up_tokenization_spaces=False)

@@ -11,7 +11,7 @@ from muster.tasks.tokenizer_files import TokenizerFiles
 
 # As in the engines, for a model whose configuration has no length.
 _DEFAULT_CONTEXT_TOKENS = 2048
-_UNLIMITED_TOKENS = 10**9
+_UNLIMITED_TOKENS = int(1e30)  # A tokenizer's model_max_length if it has none.
 
 
 class ModelFiles:
@@ -61,8 +61,17 @@ class ModelFiles:
             return AutoTokenizer.from_pretrained(source.name, trust_remote_code=False, **options)
 
     def _context_tokens(self) -> int:
-        stated = TokenizerFiles(self._model, hub_only=False).context_length() or self.tokenizer.model_max_length
-        return int(stated) if 0 < stated < _UNLIMITED_TOKENS else _DEFAULT_CONTEXT_TOKENS
+        """As the engines find it. config.json may omit a length that is the default of its family."""
+        model = self._model
+        with failures_of(f"reading the configuration of {model.name}"):
+            from transformers import AutoConfig
+
+            options = {"revision": model.revision or None, "subfolder": model.subfolder}
+            config = AutoConfig.from_pretrained(model.name, trust_remote_code=False, **options)
+        config = getattr(config, "text_config", None) or config
+        lengths = [getattr(config, name, None) for name in ("n_positions", "max_position_embeddings", "n_ctx")]
+        lengths.append(self.tokenizer.model_max_length)
+        return next((int(n) for n in lengths if n is not None and 0 < n < _UNLIMITED_TOKENS), _DEFAULT_CONTEXT_TOKENS)
 
 
 def _source(part: Json, subfolder: str = "", gguf_file: str = "") -> TokenizerSource:
