@@ -71,17 +71,19 @@ Result<std::vector<PackedItems>> read_packed_chunks(soci::session& sql, const st
                                                     uint32_t from) {
   const long long start = chunk_start(sql, job, run, task, from);
   long long first = 0, count = 0;
-  std::string hex;
+  // SQLite can return a blob as a string. Going through hex would take a third of a search's time.
+  const bool is_raw = sql.get_backend_name() == "sqlite3";
+  std::string data;
   soci::statement rows =
-      (sql.prepare << "SELECT first, count, " << hex_column(sql, "data")
+      (sql.prepare << "SELECT first, count, " << (is_raw ? "data" : hex_column(sql, "data"))
                    << " FROM item_blobs WHERE job = :job AND run = " << run
                    << " AND task = :task AND first >= " << start << " AND first + count > " << from
                    << " ORDER BY first LIMIT " << kPackedChunksPerQuery,
-       soci::use(job), soci::use(task), soci::into(first), soci::into(count), soci::into(hex));
+       soci::use(job), soci::use(task), soci::into(first), soci::into(count), soci::into(data));
   rows.execute();
   std::vector<PackedItems> chunks;
   while (rows.fetch()) {
-    auto packed = from_hex(hex).and_then(parse_packed_chunk);
+    auto packed = is_raw ? parse_packed_chunk(data) : from_hex(data).and_then(parse_packed_chunk);
     if (!packed) {
       return fail(Code::kDisk, "the result of item " + std::to_string(first) + " of " + task +
                                    " in job " + job + " cannot be read: " + packed.error().message);
