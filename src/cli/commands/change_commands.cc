@@ -31,30 +31,36 @@ struct ChangeOptions {
 struct ChangedJob {
   pb::JobRow row;
   pb::ChangeJob change;
+  bool shows_run = false;
 };
 
 // Renaming a group replaces only the group's part of each name.
 Status add_changes(client::PoolClient& pool, const std::string& text, const pb::ChangeJob& change,
                    std::vector<ChangedJob>& jobs) {
   RunName named{.job = text};
-  if (wire::looks_like_job_id(text)) {
+  const bool is_id = wire::looks_like_job_id(text);
+  if (is_id) {
     MUSTER_TRY(named, parse_run_name(text));
   }
   if (named.run != 0 && !change.remove())
     return fail(Code::kInvalidArgument, "this applies to all runs of a job; write " + named.job);
   MUSTER_TRY(const auto rows, find_jobs_to_change(pool, named.job));
   for (const pb::JobRow& row : rows) {
-    if (!change.has_name() && !wire::is_over(row.state())) {
-      return fail(Code::kFailed, job_with_name(row) +
+    MUSTER_TRY(const pb::JobRow latest, find_latest_run(pool, row.job()));
+    if (!change.has_name() && !wire::is_over(latest.state())) {
+      return fail(Code::kFailed, job_with_name(latest) +
                                      " is still running; wait for its end, or stop it with 'muster "
                                      "cancel " +
                                      row.job() + "'");
     }
     if (named.run > row.run())
       return fail(Code::kNotFound, job_with_name(row) + " has no run " + std::to_string(named.run));
-    pb::ChangeJob& one = jobs.emplace_back(ChangedJob{row, change}).change;
+    // A name reaches only the runs that carry it, but privacy belongs to the whole job.
+    const uint32_t run = is_id || change.make_private() ? named.run : row.run();
+    const bool shows_run = run != 0 && (is_id || latest.run() > 1);
+    pb::ChangeJob& one = jobs.emplace_back(ChangedJob{row, change, shows_run}).change;
     one.set_job(row.job());
-    one.set_run(named.run);
+    one.set_run(run);
     const std::string old_name = wire::own_run_name(row);
     if (change.name().empty() || !wire::is_selected_by(old_name, text)) continue;
     one.set_name(change.name() + old_name.substr(text.size()));
@@ -65,7 +71,7 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
 
 std::string change_in_words(const ChangedJob& job, const pb::ChangeJobReply& reply) {
   const pb::ChangeJob& change = job.change;
-  const std::string run = change.run() == 0 ? "" : "run " + std::to_string(change.run()) + " of ";
+  const std::string run = !job.shows_run ? "" : "run " + std::to_string(change.run()) + " of ";
   const std::string subject = run + job_with_name(job.row);
   if (change.make_private()) return subject + " is private";
   if (change.has_name())
@@ -91,13 +97,28 @@ Status change_jobs(const ChangeOptions& options) {
   std::vector<ChangedJob> jobs;
   for (const std::string& text : options.runs)
     MUSTER_TRY_STATUS(add_changes(pool, text, options.change, jobs));
-  std::set<std::pair<std::string, uint32_t>> done;
+  std::set<std::string> whole;
+  std::set<std::pair<std::string, uint32_t>> seen;
   for (const ChangedJob& job : jobs) {
-    const std::string& id = job.row.job();
-    if (done.contains({id, 0}) || !done.emplace(id, job.change.run()).second) continue;
+    if (job.change.run() == 0) whole.insert(job.row.job());
+  }
+  std::erase_if(jobs, [&](const ChangedJob& job) {
+    const uint32_t run = job.change.run();
+    return (run != 0 && whole.contains(job.row.job())) || !seen.emplace(job.row.job(), run).second;
+  });
+  pb::ChangeJobReply total;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const ChangedJob& job = jobs[i];
     MUSTER_TRY(const auto reply, pool.change_job(job.change));
-    const std::string line = options.json ? change_json(job.change, reply).dump(-1, ' ', true)
+    total.set_changed_runs(total.changed_runs() + reply.changed_runs());
+    total.set_shared_runs(total.shared_runs() + reply.shared_runs());
+    // In JSON, consecutive runs of one job share a line.
+    if (options.json && i + 1 < jobs.size() && jobs[i + 1].row.job() == job.row.job() &&
+        jobs[i + 1].change.name() == job.change.name())
+      continue;
+    const std::string line = options.json ? change_json(job.change, total).dump(-1, ' ', true)
                                           : printable(change_in_words(job, reply));
+    total.Clear();
     std::printf("%s\n", line.c_str());
     std::fflush(stdout);
   }

@@ -9,6 +9,7 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/named_runs.h"
+#include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "cli/output/left_out.h"
 #include "cli/output/machine_cells.h"
@@ -211,7 +212,10 @@ Result<std::vector<std::string>> jobs_to_cancel(client::PoolClient& pool,
     MUSTER_TRY(auto rows, find_named_jobs(pool, text));
     if (rows.empty()) jobs.push_back(text);
     if (!std::ranges::all_of(rows, has_ended)) std::erase_if(rows, has_ended);
-    for (const pb::JobRow& row : rows) jobs.push_back(row.job());
+    for (const pb::JobRow& row : rows) {
+      MUSTER_TRY_STATUS(check_is_latest_run(pool, row.job(), row.run()));
+      jobs.push_back(row.job());
+    }
   }
   return jobs;
 }
@@ -260,7 +264,12 @@ Json why_json(const pb::WhyReply& reply) {
 Status explain(const QuestionOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  MUSTER_TRY(const std::string what, resolve_job(pool, options.job));
+  MUSTER_TRY(std::string what, resolve_job(pool, options.job));
+  if (what != options.job) {
+    MUSTER_TRY(const RunName name, parse_run_name(what));
+    MUSTER_TRY_STATUS(check_is_latest_run(pool, name.job, name.run));
+    what = name.job;
+  }
   MUSTER_TRY(const auto reply, pool.why(what));
   if (options.json) {
     std::printf("%s\n", why_json(reply).dump(-1, ' ', true).c_str());

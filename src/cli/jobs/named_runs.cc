@@ -1,6 +1,7 @@
 #include "cli/jobs/named_runs.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "base/printable.h"
@@ -41,7 +42,13 @@ Result<NamedJobs> list_selected(client::PoolClient& pool, const std::string& tex
               "'" + text + "' names more jobs than the server can list; give their names or ids");
 }
 
-Error ambiguity(const std::string& text, const NamedJobs& rows) {
+std::string job_and_run(const pb::JobRow& row) {
+  return row.job() + "." + std::to_string(row.run());
+}
+
+Error ambiguity(const std::string& text, NamedJobs rows) {
+  std::set<std::string> seen;
+  std::erase_if(rows, [&](const auto& row) { return !seen.insert(job_with_name(row)).second; });
   constexpr size_t kMaxCandidates = 12;
   std::string listed;
   for (size_t i = 0; i < std::min(rows.size(), kMaxCandidates); ++i) {
@@ -81,7 +88,10 @@ Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const 
     const std::string name = wire::own_run_name(*row);
     const auto is_equal = [&](const pb::JobRow& one) { return wire::own_run_name(one) == name; };
     if (std::any_of(row + 1, rows.end(), is_equal)) continue;
-    if (std::any_of(rows.begin(), row, is_equal))
+    const auto is_other_job = [&](const auto& one) {
+      return is_equal(one) && one.job() != row->job();
+    };
+    if (std::any_of(rows.begin(), row, is_other_job))
       pool.on_news("several jobs are named '" + name + "'; using the latest, " + row->job());
     latest.push_back(*row);
   }
@@ -94,7 +104,7 @@ Result<std::vector<std::string>> resolve_jobs(client::PoolClient& pool,
   for (const std::string& text : texts) {
     MUSTER_TRY(const NamedJobs rows, find_named_jobs(pool, text));
     if (rows.empty()) jobs.push_back(text);
-    for (const pb::JobRow& row : rows) jobs.push_back(row.job());
+    for (const pb::JobRow& row : rows) jobs.push_back(job_and_run(row));
   }
   return jobs;
 }
@@ -102,7 +112,21 @@ Result<std::vector<std::string>> resolve_jobs(client::PoolClient& pool,
 Result<std::string> resolve_job(client::PoolClient& pool, const std::string& text) {
   MUSTER_TRY(const NamedJobs rows, find_named_jobs(pool, text));
   if (rows.size() > 1) return fail(ambiguity(text, rows));
-  return rows.empty() ? text : rows.front().job();
+  return rows.empty() ? text : job_and_run(rows.front());
+}
+
+Result<pb::JobRow> find_latest_run(client::PoolClient& pool, const std::string& job) {
+  MUSTER_TRY(const NamedJobs rows, list_selected(pool, job));
+  if (rows.empty()) return fail(Code::kNotFound, "there is no job '" + job + "'");
+  return rows.back();
+}
+
+Status check_is_latest_run(client::PoolClient& pool, const std::string& job, uint32_t run) {
+  MUSTER_TRY(const pb::JobRow latest, find_latest_run(pool, job));
+  if (latest.run() == run) return {};
+  return fail(Code::kFailed, "run " + std::to_string(run) + " of job " + job +
+                                 " has ended, and this command applies only to the job's latest "
+                                 "run; give the job's id for that");
 }
 
 Result<std::vector<pb::JobRow>> find_jobs_to_change(client::PoolClient& pool,
@@ -117,10 +141,12 @@ Result<std::vector<pb::JobRow>> find_jobs_to_change(client::PoolClient& pool,
     return fail(Code::kNotFound, (is_id ? "there is no job '" : "you have no run named '") + text +
                                      "'; 'muster jobs' lists the runs");
   }
-  std::set<std::string> names;
-  for (const pb::JobRow& row : rows) names.insert(wire::own_run_name(row));
-  const bool is_group = !is_id && names.size() == rows.size() && !names.contains(text);
-  if (rows.size() == 1 || is_group) return rows;
+  std::map<std::string, std::string> job_of_name;
+  const bool has_one_job_per_name = std::ranges::all_of(rows, [&](const pb::JobRow& row) {
+    return job_of_name.emplace(wire::own_run_name(row), row.job()).first->second == row.job();
+  });
+  const bool is_group = !is_id && !job_of_name.contains(text);
+  if (has_one_job_per_name && (job_of_name.size() == 1 || is_group)) return rows;
   return fail(ambiguity(text, rows));
 }
 

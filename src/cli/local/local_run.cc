@@ -94,16 +94,25 @@ Status submit_to_own_pool(LocalPool::Options options,
   if (!proxy.empty()) options.node_flags = {"--proxy=" + proxy};
   if (!keeps_nothing()) options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
   const bool uses_slurm = options.uses_slurm;
-  MUSTER_TRY(const auto folder,
-             LocalRunFolder::open(local_run_key(input_digest),
-                                  uses_slurm ? LocalRunFolder::Place::kStateHome
-                                             : LocalRunFolder::Place::kAnywhere));
-  options.folder = folder.path();
   // It starts Python to find the engines, which takes as long as the pool's start.
-  auto setup = std::async(std::launch::async,
-                          [&] { return keeps_nothing() ? std::string() : find_setup(); });
+  const auto setup = std::async(std::launch::async, [&] {
+                       return keeps_nothing() ? std::string() : find_setup();
+                     }).share();
+  // An interrupted run resumes only with its own setup. Release 3 recorded none.
+  constexpr const char* kSetupFile = "setup";
+  const auto has_this_setup = [&](const Path& candidate) {
+    constexpr size_t kMaxSetupBytes = 256;
+    const auto recorded = read_file(candidate / kSetupFile, kMaxSetupBytes);
+    return !recorded || *recorded == setup.get();
+  };
+  MUSTER_TRY(const auto folder, LocalRunFolder::open(local_run_key(input_digest),
+                                                     uses_slurm ? LocalRunFolder::Place::kStateHome
+                                                                : LocalRunFolder::Place::kAnywhere,
+                                                     has_this_setup));
+  options.folder = folder.path();
   MUSTER_TRY(auto pool, LocalPool::start(std::move(options)));
   own_pool.setup = setup.get();
+  MUSTER_TRY_STATUS(write_file_atomically(folder.path() / kSetupFile, own_pool.setup));
   if (uses_slurm || !target.prepares_each_job) MUSTER_TRY_STATUS(pool->wait_for_worker());
   adapt_to_own_pool(target);
   target.server = pool->address();

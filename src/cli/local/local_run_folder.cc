@@ -100,7 +100,8 @@ Path parent_of_run_folders(LocalRunFolder::Place place) {
 
 }  // namespace
 
-Result<LocalRunFolder> LocalRunFolder::open(const std::string& key, Place place) {
+Result<LocalRunFolder> LocalRunFolder::open(const std::string& key, Place place,
+                                            const std::function<bool(const Path&)>& fits) {
   const Path parent = parent_of_run_folders(place);
   std::error_code error;
   std::filesystem::create_directories(parent, error);
@@ -117,6 +118,7 @@ Result<LocalRunFolder> LocalRunFolder::open(const std::string& key, Place place)
     auto lock = lock_run_folder(folder);
     if (!lock && lock.error().code == Code::kUnavailable) continue;
     if (!lock) return fail(with_state_advice(lock.error().message));
+    if (!fits(folder)) continue;
     ::utimensat(AT_FDCWD, folder.c_str(), nullptr, 0);
     return LocalRunFolder(std::move(folder), std::move(*lock));
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -17,9 +18,10 @@ class LocalRunFolder {
     kAnywhere,   // The temporary directory serves if the state home is read-only or full.
   };
 
-  // Opens local-runs/KEY-0, or KEY-1 and so on while other processes use those. It also deletes the
-  // directories beside it that no command has opened for 7 days. kDisk.
-  static Result<LocalRunFolder> open(const std::string& key, Place place);
+  // Opens local-runs/KEY-0, or KEY-1 and so on while other processes use those or `fits` rejects
+  // them. It also deletes the directories beside it that no command has opened for 7 days. kDisk.
+  static Result<LocalRunFolder> open(const std::string& key, Place place,
+                                     const std::function<bool(const Path&)>& fits);
 
   [[nodiscard]] const Path& path() const { return path_; }
   void remove() const;

@@ -44,10 +44,39 @@ void hash_cards(const DeviceChoice& device, const Path& root, Hasher& hasher) {
   for (const std::string& model : nvidia_models(root)) hasher.add_field(model);
 }
 
+std::set<Path> entries_in_folder(const Path& folder) {
+  std::set<Path> entries;
+  std::error_code error;
+  auto entry = std::filesystem::directory_iterator(folder, error);
+  for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error))
+    entries.insert(entry->path());
+  return entries;
+}
+
+// PREFIX/bin/PROGRAM has its packages in PREFIX/lib/python*/site-packages/NAME-VERSION.dist-info.
+void hash_package_versions(const Path& program, Hasher& hasher) {
+  if (program.empty()) return;
+  constexpr const char* kPackages[] = {"torch-", "transformers-", "vllm-", "lm_eval-"};
+  for (const Path& python : entries_in_folder(program.parent_path().parent_path() / "lib")) {
+    if (!python.filename().string().starts_with("python")) continue;
+    for (const Path& entry : entries_in_folder(python / "site-packages")) {
+      const std::string name = entry.filename().string();
+      if (std::ranges::any_of(kPackages, [&](const char* one) { return name.starts_with(one); }))
+        hasher.add_field(name);
+    }
+  }
+}
+
 std::string finish_setup(bool may_use_gpus, Hasher& hasher) {
+  for (const char* name : {"MUSTER_ATTENTION", "MUSTER_DATA_DIR", "MUSTER_IRT_FILE"}) {
+    const char* value = std::getenv(name);
+    hasher.add_field(value != nullptr ? value : "");
+  }
   for (const EngineSpec& engine : kEngines) {
     if (engine.is_native() || (engine.is_for_generation && !may_use_gpus)) continue;
-    hasher.add_field(engine.find_program().string());
+    const Path program = engine.find_program();
+    hasher.add_field(program.string());
+    hash_package_versions(program, hasher);
   }
   return hasher.finish_sha256().hex().substr(0, kSetupDigits);
 }

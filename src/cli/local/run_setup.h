@@ -10,8 +10,9 @@
 // pool. Kept runs and answers are reused only by a command with the same digest.
 namespace muster::cli {
 
-// It covers the visible GPUs, their models, and the programs of the installed engines. Without a
-// GPU, "auto" is the same as "cpu". It loads no driver; it looks at /dev and /proc under `root`.
+// It covers the visible GPUs, their models, the programs and main packages of the installed
+// engines, and the variables that change answers or scores. Without a GPU, "auto" is the same as
+// "cpu". It loads no driver; it looks at /dev and /proc under `root`.
 std::string local_setup(const DeviceChoice& device, const Path& root = "/");
 
 // Slurm chooses the nodes, so the arguments of sbatch stand for the GPUs.

@@ -1,5 +1,7 @@
 #include "io/database/server_database.h"
 
+#include <soci/sqlite3/soci-sqlite3.h>
+
 #include <algorithm>
 #include <stdexcept>
 #include <thread>
@@ -16,6 +18,21 @@
 
 namespace muster::io {
 namespace {
+
+std::string advice_for_full_disk(const std::exception& error, const auto& batch) {
+  constexpr int kSqliteFull = 13;
+  const auto* known = dynamic_cast<const soci::sqlite3_soci_error*>(&error);
+  if (known == nullptr || known->result() != kSqliteFull) return "";
+  for (const auto& one : batch) {
+    for (const roles::Change& change : one.commit.changes) {
+      const auto* revision = std::get_if<roles::ReviseJob>(&change);
+      if (revision == nullptr || revision->removed.empty()) continue;
+      return "; removing a run needs about as much free space as the run takes, so delete other "
+             "files on that disk or remove a smaller run first";
+    }
+  }
+  return "";
+}
 
 // For another server, while there is nothing to write.
 constexpr std::chrono::seconds kLookEvery{2};
@@ -184,7 +201,7 @@ ServerDatabase::Attempt ServerDatabase::carry_out(std::span<const ToCommit> batc
     only_reads_ |= connection_->only_reads(error);
     const auto outcome = may_be_done ? ask_after(name) : roles::Outcome::kFailed;
     const bool again = outcome == roles::Outcome::kFailed && (is_lost || batch.size() > 1);
-    return {outcome, reason_of(error), again};
+    return {outcome, reason_of(error) + advice_for_full_disk(error, batch), again};
   }
 }
 

@@ -49,9 +49,7 @@ RunCondition selection_of_jobs(const roles::FindJobs& find) {
   if (text.empty()) return {"1 = 1", {}};
   if (wire::looks_like_job_id(text)) return {"job >= :first AND job < :last", {text, text + "g"}};
   if (find.viewer.name.empty() && !find.viewer.sees_all) return {"1 = 0", {}};
-  RunCondition named = named_by(find.viewer.name, text);
-  named.sql += " AND " + kLatest;
-  return named;
+  return named_by(find.viewer.name, text);
 }
 
 struct Page {
@@ -209,19 +207,23 @@ Result<roles::FoundJobs> ServerTables::all_jobs(const roles::FindJobs& find,
   soci::statement count(connection_.session());
   count.exchange(soci::into(in_all));
   for (const std::string& value : selection.values) count.exchange(soci::use(value));
-  execute_once(count, "SELECT COUNT(DISTINCT job) FROM jobs AS t WHERE " + where);
+  // A name selects every run that carries it. Otherwise the latest run stands for its job.
+  const bool is_by_name = !find.selected.empty() && !wire::looks_like_job_id(find.selected);
+  const std::string counted = is_by_name ? "*" : "DISTINCT job";
+  execute_once(count, "SELECT COUNT(" + counted + ") FROM jobs AS t WHERE " + where);
   found.in_all = static_cast<uint64_t>(in_all);
   size_t bytes = 0;
-  MUSTER_TRY_STATUS(visit<pb::JobRow>(
-      {kLatest + " AND " + where, "accepted_ms DESC, job, run", selection.values, SIZE_MAX, true},
-      [&](pb::JobRow row) {
-        if (row.has_result()) row.mutable_result()->clear_timeline();
-        row = wire::abridged(row);
-        bytes += row.ByteSizeLong();
-        if (bytes > roles::kMostFound) return false;
-        found.rows.push_back(std::move(row));
-        return true;
-      }));
+  MUSTER_TRY_STATUS(
+      visit<pb::JobRow>({is_by_name ? where : kLatest + " AND " + where,
+                         "accepted_ms DESC, job, run DESC", selection.values, SIZE_MAX, true},
+                        [&](pb::JobRow row) {
+                          if (row.has_result()) row.mutable_result()->clear_timeline();
+                          row = wire::abridged(row);
+                          bytes += row.ByteSizeLong();
+                          if (bytes > roles::kMostFound) return false;
+                          found.rows.push_back(std::move(row));
+                          return true;
+                        }));
   return found;
 }
 

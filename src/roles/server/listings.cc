@@ -218,8 +218,11 @@ pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::J
     const pb::JobRow& row = jobs.at(id).row;
     if (wire::may_see(viewer, row) && is_in_selection(row, viewer, selected)) rows.push_back(&row);
   }
+  const bool is_by_name = !selected.empty() && !wire::looks_like_job_id(selected);
   for (const pb::JobRow& row : found.rows) {
-    if (!jobs.live().contains(row.job())) rows.push_back(&row);
+    if (!jobs.live().contains(row.job()) ||
+        (is_by_name && row.run() < jobs.at(row.job()).row.run()))
+      rows.push_back(&row);
   }
   std::stable_sort(rows.begin(), rows.end(), [](const pb::JobRow* a, const pb::JobRow* b) {
     return a->accepted_at_ms() > b->accepted_at_ms();

@@ -19,12 +19,13 @@ ReviseJob::Owners owners_of_run(const pb::JobRow& run) {
   return {run.run(), run.researcher(), wire::submitters_of(run)};
 }
 
-Status plan_renaming(const JobRuns& runs, const wire::JobViewer& viewer, const std::string& name,
+Status plan_renaming(const JobRuns& runs, const wire::JobViewer& viewer, const pb::ChangeJob& asked,
                      ReviseJob& revision) {
+  const std::string& name = asked.name();
   if (!name.empty()) MUSTER_TRY_STATUS(wire::check_run_name(name));
   for (const pb::JobRow& run : runs) {
     const int index = wire::submitter_index(viewer, run);
-    if (index < 0) continue;
+    if (index < 0 || (asked.run() != 0 && run.run() != asked.run())) continue;
     revision.owners.push_back(owners_of_run(run));
     revision.owners.back().submitters[static_cast<size_t>(index)].set_name(name);
   }
@@ -120,7 +121,7 @@ Result<PlannedChange> plan_change(const std::vector<pb::JobRow>& runs,
   ReviseJob& revision = plan.revision;
   revision.job = asked.job();
   if (asked.has_name()) {
-    MUSTER_TRY_STATUS(plan_renaming(runs, viewer, asked.name(), revision));
+    MUSTER_TRY_STATUS(plan_renaming(runs, viewer, asked, revision));
   } else if (asked.make_private()) {
     MUSTER_TRY_STATUS(plan_hiding(runs, revision));
   } else if (asked.remove()) {

@@ -1,7 +1,6 @@
 #include "wire/model/model_label.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <string_view>
 #include <vector>
 
@@ -58,6 +57,14 @@ std::string weights_suffix(const pb::ModelOptions& options) {
   return text.empty() ? "" : " (" + text + ")";
 }
 
+// Removes the last component from the path, with the slashes before it, and returns it.
+std::string_view take_last_component(std::string_view& path) {
+  const std::string_view last = path.substr(path.rfind('/') + 1);
+  path.remove_suffix(last.size());
+  while (path.ends_with('/')) path.remove_suffix(1);
+  return last;
+}
+
 }  // namespace
 
 std::string public_model_name(const pb::ModelPin& model) {
@@ -75,10 +82,12 @@ std::string shared_hub_name(const pb::ModelPin& model, const std::string& path) 
 }
 
 std::string checkpoint_path(const std::string& path) {
-  const std::filesystem::path snapshot = path, snapshots = snapshot.parent_path();
-  const std::filesystem::path run = snapshots.parent_path().parent_path();
-  const bool is_snapshot = !run.empty() && snapshots == run / "_muster" / run.filename();
-  return is_snapshot ? (run / snapshot.filename()).string() : path;
+  std::string_view rest = path;
+  const std::string_view snapshot = take_last_component(rest);
+  const std::string_view run_name = take_last_component(rest);
+  if (take_last_component(rest) != "_muster") return path;
+  const std::string run(rest);
+  return take_last_component(rest) == run_name ? run + "/" + std::string(snapshot) : path;
 }
 
 std::string model_label(const pb::ModelPin& model) {

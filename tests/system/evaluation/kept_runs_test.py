@@ -77,6 +77,31 @@ class KeptRuns(PoolTest):
         computed = "SELECT run, SUM(items) FROM machine_shares JOIN jobs USING (job, run) GROUP BY accepted_ms"
         self.assertEqual(self.query(computed), [(1, 3), (1, 3), (2, 6)])
 
+    def test_a_name_reaches_only_the_runs_that_carry_it(self) -> None:
+        self.succeeds("run", *self.job, "--name", "cpu")
+        self.assertNotIn("reused", self.succeeds("run", *self.job, "--name", "gpu", MUSTER_ATTENTION="eager").stderr)
+        self.assertIn("0.5000", self.succeeds("results", "--local", "cpu").stdout)
+        self.assertIn("quiz", self.succeeds("compare", "--local", "cpu", "gpu").stdout)
+        self.assert_fails(self.muster("why", "--local", "cpu"), 1, "latest run")
+        self.succeeds("rename", "--local", "cpu", "old")
+        self.assertIn("run 2 of", self.succeeds("rm", "--local", "gpu").stdout)
+        self.assertEqual(self.query("SELECT run, name FROM submitters"), [(1, "old")])
+        self.assertIn("0.5000", self.succeeds("results", "--local", "old").stdout)
+
+    def test_an_interrupted_run_resumes_only_with_its_own_setup(self) -> None:
+        self.engine.scores.close()
+        run = self.begin_run(*self.job)
+        run.wait_for("accepted")
+        run.stop(signal.SIGINT)
+        self.engine.scores.open()
+        (folder,) = Path(self.path("state", "muster", "local-runs")).iterdir()
+        self.assertEqual(self.begin_run(*self.job, env={"MUSTER_ATTENTION": "eager"}).end()[0], 0)
+        self.assertTrue(folder.exists())
+
+        (folder / "setup").unlink()  # Release 3 recorded none.
+        self.assertEqual(self.begin_run(*self.job).end()[0], 0)
+        self.assertFalse(folder.exists())
+
     def test_equal_commands_at_once_are_both_kept_and_kill_9_loses_neither(self) -> None:
         self.engine.scores.close()
         runs = [self.begin_run(*self.job) for _ in range(3)]

@@ -30,12 +30,13 @@ void make_private(int folder, const Path& file) {
 
 // SQLite cannot read a WAL database without creating its log, unless it is told that the file never
 // changes. That is assumed only of a store of kept runs, which has the marker FILE.used. A pool's
-// database may be written by a server that starts later.
+// database may be written by a server that starts later, and a store with the marker FILE.shared
+// by other hosts. That one has a rollback journal, so it is readable anyway.
 bool is_frozen_store(const Path& file) {
   const auto has_beside = [&](const char* suffix) {
     return ::access((file.string() + suffix).c_str(), F_OK) == 0;
   };
-  return has_beside(".used") && !has_beside("-wal") &&
+  return has_beside(".used") && !has_beside("-wal") && !has_beside(".shared") &&
          ::access(file.parent_path().c_str(), W_OK) != 0;
 }
 
