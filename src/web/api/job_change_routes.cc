@@ -56,6 +56,7 @@ Answer patch_run(const ApiSources& sources, const Request& request, const Captur
     MUSTER_ANSWER_DONE(send_change(sources, caller, run, change, "job.private"));
   }
   if (body.has("name")) {
+    change.set_run(run.run());
     change.set_name(name);
     MUSTER_ANSWER_DONE(send_change(sources, caller, run, change, "job.rename"));
   }
