@@ -14,6 +14,7 @@ elseif(MUSTER_WHOLE)
   add_test(NAME sim.failed_item_with_all_classes COMMAND sim_seeds 346 1)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
   add_test(NAME sim.batches COMMAND sim_seeds 1 1 batches)
+  add_test(NAME sim.conversations COMMAND sim_seeds 1 1 conversations)
   add_test(NAME sim.liars COMMAND muster sim --liars 5000)
   add_test(NAME sim.detection COMMAND muster sim --nodes 10000)
   add_test(NAME sim.scaling COMMAND muster sim --scale 200)
@@ -28,7 +29,8 @@ if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
   add_test(NAME eval.lm_eval_results COMMAND lm_eval_results_test)
   # Real roles over simulated ports, as text. One test a script.
   add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc
-    interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc)
+    interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc
+    interaction/open_job_test.cc)
   target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
   target_compile_definitions(interaction_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   # libc comes first for its regcomp(), as in cmake/muster.cmake.
@@ -37,6 +39,7 @@ if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
   add_test(NAME roles.interaction COMMAND interaction_test --gtest_filter=Commands.*)
   add_test(NAME roles.sweep COMMAND interaction_test --gtest_filter=SimulatedSweep.*)
   add_test(NAME roles.partial_job COMMAND interaction_test --gtest_filter=PartialJob.*)
+  add_test(NAME roles.open_job COMMAND interaction_test --gtest_filter=OpenJob*)
   add_test(NAME roles.repeated_job COMMAND interaction_test --gtest_filter=Kinds/RepeatedJob.*)
   file(GLOB scripts CONFIGURE_DEPENDS interaction/*.txt)
   foreach(script ${scripts})
@@ -69,7 +72,7 @@ if(MUSTER_WHOLE)
     endif()
   endforeach()
   # A browser drops its requests when a network interface comes or goes on this machine.
-  foreach(name journey accounts namespace proxy)
+  foreach(name tutorial journey accounts namespace proxy)
     set_tests_properties(system.${name}_test PROPERTIES RESOURCE_LOCK interfaces)
   endforeach()
   # One test a row, which is one method. The rows of a file are read from it when CMake runs; what waits much
@@ -136,6 +139,22 @@ if(MUSTER_WHOLE)
   add_models_test(lm_eval_pool_tasks tasks_pool)
   add_models_test(process machine serve)
   add_models_test(api api trainer versions)
+  # `muster serve`. The Python of its clients runs the tests, except those that import the endpoint's code.
+  function(add_serve_test name environment file)
+    add_python_test(serve.${name} "${CMAKE_SOURCE_DIR}/build/deps/${environment}/bin/python"
+      "${CMAKE_CURRENT_SOURCE_DIR}/serve/${file}_test.py" --verbose ${ARGN})
+    set_tests_properties(serve.${name} PROPERTIES ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+  endfunction()
+  add_serve_test(parsing transformers parsing)
+  add_serve_test(http harnesses http)
+  add_serve_test(harness harnesses command Harness)
+  add_serve_test(local harnesses command Flags Local)
+  add_serve_test(slurm harnesses command Slurm)
+  add_serve_test(pool harnesses pool Scripted)
+  add_serve_test(cache harnesses pool Cache)
+  add_serve_test(faults harnesses pool Faults)
+  add_serve_test(inspect harnesses harnesses Harnesses.test_inspect_twice)
+  add_serve_test(lm_eval harnesses harnesses Harnesses.test_lm_evals_local_chat_completions)
   # The native tokenizer against transformers.
   add_executable(engine_tokenizer_probe tokenizer/probe.cc)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)
@@ -156,7 +175,8 @@ if(MUSTER_WHOLE)
   # These would take CI past an hour on two slow cores. ./dev test runs them only by name or with `all`.
   get_property(long DIRECTORY PROPERTY TESTS)
   string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
-    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|failed_routes_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages")
+    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|failed_routes_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages"
+    "serve.(harness|slurm|pool|cache)$")
   list(FILTER long INCLUDE REGEX "^(${pattern})")
   set_tests_properties(${long} PROPERTIES LABELS long)
 endif()

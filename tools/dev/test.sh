@@ -9,6 +9,7 @@
 #: test insider        attacks by a malicious machine on a pool of real processes
 #: test faults         faults known from similar tools: unusual files, busy machines, addresses
 #: test models         the transformers engine: many architectures, lm-eval's values, bad files, its protocol
+#: test serve          muster serve, with the package openai, inspect_ai and lm-eval as its clients
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, fuzz corpora, and its values against transformers
 #: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
@@ -133,8 +134,9 @@ cmd_test() {
     vllm) test_vllm "${@:2}"; return ;;
     all) names=. ;;
     # These parts also have tests with other names.
-    website) names='website|^web\.|^system\.(accounts|contract|items|journey)' ;;
+    website) names='website|^web\.|^system\.(accounts|contract|items|tutorial|journey)' ;;
     mailer) names='[Mm]ail|Smtp' ;;
+    serve) names='^serve\.' ;;
     models) names='^models\.' ;;
     engine) names=$ENGINE_TESTS ;;
   esac
