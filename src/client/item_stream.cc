@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kInterruptCheck{100}, kOutagePause{200};
 constexpr std::chrono::seconds kKeepAliveEvery{60};
-constexpr size_t kMaxStreamJobs = 2;  // One that is full, and its successor.
+constexpr std::chrono::minutes kQuotaRetryAfter{10};
+constexpr size_t kMaxStreamJobs = 8;  // Full ones stay until their last item is answered.
 constexpr int kMaxJobsPerLine = 3;
 
 std::string random_open_id() {
@@ -162,7 +163,7 @@ Status ItemStream::open_job() {
                          result.failure());
   };
   const OpenJob::Listener listener{listener_.on_row, on_result, [this] { input_.wake(); }};
-  jobs_.push_back({std::make_unique<OpenJob>(pool_, row, listener), Clock::now()});
+  jobs_.push_back({std::make_unique<OpenJob>(pool_, row, listener), Clock::now(), Clock::now()});
   input_.wake();
   if (model_key_ == wire::model_key(row.model())) return {};
   return fail(Code::kFailed,
@@ -208,9 +209,18 @@ Status ItemStream::tend(Job& job) {
   return {};
 }
 
+Status ItemStream::open_next_job() {
+  const bool was_blocked = std::exchange(is_blocked_, jobs_.size() >= kMaxStreamJobs);
+  if (!is_blocked_) return open_job();
+  if (!was_blocked) {
+    pool_.on_news(std::to_string(kMaxStreamJobs) +
+                  " full jobs have unanswered requests; new requests wait until one of them ends");
+  }
+  return {};
+}
+
 Status ItemStream::send_next_page() {
-  if (jobs_.empty() || jobs_.back().is_full)
-    return queue_.empty() || jobs_.size() == kMaxStreamJobs ? Status() : open_job();
+  if (jobs_.empty() || jobs_.back().is_full) return queue_.empty() ? Status() : open_next_job();
   Job& job = jobs_.back();
   if (job.has_refused) return {};  // Its end decides whether there is another job.
   if (!job.open->has_staged()) {
@@ -221,13 +231,22 @@ Status ItemStream::send_next_page() {
   if (!job.open->has_staged()) return {};
   Status sent = job.open->send();
   if (sent) {
+    job.has_items = true;
     job.heard_at = Clock::now();
     return {};
   }
   const Error& error = sent.error();
   if (error.cause == Cause::kUsageQuota) {
-    for (const wire::StreamedItem& line : job.open->unstage())
-      listener_.on_missing(line, MissingCode::kQuota, error.message);
+    // The server counts the 24 hours back from a job's submission, so a new job may have room.
+    job.is_full = job.has_items || Clock::now() - job.opened_at >= kQuotaRetryAfter;
+    auto position = queue_.begin();
+    for (wire::StreamedItem& line : job.open->unstage()) {
+      if (job.is_full) {
+        position = queue_.insert(position, std::move(line)) + 1;
+      } else {
+        listener_.on_missing(line, MissingCode::kQuota, error.message);
+      }
+    }
     return {};
   }
   // A server that was restored from a backup expects an earlier page.

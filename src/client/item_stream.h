@@ -77,11 +77,13 @@ class ItemStream {
   struct Job {
     std::unique_ptr<OpenJob> open;
     Clock::time_point heard_at;  // By the server.
-    bool is_full = false, has_refused = false, is_closed = false;
+    Clock::time_point opened_at;
+    bool has_items = false, is_full = false, has_refused = false, is_closed = false;
   };
 
   Status answer_all();
   Status open_job();
+  Status open_next_job();
   Status remove_ended_jobs();
   Status tend(Job& job);
   Status send_next_page();
@@ -99,6 +101,7 @@ class ItemStream {
   std::deque<wire::StreamedItem> queue_;  // Valid lines that no job has.
   std::map<size_t, int> lost_jobs_;       // By the line's index: the jobs that dropped it.
   std::deque<Job> jobs_;                  // The last one takes new lines.
+  bool is_blocked_ = false;               // Lines wait because no further job may be opened.
 };
 
 }  // namespace muster::client

@@ -106,6 +106,29 @@ TEST_F(OpenJob, AStrangersAnswerIsHeldEvenAfterOwnOnesSettledAlone) {
   EXPECT_THAT(run({"close", "finish", "show result"}), HasSubstr("1 of 2 requests have no answer"));
 }
 
+TEST_F(OpenJob, OneLenderCannotOverruleTheResearchersMachine) {
+  run({"pool workers=0", "join own owner=ada", "join s1 owner=eve", "join s2 owner=eve", "lie own",
+       "open researcher=ada"});
+  EXPECT_THAT(run({"append", "await"}), Not(HasSubstr("outvoted")));
+  EXPECT_THAT(run({"show replies"}), HasSubstr("item 0: failed: the answers of"));
+  EXPECT_EQ(stage.stored_answers(), 0);
+}
+
+TEST_F(OpenJob, TheMachinesOfOneStrangerNeedAnotherOwner) {
+  run({"pool workers=0", "join s1 owner=eve", "join s2 owner=eve", "open researcher=ada", "append",
+       "advance 200"});
+  EXPECT_EQ(stage.stored_answers(), 0);
+  EXPECT_THAT(run({"why job"}), HasSubstr("a reply is held"));
+  run({"join other owner=bob role=compute", "await"});
+  EXPECT_EQ(stage.stored_answers(), 1);
+}
+
+TEST_F(OpenJob, AHeldReplyDoesNotStarveAClosedJob) {
+  run({"pool workers=0", "join s1 owner=eve", "open researcher=ada", "append", "advance 200"});
+  run({"job items=2 redundancy=1 researcher=bob", "finish within=60"});
+  EXPECT_EQ(stage.row().state(), pb::JOB_STATE_DONE);
+}
+
 TEST_F(OpenJob, AdaptiveRedundancyMeansTwoVotes) {
   run({"pool workers=2 agreed=300", "open redundancy=auto", "append items=4", "await", "close",
        "finish"});

@@ -598,7 +598,7 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
 }
 
 void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) {
-  wish_ = {items_.size(), items_.can_grow() && items_.open() == 0, names};
+  wish_ = {items_.size(), is_idle(), names};
   pb::Envelope envelope = envelope_to_server();
   pb::WantWorkers& want = *envelope.mutable_want_workers();
   *want.mutable_key() = key_;
@@ -608,7 +608,8 @@ void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& 
   for (const std::string& name : machines_.late(now)) {
     if (static_cast<size_t>(want.late_size()) < kMostWanted) want.add_late(name);
   }
-  const size_t wanted = machines_wanted(situation(), now);
+  size_t wanted = machines_wanted(situation(), now);
+  if (quorum_waits_.has_held_reply()) wanted = std::max(wanted, machines_.lent().size() + 1);
   want.set_count(static_cast<uint32_t>(std::min(wanted, kMostWanted)));
   effects.send.push_back({std::move(envelope)});
 }

@@ -171,6 +171,7 @@ class Job {
     bool operator==(const Wish&) const = default;
   };
   Wish wish_;
+  [[nodiscard]] bool is_idle() const;
 
   std::shared_ptr<const FrozenTasks> tasks_;
   std::deque<ReusableAnswers> reusable_;  // None is empty. They are used before any further lease.

@@ -19,6 +19,10 @@ Status Job::open(const FrozenTasks& tasks) {
   return {};
 }
 
+bool Job::is_idle() const {
+  return items_.can_grow() && (items_.open() == 0 || quorum_waits_.has_no_use_for_machines());
+}
+
 void Job::advance_open(Instant now, Effects& effects) {
   if (auto read = pages_.next_read(now, effects)) {
     read->run = key_;
@@ -27,7 +31,7 @@ void Job::advance_open(Instant now, Effects& effects) {
     effects.run.emplace_back(std::move(*read));
   }
   if (phase_ == Phase::kRunning) {
-    Wish wish{items_.size(), items_.open() == 0, released(situation(), now)};
+    Wish wish{items_.size(), is_idle(), released(situation(), now)};
     if (wish != wish_) ask_for_workers(now, std::move(wish.released), effects);
     return;
   }

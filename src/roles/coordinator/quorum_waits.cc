@@ -50,6 +50,26 @@ bool QuorumWaits::lacks_voter(Instant now, const Item& item) const {
   return item.needed == 0 || needs_another_machine(s, item);
 }
 
+bool QuorumWaits::is_held(const Item& item) const {
+  if (!item.is_open() || item.votes.size() == 0 || item.votes.disputed()) return false;
+  if (!situation_.holders(item).empty() || has_trusted_or_own_vote(item)) return false;
+  return item.needed == 0 || needs_another_machine(situation_, item);
+}
+
+bool QuorumWaits::has_held_reply() const {
+  return std::ranges::any_of(
+      waits_, [this](const auto& entry) { return is_held(situation_.items.outcome(entry.first)); });
+}
+
+bool QuorumWaits::has_no_use_for_machines() const {
+  return std::ranges::all_of(waits_, [this](const auto& entry) {
+    const Item& item = situation_.items.outcome(entry.first);
+    if (!item.is_open()) return !item.is_settled_segment();
+    const auto has_voted = [&](const std::string& owner) { return item.votes.has_owner(owner); };
+    return is_held(item) && std::ranges::all_of(situation_.owners.others(), has_voted);
+  });
+}
+
 bool QuorumWaits::has_trusted_or_own_vote(const Item& item) const {
   return std::ranges::any_of(item.votes.all(), [this](const Vote& vote) {
     return situation_.machines.is_trusted_or_own(vote.machine);
@@ -73,8 +93,9 @@ void QuorumWaits::note_reason(const Item& item) {
     return;
   }
   MUSTER_PROBE("a reply is held");
-  reason_ = {"a reply is held, because it has fewer than " + std::to_string(redundancy_) +
-                 " votes and none is from your own or a trusted machine; add a machine, or ask an "
+  reason_ = {"a reply is held, because it has the votes of fewer than " +
+                 std::to_string(redundancy_) +
+                 " owners and none is from your own or a trusted machine; add a machine, or ask an "
                  "operator for 'muster machine trust'",
              Cause::kReplyHeld};
 }

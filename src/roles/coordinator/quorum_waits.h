@@ -37,8 +37,13 @@ class QuorumWaits {
 
   // As of the last pass. A held reply comes first.
   [[nodiscard]] const WaitReason& waiting_reason() const { return reason_; }
+  // Whether an answer waits for a vote that no lent machine can give.
+  [[nodiscard]] bool has_held_reply() const;
+  // Whether each open item is such an answer, and no other machine of the pool brings a new owner.
+  [[nodiscard]] bool has_no_use_for_machines() const;
 
  private:
+  [[nodiscard]] bool is_held(const Item& item) const;
   void forget_finished();
   [[nodiscard]] bool lacks_voter(Instant now, const Item& item) const;
   [[nodiscard]] bool has_trusted_or_own_vote(const Item& item) const;

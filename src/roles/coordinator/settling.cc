@@ -278,8 +278,13 @@ bool Settling::is_held(const ItemVotes::Candidate& agreeing, size_t votes) const
   const auto may_stand_alone = [this](const Vote* vote) {
     return parts_.machines.is_trusted_or_own(vote->machine);
   };
-  return parts_.items.can_grow() && votes < redundancy_ &&
-         std::ranges::none_of(agreeing, may_stand_alone);
+  if (!parts_.items.can_grow() || std::ranges::any_of(agreeing, may_stand_alone)) return false;
+  // `votes` may count several machines of one owner.
+  std::set<std::string> owners;
+  for (const Vote* vote : agreeing) {
+    if (!vote->is_late) owners.insert(vote->owner);
+  }
+  return std::min(votes, owners.size()) < redundancy_;
 }
 
 // Everything else is settled, and every check has come out well: what trusted machines said alone

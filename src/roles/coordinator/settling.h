@@ -26,8 +26,8 @@ namespace muster::roles::coordinator {
 // should the machine be charged, settled at the very end. A machine that could read earlier answers
 // (pb::Loan) earns no trust by an answer after them.
 //
-// A client may execute an open job's replies. They therefore settle with too few votes only if one
-// voter is trusted or the researcher's own.
+// A client may execute an open job's replies. They therefore settle with the votes of too few
+// owners only if one voter is trusted or the researcher's own.
 class Settling {
  public:
   // All of them outlive the object.

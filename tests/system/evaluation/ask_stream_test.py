@@ -172,6 +172,7 @@ class StreamTest(PoolTest):
 
         codes = [stream.ask(line_for(f"more {number}"))[0].get("code") for number in range(9)]
         self.assertEqual(codes, [None] * 7 + ["quota"] * 2)
+        self.assertEqual(len(stream.of_type("accepted")), 2, "one new job asks for the quota again")
         code, done = stream.end()
         self.assertEqual((code, done["state"], done["answered"], done["missing"]), (1, "done", 39, 5))
 

@@ -72,6 +72,8 @@ class Owners {
   // Whether weak checkers also leave texts to machines that are not lent or not ready. That ends
   // for the rest of the assignment once a weak checker has seen the job stand still for kPatience.
   [[nodiscard]] bool awaits_checkers() const { return awaits_checkers_; }
+  // The owners of the suitable machines that are not lent to this job.
+  [[nodiscard]] const auto& others() const { return others_; }
 
  private:
   bool stop_awaiting_checkers(Instant now, const Machines& machines, bool is_stalled);
