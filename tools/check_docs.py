@@ -140,8 +140,8 @@ def command_problems(command: Command, arguments: list[str], flags: Flags) -> It
         # The flags after "--" are those of the daemon.
         daemon = ("muster", arguments[0])
         command, arguments = (daemon, arguments[2:]) if daemon in flags else (command, arguments[:1])
-    if "--slurm" in arguments and "--" in arguments:
-        arguments = arguments[: arguments.index("--")]  # The rest is for sbatch.
+    if ("--slurm" in arguments or command == ("muster", "serve")) and "--" in arguments:
+        arguments = arguments[: arguments.index("--")]  # The rest is for sbatch, or the harness.
     name = " ".join(command)
     has_subcommands = any(other[:-1] == command for other in flags)
     if has_subcommands and arguments and re.fullmatch(r"[a-z]+", arguments[0]):
