@@ -1,4 +1,4 @@
-"""Programs of the system that some tests need. ./dev installs them on Debian 12; elsewhere those tests may be skipped."""
+"""System programs that some tests need. ./dev installs them on Debian 12; elsewhere those tests may be skipped."""
 
 import os
 import shutil
