@@ -149,18 +149,18 @@ INSTANTIATE_TEST_SUITE_P(Both, ReviseJobTest, ::testing::Values(Kind::kSqlite, K
                          name_of_kind);
 
 TEST_P(ReviseJobTest, NamesSelectOnlyTheirSubmittersRuns) {
-  for (const char* job : {"a1", "a2", "b3"}) write_row(sql(), done_run(job));
+  for (const char* job : {"a000001", "a000002", "b3"}) write_row(sql(), done_run(job));
   submit("00", "old", "from schema 13");
-  submit("a1", "ada", "l\u00e9%/one");
-  submit("a2", "ada", "l\u00e9%/two");
+  submit("a000001", "ada", "l\u00e9%/one");
+  submit("a000002", "ada", "l\u00e9%/two");
   submit("b3", "ada", "l\u00e9%s");
   submit("b3", "Bob", "his");
   EXPECT_THAT(selected("old", "from schema 13"), ElementsAre("00"));
-  EXPECT_THAT(selected("ada", "l\u00e9%"), ElementsAre("a1", "a2"));
-  EXPECT_THAT(selected("ada", "l\u00e9%/two"), ElementsAre("a2"));
+  EXPECT_THAT(selected("ada", "l\u00e9%"), ElementsAre("a000001", "a000002"));
+  EXPECT_THAT(selected("ada", "l\u00e9%/two"), ElementsAre("a000002"));
   EXPECT_THAT(selected("ada", "his"), IsEmpty());
   EXPECT_THAT(selected("bob", "his"), ElementsAre("b3"));
-  EXPECT_THAT(selected("eve", "a"), ElementsAre("a1", "a2"));
+  EXPECT_THAT(selected("eve", "a00000"), ElementsAre("a000001", "a000002"));
 
   EXPECT_THAT(listed({.text = "HI", .viewer = {.name = "bob"}}), ElementsAre("b3"));
   EXPECT_THAT(listed({.text = "his", .viewer = {.name = "ada"}}), IsEmpty());
@@ -219,20 +219,20 @@ TEST_P(ReviseJobTest, PagesAndWeightsGoWithTheirLastRun) {
 }
 
 TEST_P(ReviseJobTest, APrivateRunServesOnlyItsOwnersPrivateRuns) {
-  store(done_run("a1"), {"answer"});
+  store(done_run("a000001"), {"answer"});
   pb::JobRow later = done_run("c3");
   ASSERT_EQ(reusable(done_run("b2", "bob"), "answer"), 1);
   pb::Submitter ada;
   ada.set_researcher("ada");
-  revise({.job = "a1", .owners = {{1, "ada", {ada}}}, .makes_private = true});
+  revise({.job = "a000001", .owners = {{1, "ada", {ada}}}, .makes_private = true});
   EXPECT_EQ(reusable(done_run("b2", "bob"), "answer"), 0);
   EXPECT_EQ(reusable(later, "answer"), 0);
   later.mutable_request()->set_is_private(true);
   EXPECT_EQ(reusable(later, "answer"), 1);
   EXPECT_THAT(listed({}), ElementsAre("00"));
-  EXPECT_THAT(selected("ada", "a1"), ElementsAre("a1"));
-  remove("a1");
-  EXPECT_TRUE(read_history(sql(), "a1").is_private);
+  EXPECT_THAT(selected("ada", "a000001"), ElementsAre("a000001"));
+  remove("a000001");
+  EXPECT_TRUE(read_history(sql(), "a000001").is_private);
 }
 
 TEST_P(ReviseJobTest, AnSqliteFileShrinksAndKeepsNoTrace) {
