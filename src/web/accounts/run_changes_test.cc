@@ -55,7 +55,7 @@ TEST_P(RunChangesTest, OnlyOwnerAndOperatorsSeeTheNameAndChangeTheRun) {
   EXPECT_EQ(ask(olga, "DELETE", kRun).json(), Json({{"kept_for_others", false}}));
   EXPECT_THAT(changed_,
               ElementsAre(R"(job: "0123456789abcdef" acting_for: "Ada" make_private: true)",
-                          R"(job: "0123456789abcdef" acting_for: "Ada" name: "second")",
+                          R"(job: "0123456789abcdef" run: 1 acting_for: "Ada" name: "second")",
                           R"(job: "0123456789abcdef" run: 1 remove: true)"));
   const std::string audit = ask(olga, "GET", "/operator/audit").body;
   for (const char* action : {"job.private", "job.rename", "job.remove"}) {
