@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "roles/server/lending/lending.h"
 #include "sim/checkers/checkers.h"
 
 namespace muster::sim {
@@ -36,6 +37,7 @@ class MachinesAreShared final : public Checker {
     std::map<std::string, Instant> promised;  // To others, of what it has.
     size_t barred = 0;  // Of those: storage nodes that could read its answers.
     size_t wants = 0;
+    size_t open_group = 0;  // Of an open job: the machines that one reply needs.
   };
   struct Side {  // A researcher.
     size_t has = 0, promised = 0, barred = 0, lacks = 0;
@@ -53,6 +55,11 @@ class MachinesAreShared final : public Checker {
   void note(const pb::Lend& lend, const std::string& coordinator) {
     Share& share = shares_[wire::run_key(lend.key())];
     share.coordinator = coordinator;
+    const auto& rows = world_.node("server").database.rows;
+    if (const auto row = rows.find(lend.key().job()); row != rows.end()) {
+      const pb::JobRequest& request = row->second.request();
+      share.open_group = request.is_open() ? roles::server::votes_per_item(row->second) : 0;
+    }
     share.has.clear();
     for (const pb::Loan& loan : lend.loans()) share.has.insert(loan.machine());
     std::map<std::string, Instant> promised;
@@ -70,7 +77,7 @@ class MachinesAreShared final : public Checker {
   void note(const pb::WantWorkers& want, const std::string& coordinator) {
     Share& share = shares_[wire::run_key(want.key())];
     if (share.coordinator != coordinator) return;
-    share.wants = want.count();
+    share.wants = want.is_idle() ? 0 : want.count();
     share.released = {want.released().begin(), want.released().end()};
   }
 
@@ -89,9 +96,12 @@ class MachinesAreShared final : public Checker {
   // Whether one of its machines is of use to the other; stores are lent by a rule of their own.
   [[nodiscard]] bool has_for(const Side& rich, const Side& poor) const {
     for (const Share* from : rich.jobs) {
+      // Open jobs take turns with a last group, because half a group could answer nothing.
+      const bool is_last_group = rich.has - rich.promised <= from->open_group;
       for (const std::string& machine : from->has) {
         if (from->promised.contains(machine) || is_store(machine)) continue;
         if (std::any_of(poor.jobs.begin(), poor.jobs.end(), [&](const Share* to) {
+              if (is_last_group && to->open_group > 0) return false;
               return to->wants > to->has.size() && !to->released.contains(machine);
             })) {
           return true;
