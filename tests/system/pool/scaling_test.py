@@ -52,7 +52,8 @@ class Scaling(unittest.TestCase):
         for engine in pool.engines:
             engine.scores.open()
         self.assertEqual(run.end()[0], 0, run.lines)
-        summary = re.fullmatch(rf"finished in \d+ s on 4 machines: http://{pool.website}/jobs/(\w+)/1", run.lines[-1])
+        link = rf"http://{pool.website}/jobs/(\w+)/1#key=\w+"
+        summary = re.fullmatch(rf"finished in \d+ s on 4 machines: {link}", run.lines[-1])
         self.assertTrue(summary, run.lines)
         self.assertIn("300 of 300 items settled; limited by ", pool.muster("why", summary[1]).stdout)
         with sqlite3.connect(Path(pool.workers[0].state, "records.db")) as store:

@@ -131,7 +131,7 @@ void ItemChunks::say_again() {
 
 void ItemChunks::send_due(Instant now, const Items& items, Effects& effects) {
   std::erase_if(under_way_, [this](size_t index) { return !whole_news_.contains(index); });
-  const auto fill = [this](auto next, auto end) {
+  const auto fill = [this](auto next, const auto& end) {
     for (; next != end && under_way_.size() < max_in_flight_; ++next) under_way_.insert(*next);
   };
   items.can_grow() ? fill(whole_news_.rbegin(), whole_news_.rend())

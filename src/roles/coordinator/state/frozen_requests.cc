@@ -55,7 +55,8 @@ std::vector<Item> FrozenRequests::freeze(std::shared_ptr<const FrozenTasks> task
 }
 
 void FrozenRequests::open(FrozenTask task, const std::string& job) {
-  tasks_ = open_tasks_ = std::make_shared<FrozenTasks>(1, std::move(task));
+  tasks_ = open_tasks_ = std::make_shared<FrozenTasks>();
+  open_tasks_->push_back(std::move(task));
   sources_ = std::make_shared<std::vector<Source>>(wire::kMaxOpenJobItems);
   digest_ = std::string(sha256("open " + job).view());
   task_digests_ = {digest_};
