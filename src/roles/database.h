@@ -95,7 +95,7 @@ struct JobHistory {
   std::string job;
   uint32_t last_run = 0;  // The highest number and epoch of a removed run. They are not used again.
   uint64_t last_epoch = 0;
-  bool is_private = false;  // Whoever the viewer is.
+  bool is_private = false;  // It does not depend on the viewer.
 };
 struct FoundJobs {
   std::vector<pb::JobRow> rows;
