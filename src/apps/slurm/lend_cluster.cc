@@ -1,7 +1,6 @@
 #include "apps/slurm/lend_cluster.h"
 
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <future>
@@ -116,8 +115,7 @@ Status lend_cluster(const CLI::App& command, const WorkerOptions& options,
   MUSTER_TRY(const auto daemon, Daemon::begin(options.daemon, "slurm"));
   if (slurm.is_temporary_pool) {
     // The lines replace the progress bar of `muster run`, which is then drawn again.
-    const bool has_bar = ::isatty(STDERR_FILENO) == 1 && !cli::is_plain_terminal();
-    spdlog::set_pattern(has_bar ? "\r\033[K%n: %v" : "%n: %v");
+    spdlog::set_pattern(cli::can_draw_progress() ? "\r\033[K%n: %v" : "%n: %v");
   }
   std::error_code ignored;
   const Path folder = std::filesystem::absolute(daemon->folder(), ignored);
@@ -145,7 +143,7 @@ Status lend_cluster(const CLI::App& command, const WorkerOptions& options,
       *queue);
   Status followed = follow_demand(pool, fleet, daemon->signal());
   if (const Status closed = queue->close(); !closed) spdlog::warn(closed.error().message);
-  return followed;
+  return slurm.is_temporary_pool ? followed.map_error(cli::send_error_to_parent) : followed;
 }
 
 }  // namespace muster::apps

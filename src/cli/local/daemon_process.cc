@@ -37,6 +37,13 @@ void notify_parent(DaemonNotice notice) {
   [[maybe_unused]] const ssize_t written = ::write(parent_notice_fd, &notice, 1);
 }
 
+Error send_error_to_parent(Error error) {
+  if (!has_supervisor()) return error;
+  const std::string notice = static_cast<char>(DaemonNotice::kFailed) + error.message;
+  if (::write(parent_notice_fd, notice.data(), notice.size()) > 0) error.message.clear();
+  return error;
+}
+
 const Path& own_program() {
   static const Path program = [] {
     std::error_code error;
@@ -74,6 +81,13 @@ DaemonNotice DaemonProcess::next_notice() const {
   while (::read(notices_.fd, &notice, 1) < 0 && errno == EINTR) {
   }
   return notice;
+}
+
+std::string DaemonProcess::read_error_message() const {
+  std::string message;
+  for (DaemonNotice byte = next_notice(); byte != DaemonNotice::kExited; byte = next_notice())
+    message += static_cast<char>(byte);
+  return message;
 }
 
 bool DaemonProcess::wait_for(DaemonNotice wanted) const {

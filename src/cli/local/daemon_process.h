@@ -20,12 +20,15 @@ enum class DaemonNotice : char {
   kRunning = 'r',    // Startup has succeeded. A server or website now accepts connections.
   kConnected = 'c',  // The server has admitted this node. Sent again after each reconnection.
   kReplaced = 'x',   // Another server has taken over the pool.
+  kFailed = 'f',     // The rest of the pipe is an error message, which the parent prints.
 };
 
 // The child's side: declares the hidden flag that names the pipe.
 void add_notice_flag(CLI::App& command);
 // Does nothing without that flag. Safe from any thread.
 void notify_parent(DaemonNotice notice);
+// Sends kFailed. Returns the error without its message, unless there is no parent to print it.
+Error send_error_to_parent(Error error);
 // Whether that flag was given.
 bool has_supervisor();
 
@@ -45,6 +48,8 @@ class DaemonProcess {
   // Readable when next_notice() would not block.
   [[nodiscard]] int notice_fd() const { return notices_.fd; }
   [[nodiscard]] DaemonNotice next_notice() const;
+  // After kFailed. Blocks until the child exits.
+  [[nodiscard]] std::string read_error_message() const;
   // Blocks until this notice arrives. False if the child exits first.
   [[nodiscard]] bool wait_for(DaemonNotice wanted) const;
 

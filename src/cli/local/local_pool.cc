@@ -10,9 +10,24 @@
 #include <cstdio>
 #include <cstring>
 
+#include "base/printable.h"
+#include "cli/flags/pasted.h"
+#include "cli/output/terminal.h"
 #include "dial/reserved_port.h"
 
 namespace muster::cli {
+namespace {
+
+// Keeps the lock of stderr, so that no progress line of the main thread follows the message.
+[[noreturn]] void exit_with(const Error& error) {
+  constexpr size_t kMaxMessageBytes = 4000;
+  ::flockfile(stderr);
+  std::fprintf(stderr, "%smuster: %s\n", can_draw_progress() ? "\r\033[K" : "",
+               printable(without_tokens(error.message), kMaxMessageBytes).c_str());
+  ::_exit(exit_code(error.code));
+}
+
+}  // namespace
 
 Result<std::unique_ptr<LocalPool>> LocalPool::start(Options options) {
   // The server leaves a link to its token under the state home, where it must not outlast the pool.
@@ -129,15 +144,16 @@ void LocalPool::exit_if_a_part_dies() const {
     if (waits.back().revents != 0) return;
     for (size_t i = 0; i < parts_.size(); ++i) {
       DaemonProcess& process = *parts_[i].process;
-      if (waits[i].revents == 0 || process.next_notice() != DaemonNotice::kExited) continue;
-      const Error error = exit_error(parts_[i].name, process.wait());
-      if (options_.uses_slurm && parts_[i].name == "worker" && error.message.empty()) {
-        ::_exit(exit_code(error.code));  // It has printed the reason.
+      if (waits[i].revents == 0) continue;
+      const DaemonNotice notice = process.next_notice();
+      if (notice == DaemonNotice::kFailed) {
+        const std::string message = process.read_error_message();
+        exit_with({exit_error(parts_[i].name, process.wait()).code, message});
       }
-      std::fprintf(stderr, "muster: the local %s process %s; run the same command %s\n",
-                   parts_[i].name.c_str(), process.wait().describe().c_str(),
-                   options_.has_nodes ? "to resume" : "again");
-      ::_exit(exit_code(Code::kUnavailable));
+      if (notice != DaemonNotice::kExited) continue;
+      exit_with({Code::kUnavailable, "the local " + parts_[i].name + " process " +
+                                         process.wait().describe() + "; run the same command " +
+                                         (options_.has_nodes ? "to resume" : "again")});
     }
   }
 }

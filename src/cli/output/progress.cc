@@ -1,7 +1,5 @@
 #include "cli/output/progress.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -67,8 +65,6 @@ std::vector<std::string> generation_words(const pb::Activity& activity) {
   return words;
 }
 
-bool is_terminal() { return ::isatty(STDERR_FILENO) == 1 && !is_plain_terminal(); }
-
 // A line that wraps could not be drawn over.
 std::string fitting(const std::string& text, size_t columns) {
   return cut_to_columns(printable(text, kMostWords), columns - 1);
@@ -76,7 +72,7 @@ std::string fitting(const std::string& text, size_t columns) {
 
 }  // namespace
 
-ProgressView::ProgressView() : terminal_(is_terminal()) {}
+ProgressView::ProgressView() : terminal_(can_draw_progress()) {}
 
 std::string ProgressView::rate(const pb::JobRow& row) const {
   const pb::Activity& activity = row.activity();
@@ -174,7 +170,7 @@ void ProgressView::clear() {
 }
 
 void show_step(const std::string& step) {
-  if (is_terminal()) std::fprintf(stderr, "\r\033[K%s\n", step.c_str());
+  if (can_draw_progress()) std::fprintf(stderr, "\r\033[K%s\n", step.c_str());
 }
 
 std::string summary_line(const pb::JobRow& row, const std::string& page) {

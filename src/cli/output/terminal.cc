@@ -23,6 +23,8 @@ bool is_plain_terminal() {
   return !variable("NO_COLOR").empty() || term.empty() || term == "dumb";
 }
 
+bool can_draw_progress() { return ::isatty(STDERR_FILENO) == 1 && !is_plain_terminal(); }
+
 size_t terminal_columns() {
   winsize size{};
   return ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;

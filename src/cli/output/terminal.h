@@ -9,6 +9,9 @@ namespace muster::cli {
 // the terminal says that it can do nothing (TERM is "dumb" or not set).
 bool is_plain_terminal();
 
+// Whether stderr is a terminal on which a progress bar can be drawn.
+bool can_draw_progress();
+
 // The width of the terminal on stderr; 0: there is none, or it does not say.
 size_t terminal_columns();
 
