@@ -64,7 +64,7 @@ def reply_to(step, request, folder):
         for size in range(30):
             (folder / "progress").write_text("." * size)
             time.sleep(0.2)
-    if "unsafe" in tasks and request["stock_only"]:
+    if {"unsafe", f"{step}_needs_client"} & set(tasks) and request["stock_only"]:
         return {"error": {"code": "unsupported", "message": "it runs code", "needs_client": True}}
     if step == "list":
         return {"tasks": ["quiz"], "groups": ["exam"], "tags": []}

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -78,13 +79,26 @@ class SweepSubmitter {
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
       Status accepted =
-          submit_job(pool_, plans_[job.part], pinned.request,
-                     [&](const pb::JobRequest& request) { return sweep_.submit(job, request); });
+          submit_job(pool_, plans_[job.part], pinned.request, [&](const pb::JobRequest& request) {
+            const bool has_template = !request.lm_eval().template_files().empty();
+            job.submit_fallback = has_template ? client_build(job, pinned.request) : nullptr;
+            return sweep_.submit(job, request);
+          });
       if (accepted || !is_worth_waiting(accepted.error())) return accepted;
       pool_.on_news("the remaining models will be submitted later, so keep this command running: " +
                     accepted.error().message);
       MUSTER_TRY_STATUS(wait_for_a_job_to_end(delay));
     }
+  }
+
+  // Release 3 built every job with a directory's template on the client, so those commands must
+  // not depend on the coordinator's data and limits. The result outlives this object.
+  std::function<Status()> client_build(SweepJob& job, const pb::JobRequest& pinned) const {
+    return [&pool = pool_, &plan = plans_[job.part], &sweep = sweep_, &job, pinned] {
+      return submit_built_here(
+          pool, plan, pinned, "the coordinator could not build job " + job.row.job(),
+          [&](const pb::JobRequest& request) { return sweep.submit(job, request); });
+    };
   }
 
   bool is_worth_waiting(const Error& error) {

@@ -58,16 +58,6 @@ Status check_can_build_here(const RunPlan& plan, const std::string& reason) {
   return client::check_has_lm_eval(runs_locally() ? need : need + ", but " + reason);
 }
 
-Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest request,
-                         const std::string& reason, const SubmitRequest& submit) {
-  MUSTER_TRY_STATUS(check_can_build_here(plan, reason));
-  MUSTER_TRY(const auto tasks, client::build_local_tasks(plan.chat.local, request));
-  if (!runs_locally())
-    pool.on_news("lm-eval builds and scores the tasks on this machine, so the run is not ranked: " +
-                 reason);
-  return client::upload_job_data(pool, request, tasks, plan.share).and_then(submit);
-}
-
 Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
                             const SubmitRequest& submit) {
   MUSTER_TRY_STATUS(attach_template(pool, plan, pinned));
@@ -107,6 +97,16 @@ bool matches_listed_name(const std::string& word, const Json& names) {
 }
 
 }  // namespace
+
+Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest request,
+                         const std::string& reason, const SubmitRequest& submit) {
+  MUSTER_TRY_STATUS(check_can_build_here(plan, reason));
+  MUSTER_TRY(const auto tasks, client::build_local_tasks(plan.chat.local, request));
+  if (!runs_locally())
+    pool.on_news("lm-eval builds and scores the tasks on this machine, so the run is not ranked: " +
+                 reason);
+  return client::upload_job_data(pool, request, tasks, plan.share).and_then(submit);
+}
 
 Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
                   const SubmitRequest& submit) {

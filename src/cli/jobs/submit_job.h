@@ -16,6 +16,10 @@ using SubmitRequest = std::function<Status(const pb::JobRequest&)>;
 Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
                   const SubmitRequest& submit);
 
+// The same, but this machine's lm-eval builds the tasks. `reason` is for the user.
+Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest request,
+                         const std::string& reason, const SubmitRequest& submit);
+
 // Fails for a name of a task that neither the pool nor this machine can run. It submits nothing.
 Status check_task_names(client::PoolClient& pool, const RunPlan& plan,
                         const pb::JobRequest& pinned);

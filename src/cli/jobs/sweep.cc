@@ -182,6 +182,7 @@ Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   auto submitted = pool_.submit(request, job.run_name);
   if (!submitted && is_single()) interrupt_.reset();
   MUSTER_TRY(const pb::SubmitReply reply, std::move(submitted));
+  job.row.Clear();
   job.row.set_job(reply.job());
   job.row.set_run(reply.run());
   job.page = reply.page();
@@ -203,6 +204,7 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
                                              row.total_items() != job.row.total_items() ||
                                              row.reason() != job.row.reason();
   job.row = std::move(row);
+  if (fall_back(job)) return;
   if (wire::is_over(job.row.state())) return finish(job);
   if (const Status possible = check_can_run_locally(job.row); !possible) {
     return on_error(job, possible.error());
@@ -295,6 +297,16 @@ Status Sweep::write_model_files(const SweepJob& job) {
   MUSTER_TRY(const Path file, write_job_files(pool_, runs, item_scores, job.names, output_, view_));
   for (SweepJob& part : parts) part.results_file = file;
   return {};
+}
+
+// Whether another job has taken this one's place. Otherwise the pool's failure remains the error.
+bool Sweep::fall_back(SweepJob& job) {
+  if (!job.submit_fallback || job.row.state() != pb::JOB_STATE_FAILED || job.row.total_items() > 0)
+    return false;
+  view_.clear();
+  const Status submitted = std::exchange(job.submit_fallback, nullptr)();
+  if (!submitted) view_.say(submitted.error().message);
+  return submitted.has_value();
 }
 
 void Sweep::finish(SweepJob& job) {

@@ -33,6 +33,8 @@ struct SweepJob {
   EarlyScores early_scores;
   std::vector<pb::ItemScores> item_scores;  // As in client::ScoredRun.
   std::string example;                      // See quoted_disagreement().
+  // If set, it submits another job in this one's place when this one fails before it has items.
+  std::function<Status()> submit_fallback{};
 
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
@@ -96,6 +98,7 @@ class Sweep {
   Status print_summary();
   Result<pb::JobRow> stream(SweepJob& job);
   void show_early_scores(SweepJob& job);
+  bool fall_back(SweepJob& job);
   void finish(SweepJob& job);
   Status score_locally(SweepJob& job);
   Status grade_locally(SweepJob& job);

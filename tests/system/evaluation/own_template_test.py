@@ -122,6 +122,17 @@ class OwnTemplate(PoolTest):
         self.assertTrue(self.results(model, env=CHILD)["muster"]["uploaded"])
         self.assertTrue(self.results(self.checkpoint(2), "--score_locally", env=CHILD)["muster"]["uploaded"])
 
+    def test_the_client_builds_what_the_coordinator_accepts_and_cannot_build(self) -> None:
+        self.begin(**CHILD)
+        models = [str(self.checkpoint(step)) for step in (1, 2)]
+        flags = ("--tasks", "build_needs_client", *CHAT)
+        self.assert_fails(self.muster("run", models[0], *flags), 1, "it runs code", "[lm-eval]")
+        done = self.run_job(*flags, model=models[0], env=CHILD)[-1]
+        self.assertTrue(done["results"]["muster"]["uploaded"])
+        sweep = self.muster("run", "--llm_name", *models, *flags, "--json", env=CHILD)
+        self.assert_fails(sweep, 0, "the coordinator could not build job")
+        self.assertEqual([one["state"] for one in json.loads(sweep.stdout.splitlines()[-1])["models"]], ["done"] * 2)
+
     def test_the_client_builds_for_a_coordinator_without_lm_eval(self) -> None:
         self.begin()
         self.assertTrue(self.results(self.checkpoint(1), env=CHILD)["muster"]["uploaded"])
