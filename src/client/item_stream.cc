@@ -97,11 +97,9 @@ Status ItemStream::open(pb::JobRequest request, std::optional<ShareOptions> shar
 }
 
 Status ItemStream::run() {
-  // The end of a job is awaited because a temporary pool keeps only the runs that have ended.
-  constexpr std::chrono::seconds kMaxEndWait{10}, kMaxInterruptedWait{2};
   Status status = answer_all();
   const bool is_interrupted = !status && status.error().code == Code::kInterrupted;
-  close_jobs(is_interrupted ? kMaxInterruptedWait : kMaxEndWait);
+  close_jobs();
   if (!status && !is_interrupted) {
     for (Job& job : jobs_) {
       for (wire::StreamedItem& line : job.open->take_unanswered())
@@ -277,8 +275,8 @@ void ItemStream::stage_lines(Job& job) {
 }
 
 // The server closes a job by itself later, so an outage is not waited out.
-void ItemStream::close_jobs(Clock::duration timeout) {
-  const Clock::time_point deadline = Clock::now() + timeout;
+void ItemStream::close_jobs() {
+  const Clock::time_point deadline = Clock::now() + kMaxEndWait;
   const auto has_ended = [](const Job& job) { return job.open->end().has_value(); };
   while (Clock::now() < deadline) {
     for (Job& job : jobs_) {

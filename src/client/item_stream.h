@@ -50,6 +50,9 @@ enum class MissingCode { kInvalid, kImpossible, kQuota, kPool };
 // is being appended share the next page. Once the first job is open, it waits through any outage.
 class ItemStream {
  public:
+  // run() waits this long for its jobs to end, because a temporary pool keeps only ended runs.
+  static constexpr std::chrono::seconds kMaxEndWait{10};
+
   // The functions may be called on several threads at once, but not after run() has returned.
   struct Listener {
     std::function<void(const pb::SubmitReply&, const pb::JobRow&)> on_job;
@@ -89,7 +92,7 @@ class ItemStream {
   Status send_next_page();
   void take_input();
   void stage_lines(Job& job);
-  void close_jobs(Clock::duration timeout);
+  void close_jobs();
 
   PoolClient& pool_;
   StreamInput& input_;

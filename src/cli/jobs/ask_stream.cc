@@ -156,7 +156,7 @@ Result<Status> stream_answers(client::PoolClient& pool, const AskStream& ask) {
       .on_missing = [&](const wire::StreamedItem& line, client::MissingCode code,
                         const std::string& why) { printer.missing(line, code, why); },
       .is_interrupted = [] { return InterruptScope::is_interrupted() || is_output_closed(); }};
-  const InterruptScope interrupt(pool);
+  const InterruptScope interrupt(pool, client::ItemStream::kMaxEndWait + std::chrono::seconds(1));
   client::ItemStream stream(pool, *input, listener, ask.name);
   MUSTER_TRY_STATUS(stream.open(ask.request, ask.share, !ask.prefer_model_limit));
   read_lines_in_background(ask.file, input);

@@ -16,6 +16,7 @@ namespace {
 
 std::atomic<client::PoolClient*> interruptible = nullptr;
 std::atomic<bool> was_interrupted = false;
+std::atomic<time_t> seconds_to_end = 0;
 
 // Never destroyed, because the signal thread may read it while the program exits.
 struct LastWords {
@@ -50,15 +51,18 @@ void watch_for_interrupt() {
     pool->interrupt();
     // A client that is following a job detaches now. Limit the wait for a server that has not yet
     // accepted or rejected the job, for example because the Hub does not respond.
-    constexpr timespec kPatience{3, 0};
-    const bool is_again = sigtimedwait(&set, nullptr, &kPatience) > 0;
+    const timespec timeout{seconds_to_end, 0};
+    const bool is_again = sigtimedwait(&set, nullptr, &timeout) > 0;
     if (!is_again && interruptible.load() == nullptr) sigwait(&set, &signal);
     print_last_words();
     _exit(130);
   }).detach();
 }
 
-InterruptScope::InterruptScope(client::PoolClient& pool) { interruptible = &pool; }
+InterruptScope::InterruptScope(client::PoolClient& pool, std::chrono::seconds timeout) {
+  seconds_to_end = timeout.count();
+  interruptible = &pool;
+}
 
 InterruptScope::~InterruptScope() {
   interruptible = nullptr;

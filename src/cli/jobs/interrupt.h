@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "client/pool_client.h"
@@ -10,11 +11,12 @@ namespace muster::cli {
 // code 130 at any other time. Call it before gRPC starts threads, which would take the signal.
 void watch_for_interrupt();
 
-// While one exists, the signals of watch_for_interrupt() interrupt `pool` and leave the program 3
-// seconds to end by itself. Only one may exist at a time.
+// While one exists, the signals of watch_for_interrupt() interrupt `pool` and leave the program
+// `timeout` to end by itself. Only one may exist at a time.
 class InterruptScope {
  public:
-  explicit InterruptScope(client::PoolClient& pool);
+  explicit InterruptScope(client::PoolClient& pool,
+                          std::chrono::seconds timeout = std::chrono::seconds(3));
   ~InterruptScope();
   InterruptScope(const InterruptScope&) = delete;
   InterruptScope& operator=(const InterruptScope&) = delete;
