@@ -72,7 +72,7 @@ if(MUSTER_WHOLE)
     endif()
   endforeach()
   # A browser drops its requests when a network interface comes or goes on this machine.
-  foreach(name tutorial journey accounts namespace proxy)
+  foreach(name tutorial journey accounts view_website namespace proxy)
     set_tests_properties(system.${name}_test PROPERTIES RESOURCE_LOCK interfaces)
   endforeach()
   # One test a row, which is one method. The rows of a file are read from it when CMake runs; what waits much

@@ -251,10 +251,11 @@ class Api(unittest.TestCase):
 
     def test_a_client_that_times_out_twice_costs_one_item(self) -> None:
         self.pool.gate.touch()
-        for _ in range(2):
-            with self.assertRaises(openai.APITimeoutError):
-                self.create("HOLD for long", timeout=0.3)
+        abandoned = self.served.send(CHAT, {"model": "qwen-json", "messages": [user("HOLD for long")]})
         eventually(lambda: self.lines("HOLD for long"), "the request has not arrived")
+        abandoned.close()
+        with self.assertRaises(openai.APITimeoutError):
+            self.create("HOLD for long", timeout=0.3)
         self.pool.gate.unlink()
         first = self.create("HOLD for long").choices[0].message.content
         self.assertEqual(len(self.lines("HOLD for long")), 1)

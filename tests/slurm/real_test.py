@@ -19,7 +19,7 @@ LONG_JOB = ("--llm_name", NEOX, "--tasks", "tinyHellaswag")
 
 class RealSlurm(journeys.Journeys):
     def test_a_cancelled_and_a_requeued_worker_do_not_change_the_table(self):
-        expected = self.table_of(self.run_on_slurm(4, *LONG_JOB), votes=2)
+        expected = self.table_of(self.run_on_slurm(4, *LONG_JOB, "--no_keep"), votes=2)
         self.wait_for_empty_queue()
         self.engine.sleep_per_item(0.5)
         run = self.run_on_slurm(4, *LONG_JOB)

@@ -195,7 +195,7 @@ class StreamTest(PoolTest):
         self.coordinator.kill()
         continue_after("coordinator")
         self.coordinate()
-        self.coordinator.wait_for("items")
+        self.coordinator.wait_for(r"lease \d+ (to|of) ")
         self.server.kill()
         continue_after("server")
         self.serve()

@@ -103,6 +103,7 @@ class KeptRuns(PoolTest):
         self.assertFalse(folder.exists())
 
     def test_equal_commands_at_once_are_both_kept_and_kill_9_loses_neither(self) -> None:
+        self.engine.say_progress()
         self.engine.scores.close()
         runs = [self.begin_run(*self.job) for _ in range(3)]
         for run in runs:
