@@ -94,7 +94,11 @@ TEST_P(RunChangesTest, RunsOfThePoolsOwnTokensBelongToOperators) {
     const Json own = ask(olga, "GET", "/jobs?mine=true").json()["items"];
     ASSERT_EQ(own.size(), 1) << researcher;
     EXPECT_EQ(own[0]["mine"], true);
+    EXPECT_EQ(ask(olga, "DELETE", kRun).status, 200);
   }
+  EXPECT_THAT(changed_,
+              ElementsAre(R"(job: "0123456789abcdef" run: 1 remove: true)",
+                          R"(job: "0123456789abcdef" run: 1 acting_for: "local" remove: true)"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Databases, RunChangesTest,

@@ -69,6 +69,10 @@ Answer delete_run(const ApiSources& sources, const Captured& captured, const Cal
   pb::ChangeJob change;
   change.set_run(run.run());
   change.set_remove(true);
+  // The pool's own researcher token belongs to every operator's account.
+  if (caller.person.role == io::PersonRole::kOperator && wire::is_submitter("local", run) &&
+      !wire::is_submitter("", run))
+    change.set_acting_for("local");
   MUSTER_ANSWER(const auto done, send_change(sources, caller, run, change, "job.remove"));
   return json_reply({{"kept_for_others", done.shared_runs() > 0}});
 }

@@ -63,5 +63,5 @@
 <Confirm bind:this={removing} title="Remove this run?" act="Remove run" safe="Keep run" danger={remove} problem={form.says}>
   {@render which()}
   <p>Its scores and answers are erased, with the texts that no other run uses. This cannot be undone.</p>
-  {#if !session.is_local}<p>If you and another researcher have both submitted it, it stays for them.</p>{/if}
+  {#if !session.is_local}<p>{detail.mine ? 'If another researcher has submitted it too, it stays for them.' : 'You have not submitted it, so it is removed for every researcher who has.'}</p>{/if}
 </Confirm>
