@@ -15,7 +15,8 @@
   const methods = ['get', 'post', 'put', 'patch', 'delete'];
   const of_tag = (all: Description, tag: string) => Object.entries(all.paths).flatMap(([path, operations]) => methods.filter((method) => operations[method]?.tags?.includes(tag)).map((method) => ({ path, method, operation: operations[method]! })));
   const needs = (operation: Operation) => (operation.security?.some((one) => Object.keys(one).length === 0) ? '' : 'session' in (operation.security?.[0] ?? {}) ? 'requires authentication' : '');
-  const example = `curl -s ${location.origin}${with_base(session.is_local ? '/api/v1/jobs' : '/api/v1/pool')}`;
+  // The address of `muster view` has its key, which other users could read in curl's arguments.
+  const example = session.is_local ? `echo url=${location.origin}${with_base('/api/v1/jobs')} | curl -s -K -` : `curl -s ${location.origin}${with_base('/api/v1/pool')}`;
 </script>
 
 <Article title="API">
