@@ -93,7 +93,7 @@ const kAnswers: Record<string, Ask> = {
     const marks = fx.marks_of(job, task);
     const all = numbers.filter((i) => {
       const bits = marks.charCodeAt(i) - 48, settled = (bits & 32) !== 0;
-      const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : bit === undefined ? only === fx.cause_of(job, task, i) : (bits & bit) !== 0));
+      const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : bit === undefined ? (only === 'misses' ? fx.cause_of(job, task, i) !== 'right' : only === fx.cause_of(job, task, i)) : (bits & bit) !== 0));
       return passes && (!text || task.row(i).question.toLowerCase().includes(text));
     });
     const page = paged(all, q, 100);

@@ -174,7 +174,7 @@ export interface paths {
         head?: never;
         /**
          * Rename a run or make it private
-         * @description Allowed for the run's submitters and for operators. Both changes apply to all runs of the job, and its id stays. Returns 409 if the job cannot be made private, because it is active or another researcher has submitted it too.
+         * @description Allowed for the run's submitters and for operators. A name belongs to this run. Making it private applies to all runs of the job, whose id stays. Returns 409 if the job cannot be made private, because it is active or another researcher has submitted it too.
          */
         patch: operations["patchRun"];
         trace?: never;
@@ -5987,8 +5987,8 @@ export interface operations {
             query?: {
                 /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q or cursor. */
                 from?: components["schemas"]["ItemNumber"];
-                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). right and wrong follow the main metric. The other values select by `grade.cause`; such a page may be short or empty and still have `next`. */
-                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
+                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). right and wrong follow the main metric. The other values select by `grade.cause`, and misses selects every cause but right; such a page may be short or empty and still have `next`. */
+                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
                 /** @description Return only items whose prompt, choices, target or generated text, including its thinking, contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
                 /** @description Maximum number of items. */

@@ -2,7 +2,7 @@
 import type { Schemas } from './api.ts';
 import { count } from './format.ts';
 import { type Axis, axis_of, place, tick_text, ticks } from './scale.ts';
-import { metric_and_shots } from './words.ts';
+import { is_of_scorer, metric_and_shots } from './words.ts';
 
 export type Series = Schemas['SweepSeries'];
 
@@ -43,6 +43,12 @@ export function score_scale({ points, chance, higher_is_better }: Series): Scale
   if (!higher_is_better && values.length > 0 && least > 0 && Math.max(...values) > 100 * least) return log_scale([...values, ...ends.filter((end) => end > 0)], 5, 0);
   const axis = axis_of([...values, ...ends, ...(chance === null ? [] : [chance])]), marks = ticks(axis, 6);
   return linear_scale(axis, marks, (value) => tick_text(value, marks));
+}
+
+// The series to show unless one is chosen. It is that of muster_acc if the first task has one, because
+// the main metric may count every sentence as wrong. The same rule is in src/cli/output/plot_link.cc.
+export function default_series(all: Series[]): Series | undefined {
+  return all.find((one) => one.task === all[0]?.task && is_of_scorer(one)) ?? all[0];
 }
 
 export function items_text({ n, documents }: Series): string {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Series, score_scale, series_names, step_scale } from './sweep.ts';
+import { type Series, default_series, score_scale, series_names, step_scale } from './sweep.ts';
 
 const series = (more: Partial<Series>, values: number[] = []): Series => ({
   id: '0', checkpoints: 'step*', unit: 'step', dtype: 'float32', options: '', note: '', task: 't', metric: 'acc', filter: 'none', shots: 0, n: 100, documents: 100, higher_is_better: true, chance: null,
@@ -27,4 +27,9 @@ test('only a perplexity over a wide range gets a logarithmic axis', () => {
 test('series of one task are named by what differs', () => {
   expect(series_names([series({}), series({ n: 25 }), series({ n: 25 }), series({ task: 'u' })]))
     .toEqual(['t, all 100 items', 't, first 25 of 100 items', 't, first 25 of 100 items (2)', 'u']);
+});
+
+test('a sweep opens on muster_acc only if its first task has it', () => {
+  const main = series({}), scorer = series({ metric: 'muster_acc' }), other = series({ task: 'u', metric: 'muster_acc' });
+  expect([default_series([main, other, scorer]), default_series([main, other]), default_series([])]).toEqual([scorer, main, undefined]);
 });

@@ -73,8 +73,8 @@
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common{by ? ' that have muster_acc' : ''}, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
-        {#if by === undefined && data.has_muster_acc && data.test === 'mcnemar' && data.counts.both_wrong === data.common}
-          <p>The main metric counts every answer of both runs as wrong. <a href={with_query({ by: 'muster', task: data.task })}>Compare them by the answers found in the texts</a></p>
+        {#if by === undefined && data.has_muster_acc}
+          <p>That is by the main metric, which accepts only the task’s answer format. <a href={with_query({ by: 'muster', task: data.task })}>Compare the runs by the answers found in the texts</a></p>
         {/if}
         {@render task_picker()}
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}

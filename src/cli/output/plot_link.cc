@@ -1,6 +1,7 @@
 #include "cli/output/plot_link.h"
 
 #include "results/step_series.h"
+#include "wire/results/grades.h"
 
 namespace muster::cli {
 namespace {
@@ -14,6 +15,17 @@ std::string model_page_path(const pb::ModelPin& model) {
          model.commit().substr(0, kLinkCommitDigits);
 }
 
+// As default_series() in site/src/lib/sweep.ts.
+const results::StepSeries& default_series(const std::vector<results::StepSeries>& all) {
+  const std::string& task = all.front().points.begin()->second.score.task.task();
+  for (const results::StepSeries& series : all) {
+    const results::MainScore& score = series.points.begin()->second.score;
+    if (score.task.task() == task && score.metric.name().starts_with(wire::kScorerMetric))
+      return series;
+  }
+  return all.front();
+}
+
 }  // namespace
 
 std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>& runs) {
@@ -21,9 +33,10 @@ std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>
   if (site_bytes == std::string::npos) return "";
   const std::vector<results::StepSeries> all = results::step_series(runs, {});
   if (all.empty()) return "";
-  const pb::JobRow& last = *all.front().points.rbegin()->second.run;
-  return job_page.substr(0, site_bytes) + model_page_path(last.model()) +
-         "?sweep=" + all.front().id + "#steps";
+  const results::StepSeries& series = default_series(all);
+  const pb::JobRow& last = *series.points.rbegin()->second.run;
+  return job_page.substr(0, site_bytes) + model_page_path(last.model()) + "?sweep=" + series.id +
+         "#steps";
 }
 
 }  // namespace muster::cli

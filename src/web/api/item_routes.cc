@@ -55,7 +55,7 @@ struct ItemQuery {
   std::optional<std::string> cursor;
   int64_t from = 0;
   size_t size = 0;
-  std::optional<pb::Miss> miss;  // Set if `only` names a cause.
+  std::set<pb::Miss> misses;  // The causes that `only` names.
 
   [[nodiscard]] bool is_filtered() const { return !only.empty() || !text.empty(); }
 };
@@ -70,9 +70,11 @@ ItemQuery read_item_query(Parameters& parameters) {
   ItemQuery query;
   const auto from = parameters.number("from", 0, kMostItems);
   query.only = parameters.text("only", kMostText).value_or("");
-  if (!is_filter(query.only)) query.miss = wire::to_miss(query.only);
-  if (!query.only.empty() && !is_filter(query.only) && !query.miss) {
-    std::string words = "right, wrong, disagreed, below, ties, failed, open";
+  for (const pb::Miss miss : wire::kMisses) {
+    if (query.only == "misses" || query.only == wire::miss_name(miss)) query.misses.insert(miss);
+  }
+  if (!query.only.empty() && !is_filter(query.only) && query.misses.empty()) {
+    std::string words = "right, wrong, disagreed, below, ties, failed, open, misses";
     for (const pb::Miss miss : wire::kMisses) words.append(", ").append(wire::miss_name(miss));
     parameters.refuse("only", "Use one of: " + words + ".");
   }
@@ -107,9 +109,15 @@ bool takes(const ItemQuery& query, const RunTask& task, char its_mark) {
          is_among(query.only, its_mark);
 }
 
+int64_t count_misses(const ItemQuery& query, const RunTask& task) {
+  int64_t count = 0;
+  for (const pb::Miss miss : query.misses) count += wire::count_of(miss, task.outline.result);
+  return count;
+}
+
 Json matching(const ItemQuery& query, const RunTask& task) {
   if (!query.text.empty()) return nullptr;
-  if (query.miss) return wire::count_of(*query.miss, task.outline.result);
+  if (!query.misses.empty()) return count_misses(query, task);
   return std::count_if(task.marks.begin(), task.marks.end(),
                        [&](char its_mark) { return takes(query, task, its_mark); });
 }
@@ -146,15 +154,15 @@ Result<PickedItems> pick_listed(const ApiSources& sources, const Request& reques
                                 const LongSearch& long_search, const pb::JobRow& run, RunTask& task,
                                 const ItemQuery& query) {
   const auto is_taken = [&](size_t number) {
-    return query.miss.has_value() || takes(query, task, task.marks[number]);
+    return !query.misses.empty() || takes(query, task, task.marks[number]);
   };
-  if (!query.miss && query.text.empty())
+  if (query.misses.empty() && query.text.empty())
     return pick_items({query.from, task.marks.size(), query.size}, is_taken);
-  if (query.miss && wire::count_of(*query.miss, task.outline.result) == 0) return PickedItems();
+  if (!query.misses.empty() && count_misses(query, task) == 0) return PickedItems();
   return pick_searched(sources, request, long_search, run, task.text,
                        {.task = task.name(),
                         .phrase = query.text,
-                        .miss = query.miss,
+                        .misses = query.misses,
                         .is_candidate = is_taken,
                         .from = static_cast<size_t>(query.from),
                         .end = task.marks.size(),

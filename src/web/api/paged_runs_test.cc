@@ -287,6 +287,15 @@ TEST_P(PagedRunsTest, EachCauseHasAListAndAnUploadsGradesHaveNoText) {
   EXPECT_EQ(of_run("/items/gsm8k/3")["grade"], bare);
 }
 
+TEST_P(PagedRunsTest, OneListHasTheMissesOfEveryCause) {
+  save(done_run(kFirst), {graded_sums({pb::MISS_CUT_AT_LIMIT, pb::MISS_NONE, pb::MISS_NO_ANSWER})});
+  const Json list = of_run("/items/gsm8k?only=misses");
+  EXPECT_EQ(list["matching"], 2);
+  ASSERT_EQ(list["items"].size(), 2) << list;
+  EXPECT_EQ(list["items"][0]["number"], 0);
+  EXPECT_EQ(list["items"][1]["number"], 2);
+}
+
 TEST_P(PagedRunsTest, MustersMetricIsOfferedBesideTheMainOneAndScorersStayApart) {
   constexpr const char* kThird = "cc00000000000000";
   pb::JobRow noted = done_run(kFirst);

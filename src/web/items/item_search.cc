@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <future>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -71,16 +72,16 @@ class SearchPass {
     return std::move(found_);
   }
 
-  // Keeps an item unless it lacks the cause that is asked for.
+  // Keeps an item unless it lacks the causes that are asked for.
   Status keep(size_t number) {
-    if (search_.miss) {
+    if (!search_.misses.empty()) {
       MUSTER_TRY(const io::PackedItems* chunk, results_.seek(number));
       if (chunk == nullptr || chunk->first > number) return {};
       MUSTER_TRY(const pb::ItemChunk* results, results_.without_texts());
       const auto index = static_cast<int>(number - chunk->first);
       if (index >= results->results_size()) return {};
       const pb::ItemResult& item = results->results(index);
-      if (!item.has_grade() || item.grade().miss() != *search_.miss) return {};
+      if (!item.has_grade() || !search_.misses.contains(item.grade().miss())) return {};
     }
     found_.insert(number);
     return {};

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <optional>
 #include <set>
 #include <string>
 
@@ -11,13 +10,13 @@
 
 namespace muster::web {
 
-// A filter that the marks cannot answer. It has a phrase, a cause, or both.
+// A filter that the marks cannot answer. It has a phrase, causes, or both.
 struct ItemSearch {
   std::string task;
   // Looked for in the prompt without its examples, the choices, the target and the generated text.
   // The caller must be allowed to read those.
   std::string phrase;
-  std::optional<pb::Miss> miss;
+  std::set<pb::Miss> misses;                        // An item must have one of them, if any.
   std::function<bool(size_t number)> is_candidate;  // Called on two threads.
   size_t from = 0, end = 0;                         // The items to search.
   size_t most = 0;                                  // It stops once it has found more items.

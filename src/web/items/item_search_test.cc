@@ -65,7 +65,7 @@ class ItemSearchTest : public io::DatabaseTest {
       const SearchedSample& one = samples_[number];
       const std::string texts = lower(one.prompt + '\n' + one.target + '\n' + one.answer);
       if (search.is_candidate(number) && texts.find(lower(search.phrase)) != std::string::npos &&
-          (!search.miss || one.miss == search.miss)) {
+          (search.misses.empty() || (one.miss && search.misses.contains(*one.miss)))) {
         numbers.insert(number);
       }
     }
@@ -128,10 +128,10 @@ TEST_P(ItemSearchTest, FindsWhatAPlainScanFindsHoweverOftenItIsStopped) {
   ItemSearch search{.task = "t", .from = 3, .end = kSearchedItems - 5};
   search.is_candidate = [](size_t number) { return number % 7 != 0; };
   for (const char* phrase : {"zébRA", "horse", ""}) {
-    for (const auto miss : {std::optional<pb::Miss>(), std::optional(pb::MISS_NO_ANSWER)}) {
+    for (const auto& misses : {std::set<pb::Miss>(), std::set{pb::MISS_NO_ANSWER}}) {
       search.phrase = phrase;
-      search.miss = miss;
-      if (search.phrase.empty() && !miss) continue;
+      search.misses = misses;
+      if (search.phrase.empty() && misses.empty()) continue;
       const std::set<size_t> expected = search_slowly(search);
       ASSERT_GT(expected.size(), 5U);
       size_t steps = 0;

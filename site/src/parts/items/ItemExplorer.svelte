@@ -14,7 +14,7 @@
   import ProblemBox from '../display/ProblemBox.svelte';
   import Search from '../controls/Search.svelte';
   import Shown from '../display/Shown.svelte';
-  import { causes_in, grading_metric, kMisses } from './grades.ts';
+  import { cause_filters, grading_metric, kMisses } from './grades.ts';
   import { GET, type Schemas } from '../../lib/api.ts';
   import { with_marks_event } from '../../lib/events.ts';
   import { count } from '../../lib/format.ts';
@@ -37,7 +37,7 @@
   const task = $derived(detail.task_details.find((one) => one.task === place.query.get('task')) ?? detail.task_details[0]!);
   const name = $derived(task.task);
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
-  const miss = $derived(kMisses.find((word) => word === place.query.get('only')));
+  const miss = $derived([...kMisses, 'misses' as const].find((word) => word === place.query.get('only')));
   const is_readable = $derived(task.is_public || (detail.is_readable ?? true));
   const q = $derived(is_readable ? (place.query.get('q') ?? undefined) : undefined);
   const cursor = $derived(place.query.get('cursor') ?? undefined);
@@ -105,7 +105,7 @@
   const listed = $derived((void items.at_ms, untrack(() => ({ only, matching: items.data?.matching ?? null }))));
   const fresh = $derived(only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
   const choices = $derived(q ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
-  const causes = $derived(causes_in(task.misses).map((cause) => (q ? { ...cause, count: null } : cause)));
+  const causes = $derived(cause_filters(task.misses).map((cause) => (q ? { ...cause, count: null } : cause)));
   const has_scorer = $derived(task.misses?.scorer !== undefined);
   function what_is_missing(): string {
     if (items.data?.next) return 'Nothing matches in this part of the task. Press Next to search further.';

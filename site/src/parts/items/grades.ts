@@ -13,6 +13,12 @@ export function causes_in(misses: Schemas['Misses'] | undefined): { value: Miss;
   return misses ? kMisses.map((value) => ({ value, text: kCauseWords[value], count: misses[value] })).filter(({ count }) => count > 0) : [];
 }
 
+// Those causes, after one filter for all of them if there are several.
+export function cause_filters(misses: Schemas['Misses'] | undefined): { value: Miss | 'misses'; text: string; count: number }[] {
+  const causes = causes_in(misses);
+  return causes.length < 2 ? causes : [{ value: 'misses', text: 'Any cause', count: causes.reduce((sum, { count }) => sum + count, 0) }, ...causes];
+}
+
 // The metric that decided the causes.
 export function grading_metric({ scorer }: { scorer?: string }): string {
   return scorer === undefined ? 'the main metric' : `muster_acc, ${scorer}`;

@@ -4,7 +4,7 @@
   import { GET, type Schemas } from '../../lib/api.ts';
   import { count, counted } from '../../lib/format.ts';
   import { resource } from '../../lib/resource.svelte.ts';
-  import { model_parameters } from '../../lib/sweep.ts';
+  import { default_series, model_parameters } from '../../lib/sweep.ts';
   import { is_of_scorer, model_path } from '../../lib/words.ts';
   import { changed_path } from './comparison.ts';
   let { job, model }: { job: string; model: Schemas['ModelRef'] } = $props();
@@ -12,7 +12,7 @@
   const params = untrack(() => ({ path: model_parameters(model), query: { job } }));
   const may_have_step = $derived(/\d/.test(model.revision ?? (model.is_directory ? model.name : '')));
   const sweeps = resource((signal) => GET('/models/{organisation}/{name}/sweeps', { params, signal }), { when: () => may_have_step });
-  const series = $derived(sweeps.data?.items[0]);
+  const series = $derived(default_series(sweeps.data?.items ?? []));
   const index = $derived(series?.points.findIndex((point) => point.job === job) ?? -1);
 </script>
 

@@ -5,7 +5,7 @@
   import { counted } from '../../lib/format.ts';
   import { listen } from '../../lib/live.svelte.ts';
   import { resource } from '../../lib/resource.svelte.ts';
-  import { items_text, model_parameters, series_names } from '../../lib/sweep.ts';
+  import { default_series, items_text, model_parameters, series_names } from '../../lib/sweep.ts';
   import { is_of_scorer, metric_and_shots } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
   import ScorerNote from './ScorerNote.svelte';
@@ -22,7 +22,7 @@
 
   const all = $derived(sweeps.data?.items ?? []);
   const names = $derived(series_names(all));
-  const series = $derived(all.find((one) => one.id === place.query.get('sweep')) ?? all[0]);
+  const series = $derived(all.find((one) => one.id === place.query.get('sweep')) ?? default_series(all));
   const marked = $derived(series?.points.find((point) => point.job === place.query.get('job') || (model.is_directory && point.name === model.name))?.step ?? null);
   const unchecked = $derived(series?.points.filter((point) => point.votes < 2).length ?? 0);
 
