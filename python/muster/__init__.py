@@ -7,11 +7,13 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name: str) -> object:
-        import importlib
+        import importlib.util
 
-        api = importlib.import_module("muster.api")
-        if name == "__all__" or name in api.__all__:
-            return getattr(api, name)
+        # `from muster import versions` asks for the attribute before it imports the module.
+        if not (name.isidentifier() and importlib.util.find_spec(f"muster.{name}")):
+            api = importlib.import_module("muster.api")
+            if name == "__all__" or name in api.__all__:
+                return getattr(api, name)
         raise AttributeError(f"module 'muster' has no attribute {name!r}")
 
     def __dir__() -> list[str]:

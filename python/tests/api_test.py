@@ -40,6 +40,11 @@ def test_import_loads_only_what_is_used():
     assert subprocess.check_output([sys.executable, "-S", "-c", script], env=PYTHON_PATH) == b"muster\n"
 
 
+def test_importing_a_module_of_the_package_does_not_load_the_api():
+    script = "import sys; from muster import versions; sys.exit('muster.api' in sys.modules)"
+    assert subprocess.run([sys.executable, "-S", "-c", script], env=PYTHON_PATH, check=False).returncode == 0
+
+
 def test_result_has_the_commands_table_and_values(loopback):
     loopback.start_pool([[]], env={"MUSTER_DATA_DIR": DATASETS})
     tasks = ["tinyMMLU", "gsm8k", "wikitext", "ai2_arc", "mmlu_humanities"]
