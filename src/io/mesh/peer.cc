@@ -1,10 +1,35 @@
 #include "io/mesh/peer.h"
 
+#include <map>
+#include <mutex>
+
 #include "identity/certificate.h"
 #include "wire/pool_role.h"
 #include "wire/role_flag.h"
 
 namespace muster::io {
+namespace {
+
+// Every call shows its certificate, and OpenSSL 3 takes about a millisecond to parse one. The
+// result depends only on the text; expiry and revocation are checked elsewhere.
+Result<Peer> peer_with_certificate(const std::string& pem) {
+  constexpr size_t kMaxCachedPeers = 256;
+  struct Cache {
+    std::mutex mutex;
+    std::map<std::string, Peer> peers;
+  };
+  static auto* const cache = new Cache;  // gRPC's threads may use it while the program exits.
+  std::unique_lock lock(cache->mutex);
+  if (const auto known = cache->peers.find(pem); known != cache->peers.end()) return known->second;
+  lock.unlock();
+  const auto certificate = identity::read_certificate(pem);
+  if (!certificate) return fail(Code::kPermission, certificate.error().message);
+  lock.lock();
+  if (cache->peers.size() >= kMaxCachedPeers) cache->peers.clear();
+  return cache->peers[pem] = Peer{true, certificate->public_key, certificate->holder};
+}
+
+}  // namespace
 
 Result<Peer> Peer::of(const grpc::CallbackServerContext& context, bool secure) {
   if (!secure) {
@@ -19,10 +44,7 @@ Result<Peer> Peer::of(const grpc::CallbackServerContext& context, bool secure) {
   const auto shown = authentication->FindPropertyValues("x509_pem_cert");
   if (shown.size() != 1)
     return fail(Code::kPermission, "this server requires exactly one certificate");
-  const auto certificate =
-      identity::read_certificate(std::string(shown.front().data(), shown.front().size()));
-  if (!certificate) return fail(Code::kPermission, certificate.error().message);
-  return Peer{true, certificate->public_key, certificate->holder};
+  return peer_with_certificate(std::string(shown.front().data(), shown.front().size()));
 }
 
 Status Peer::check_node(const std::string& hello_key, pb::RoleFlag flag) const {
