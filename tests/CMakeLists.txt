@@ -19,8 +19,10 @@ elseif(MUSTER_WHOLE)
   add_test(NAME sim.detection COMMAND muster sim --nodes 10000)
   add_test(NAME sim.scaling COMMAND muster sim --scale 200)
 endif()
+if(MUSTER_SANITIZE)
+  add_subdirectory(fuzz)  # The targets measure memory through the sanitizers' hooks.
+endif()
 if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
-  add_subdirectory(fuzz)
   # From rows and answers to the result files, which spans several layers.
   add_executable(lm_eval_results_test scoring/lm_eval_results_test.cc)
   target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results GTest::gmock GTest::gtest_main)
