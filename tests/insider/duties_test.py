@@ -12,6 +12,7 @@ import unittest
 from tests.insider import wire
 from tests.insider.insider import HERE, WAIT_S, InsiderTest
 from tests.insider.rogue import Store, record_digest
+from tests.support.system_programs import require_c_compiler
 
 e = wire.envelope
 NAMED = "as a storage node it"  # Has not done this or that.
@@ -103,7 +104,7 @@ class HungDisk(InsiderTest):
     def setUp(self):
         super().setUp()
         shim = self.path("hanging_disk.so")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", shim, f"{HERE}/hanging_disk.c", "-ldl"], check=True)
+        subprocess.run([require_c_compiler(), "-shared", "-fPIC", "-o", shim, f"{HERE}/hanging_disk.c", "-ldl"], check=True)
         self.hung = self.path("hung")
         self.env = {"LD_PRELOAD": shim, "INSIDER_HUNG": self.hung}
         self.start_server()

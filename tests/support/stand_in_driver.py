@@ -2,6 +2,8 @@
 import os
 import subprocess
 
+from .system_programs import require_c_compiler
+
 NAME = "Stand-in GPU"
 SOURCE = f"""
 #include <stdio.h>
@@ -15,5 +17,5 @@ int cuDriverGetVersion(int* version) {{ *version = VERSION; return 0; }}
 
 def make_driver(folder, init=0, version=13000):
     """Into a folder for LD_LIBRARY_PATH. `init`: what cuInit answers."""
-    subprocess.run(["cc", "-shared", "-fPIC", f"-DINIT={init}", f"-DVERSION={version}", "-o", os.path.join(folder, "libcuda.so.1"),
-                    "-x", "c", "-"], input=SOURCE, text=True, check=True)
+    subprocess.run([require_c_compiler(), "-shared", "-fPIC", f"-DINIT={init}", f"-DVERSION={version}",
+                    "-o", os.path.join(folder, "libcuda.so.1"), "-x", "c", "-"], input=SOURCE, text=True, check=True)

@@ -1,6 +1,7 @@
 """System programs that some tests need. ./dev installs them on Debian 12; elsewhere those tests may be skipped."""
 
 import os
+import platform
 import shutil
 import unittest
 
@@ -15,6 +16,10 @@ def require_program(*names):
         if path := shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin"):
             return path
     raise unittest.SkipTest(f"needs the program {names[0]}")
+
+
+def require_c_compiler():
+    return require_program("cc", f"{platform.machine()}-conda-linux-gnu-cc")
 
 
 def require_browser():

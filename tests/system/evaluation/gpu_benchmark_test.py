@@ -10,6 +10,7 @@ from pathlib import Path
 from tests.support.programs import WITH_TRANSFORMERS
 from tests.support.stand_in_cards import StandInCards
 from tests.support.stand_in_driver import NAME
+from tests.support.system_programs import require_c_compiler
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
@@ -47,7 +48,7 @@ class Benchmark(PoolTest):
     def test_a_card_whose_load_hangs_is_named(self) -> None:
         cards = StandInCards(self.path("cards"), [{}, {"hangs": True}])
         clock, later = self.path("clock.so"), Path(self.path("later"))
-        compiler = ["cc", "-shared", "-fPIC", f'-DLATER="{later}"', "-o", clock, "-x", "c", "-"]
+        compiler = [require_c_compiler(), "-shared", "-fPIC", f'-DLATER="{later}"', "-o", clock, "-x", "c", "-"]
         subprocess.run(compiler, input=CLOCK, text=True, check=True)
         env = cards.env | {"LD_PRELOAD": clock}
         with ThreadPoolExecutor() as threads:

@@ -171,8 +171,10 @@ TEST_P(ArchiveTest, FindsLettersBeyondAsciiAsTheyAreWritten) {
     EXPECT_THAT(names(archive_->runs({.text = text}, {}, kAll)), ElementsAre("aa.1")) << text;
     EXPECT_EQ(archive_->models(text, {}, kAll)->size(), 1) << text;
   }
-  EXPECT_THAT(names(archive_->runs({.text = "übung"}, {}, kAll)), IsEmpty());
-  EXPECT_EQ(archive_->models("übung", {}, kAll)->size(), 0);
+  // conda-forge's SQLite has ICU, and so also finds the other case.
+  const char* other = is_postgres() ? "übung" : "ubung";
+  EXPECT_THAT(names(archive_->runs({.text = other}, {}, kAll)), IsEmpty());
+  EXPECT_EQ(archive_->models(other, {}, kAll)->size(), 0);
 }
 
 TEST_P(ArchiveTest, FindsARun) {
