@@ -212,6 +212,10 @@ class Definitions(InstalledTest):
             source_build.check_system_packages([self.folder])
         named = re.search(r"sudo apt-get install --no-install-recommends (.*)", stopped.exception.code)[1]
         self.assertEqual(set(named.split()), needed)
+
+    def test_a_source_build_finds_the_packages_that_dev_has_installed(self):
+        if Path(DEPS, "toolchain").read_text().strip() != "debian":
+            self.skipTest("needs the packages of Debian 12")
         source_build.check_system_packages(source_build.include_folders())
 
 

@@ -38,7 +38,7 @@ ctest_preset() {  # PRESET [WORD]
   total=$(sed -n 's/.* tests failed out of \([0-9]*\)$/\1/p' "$log")
   failed=$(sed -n 's/.*tests passed, \([0-9]*\) tests failed out of .*/\1/p' "$log")
   # ctest lists only the skipped tests of GoogleTest. These are those of unittest and pytest.
-  sed -nE 's/^(test_\w+) .* skipped (.*)/skipped: \1: \2/p; s/^SKIPPED \[[0-9]+\] /skipped: /p' "build/$1/Testing/Temporary/LastTest.log" || true
+  sed -nE 's/^ *(test_\w+) .* skipped (.*)/skipped: \1: \2/p; s/^SKIPPED \[[0-9]+\] /skipped: /p' "build/$1/Testing/Temporary/LastTest.log" || true
   PASSED=$((PASSED + ${total:-0} - ${failed:-0}))
   FAILED=$((FAILED + ${failed:-0}))
   if [ $status != 0 ] && [ "${failed:-0}" = 0 ]; then

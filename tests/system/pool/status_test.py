@@ -3,7 +3,6 @@ import contextlib
 import json
 import os
 import resource
-import shutil
 import signal
 import socket
 import sqlite3
@@ -13,6 +12,7 @@ import unittest
 from tests.support import status
 from tests.support.processes import free_port
 from tests.support.programs import NEOX, SMOL
+from tests.support.system_programs import require_program
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
@@ -136,11 +136,12 @@ class Metrics(StatusTest):
 
     def check_page(self, daemon):
         """promtool finds nothing to say of it. An empty page is fine to promtool: names are asked for beside."""
-        self.assertTrue(shutil.which("promtool"), "promtool is missing: install the Debian package 'prometheus'")
         code, text = status.get(daemon.shown, "/metrics")
         self.assertEqual(code, 200)
-        done = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
-        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "", ""))
+        with self.subTest("promtool"):  # conda-forge lacks it.
+            check = [require_program("promtool"), "check", "metrics"]
+            done = subprocess.run(check, input=text, capture_output=True, text=True)
+            self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "", ""))
 
     def test_of_a_job_that_is_done(self):
         server = self.start_server()

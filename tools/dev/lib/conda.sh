@@ -29,6 +29,6 @@ conda_toolchain() {
 
 # Programs that tests start. They have an environment of their own, so that they do not constrain the libraries.
 conda_test_programs() {
-  conda_environment build/conda-tests postgresql=15 prometheus libfaketime openssl patch procps-ng
+  conda_environment build/conda-tests postgresql=15 curl libfaketime openssl patch procps-ng
   export PATH=$PATH:$PWD/build/conda-tests/bin
 }
