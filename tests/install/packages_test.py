@@ -19,6 +19,7 @@ from unittest import mock
 from tests.install.installed import DEPS, JOB, ROOT, InstalledTest, only
 from tests.support.processes import Pool, Process, free_port
 from tests.support.programs import BIN, NEOX
+from tests.support.system_programs import require_program
 from tests.support.waiting import eventually
 
 sys.path.insert(0, str(ROOT / "packaging"))
@@ -97,6 +98,7 @@ class Wheel(InstalledTest):
         (self.folder / "join.sh").write_bytes(download("join.sh"))
         token = (self.folder / "pool/muster/server/operator.token").read_text().strip()
         lender = {"MUSTER_TOKEN": token, "MUSTER_PREFIX": self.folder / "lent", "XDG_STATE_HOME": self.folder / "state"}
+        lender["PATH"] = f"{self.environment['PATH']}:{Path(require_program('curl', 'wget')).parent}"
         join = ["sh", self.folder / "join.sh", "--from", f"http://{website}", *server, "--status_port", "0"]
         self.start(*join, **lender, no_proxy="*").wait_for("connected to")
         release = only(self.folder, "lent/share/muster/releases/*")
