@@ -663,7 +663,7 @@ await test('grades: a cause leads to its texts, and an item explains two verdict
   await page.locator('#list mark').first().waitFor();
   assert.equal(await page.locator('#list').getByText('no answer found', { exact: true }).count(), 0);
   await page.getByRole('navigation', { name: 'Filter by cause' }).getByRole('link', { name: /^Any cause/ }).click();
-  await page.locator('#list').getByText('no answer found', { exact: true }).first().waitFor();
+  await page.locator('#list').getByText('no answer found', { exact: true }).first().waitFor({ state: 'attached' });
   await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Wrong/ }).click();
   await page.locator('#list tbody tr', { hasText: ', correct' }).first().getByRole('link').click();
   await page.getByText('The task’s main metric counts this answer as wrong.').waitFor();

@@ -90,4 +90,6 @@
   details[open] summary { margin-bottom: 0.5rem }
   .model { max-width: 30rem; min-width: 0; display: inline-flex }
   .verdict { display: inline-flex; align-items: baseline; gap: 0.5rem; font-size: var(--size-17) }
+  /* The links have a line of their own, so that a button that arrives later does not move the page. */
+  @media (max-width: 639px) { nav > :first-child { width: 100%; min-height: 2rem } }
 </style>
