@@ -178,7 +178,8 @@ if(MUSTER_WHOLE)
   get_property(long DIRECTORY PROPERTY TESTS)
   string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
     "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|failed_routes_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages"
-    "serve.(harness|slurm|pool|cache)$")
+    "serve.(harness|slurm|pool|cache)$" "models.(native_engine|files|process)$" "engine.tokenizers" "sim.liars"
+    "system.(gpu_cards|hashing|large_messages|option_pairs|share_weights)_test")
   list(FILTER long INCLUDE REGEX "^(${pattern})")
   set_tests_properties(${long} PROPERTIES LABELS long)
 endif()
