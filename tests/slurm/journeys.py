@@ -108,7 +108,6 @@ class Journeys(HubPoolTest):
         for flags, more, code, words in [
             ((), {"env": {"PATH": self.path("bin")}}, 78, "sbatch is not on the PATH"),
             (("--", "--partition", "gpu"), {}, 78, "invalid partition specified: gpu"),
-            (("--", "--cpus-per-task=64"), {}, 78, "sbatch failed: "),
             (("--", "--array=1-9"), {}, 2, "--slurm sets the number of workers"),
             (("--redundancy", "3"), {}, 2, "requires at least --slurm 3"),
             (("--seed", "1"), {"in_child": files_up_to(0)}, 74, "local-runs"),

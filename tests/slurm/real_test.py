@@ -18,6 +18,10 @@ LONG_JOB = ("--llm_name", NEOX, "--tasks", "tinyHellaswag")
 
 
 class RealSlurm(journeys.Journeys):
+    def test_a_request_that_slurm_queues_but_no_node_fits_gets_advice(self):
+        run = self.run_on_slurm(2, *JOB, "--", "--cpus-per-task=64")
+        run.wait_for(r"not starting a worker \(PartitionConfig\); change the arguments after --")
+
     def test_a_cancelled_and_a_requeued_worker_do_not_change_the_table(self):
         expected = self.table_of(self.run_on_slurm(4, *LONG_JOB, "--no_keep"), votes=2)
         self.wait_for_empty_queue()

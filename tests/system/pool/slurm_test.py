@@ -21,6 +21,10 @@ class StandInSlurm(journeys.Journeys):
         Path(self.path("slurm", "second-node")).touch()
         self.slurm("scancel", *(job for job, state in self.queue().items() if state == "PENDING"))
 
+    def test_a_refused_submission_is_the_last_message(self):
+        self.assert_one_error(self.run_on_slurm(2, *journeys.JOB, "--", "--cpus-per-task=64"), 78, "sbatch failed: ")
+        self.assertEqual(self.queue("--states=all"), {})
+
     def test_a_drained_site_that_exports_nothing(self) -> None:
         Path(self.path("slurm", "drained")).touch()
         needed = {
