@@ -1,5 +1,6 @@
-"""Debian's exim4 as the mail server of a test: STARTTLS, a log-in, and a mailbox in a file."""
+"""Debian's exim4 as the mail server of a test: STARTTLS, a log-in, and a Maildir."""
 import os
+import pathlib
 import subprocess
 import tempfile
 
@@ -38,7 +39,8 @@ local:
 begin transports
 file:
   driver = appendfile
-  file = {folder}/mailbox
+  directory = {folder}/mailbox
+  maildir_format
   envelope_to_add
   user = {user}
   group = {group}
@@ -88,14 +90,10 @@ class Exim:
         return False
 
     def mails_of(self, reader):
-        """Each as it came, with all its headers."""
-        try:
-            with open(f"{self.folder}/mailbox", encoding="utf-8") as file:
-                mails = ("\n" + file.read()).split("\nFrom ")
-            mails = [mail.partition("\n")[2] for mail in mails]  # Who sent it when.
-            return [mail for mail in mails if f"Envelope-to: {reader}@example.org\n" in mail]
-        except FileNotFoundError:
-            return []
+        """The reader's emails with all their headers, oldest first. A Maildir shows an email only when it is complete."""
+        files = sorted(pathlib.Path(self.folder).glob("mailbox/new/*"), key=os.path.getmtime)
+        mails = [file.read_text(encoding="utf-8") for file in files]
+        return [mail for mail in mails if f"Envelope-to: {reader}@example.org\n" in mail]
 
     def stop(self):
         self.daemon.terminate()
