@@ -67,19 +67,25 @@ def hub():
 
 
 @pytest.fixture(scope="module")
-def pool(hub, tmp_path_factory):
+def running_pool(hub, tmp_path_factory):
     pool = Pool()
     env = {**WITH_TRANSFORMERS, "HF_ENDPOINT": hub.url, "HF_HUB_CACHE": pool.path("hub"), "HF_HUB_OFFLINE": "0"}
     try:
         pool.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=env)
         with pytest.MonkeyPatch.context() as patch:
-            for name, value in pool.address().items():
-                patch.setenv(name, value)
             patch.setattr(datasets.config, "HF_DATASETS_CACHE", tmp_path_factory.mktemp("datasets"))
             patch.chdir(tiny.ROOT / "build/deps/datasets")  # `datasets` then finds ORG/NAME as a folder.
             yield pool
     finally:
         pool.close()
+
+
+@pytest.fixture
+def pool(running_pool, monkeypatch):
+    """Set for each test, because conftest.py gives each one a new state directory."""
+    for name, value in running_pool.address().items():
+        monkeypatch.setenv(name, value)
+    return running_pool
 
 
 @pytest.fixture(scope="module")
