@@ -171,10 +171,13 @@ TEST_P(ArchiveTest, FindsLettersBeyondAsciiAsTheyAreWritten) {
     EXPECT_THAT(names(archive_->runs({.text = text}, {}, kAll)), ElementsAre("aa.1")) << text;
     EXPECT_EQ(archive_->models(text, {}, kAll)->size(), 1) << text;
   }
-  // conda-forge's SQLite has ICU, and so also finds the other case.
-  const char* other = is_postgres() ? "übung" : "ubung";
-  EXPECT_THAT(names(archive_->runs({.text = other}, {}, kAll)), IsEmpty());
-  EXPECT_EQ(archive_->models(other, {}, kAll)->size(), 0);
+  // A SQLite with ICU, such as conda-forge's, also finds the other case.
+  std::string lowered;
+  if (!is_postgres()) writer_->session() << "SELECT LOWER('Ü')", soci::into(lowered);
+  const size_t matches = lowered == "ü" ? 1 : 0;
+  EXPECT_EQ(names(archive_->runs({.text = "übung"}, {}, kAll)).size(), matches);
+  EXPECT_EQ(archive_->models("übung", {}, kAll)->size(), matches);
+  EXPECT_THAT(names(archive_->runs({.text = "ubung"}, {}, kAll)), IsEmpty());
 }
 
 TEST_P(ArchiveTest, FindsARun) {
