@@ -131,6 +131,10 @@ function(muster_library name)
     if(name MATCHES "^roles")
       set(prefix "${name}.parts.")  # ./dev test parts
     endif()
-    gtest_discover_tests(${name}_test TEST_PREFIX ${prefix} DISCOVERY_TIMEOUT 60)
+    gtest_discover_tests(${name}_test TEST_PREFIX ${prefix} TEST_FILTER -*/OnPostgres DISCOVERY_TIMEOUT 60)
+    if(name MATCHES "^(io_database|web)$")  # One process shares one PostgreSQL, whose start takes longer than most cases.
+      add_test(NAME ${prefix}OnPostgres COMMAND ${name}_test --gtest_filter=*/OnPostgres --gtest_brief=1)
+      set_tests_properties(${prefix}OnPostgres PROPERTIES TIMEOUT 900)
+    endif()
   endif()
 endfunction()

@@ -135,7 +135,7 @@ cmd_test() {
     all) names=. ;;
     # These parts also have tests with other names.
     website) names='website|^web\.|^system\.(accounts|contract|items|tutorial|journey)' ;;
-    mailer) names='[Mm]ail|Smtp' ;;
+    mailer) names='[Mm]ail|Smtp|^io_database.OnPostgres' ;;
     serve) names='^serve\.' ;;
     models) names='^models\.' ;;
     engine) names=$ENGINE_TESTS ;;
