@@ -154,6 +154,7 @@ class FailedItems(FailingPool):
         self.engine.scores.close()  # The next job settles only the six items that it reuses.
         running = self.begin_run(*self.job_flags(4, 40), "--json")
         running.wait_for(r"^score of easy: acc\S* 0\.5000")
+        running.wait_until(lambda: running.printed, "the job was not accepted")
         job = json.loads(running.printed[0])["job"]
         page = self.tell(f"/jobs/{job}")
         self.assertEqual((page["ended_at_ms"], page["partial"]["scores"][0]["value"]), (None, 0.5))

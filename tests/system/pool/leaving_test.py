@@ -2,11 +2,13 @@
 import contextlib
 import json
 import os
+import shutil
 import signal
 import unittest
 
 from tests.support.processes import RUN_S
-from tests.support.programs import NEOX
+from tests.support.programs import MUSTER, NEOX
+from tests.support.stand_in_engine import StandInEngine
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
@@ -23,13 +25,23 @@ class Leaving(PoolTest):
         return line.split("machine ")[1].split()[0]
 
     def test_who_works_works_off_its_lease_first(self):
-        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 3)
+        self.start_pool([["--role", "storage"]] * 2)
+        os.mkdir(self.path("bin"))
+        StandInEngine.install(self.path("bin"))
+        program = shutil.copy2(MUSTER, self.path("bin"))
+        held, free = StandInEngine(self.path("held")), StandInEngine(self.path("free"))
+        held.say_progress()
+        held.scores.close()
+        free.loads.close()
+        leaver, *_ = (self.start("worker", "--role", "compute", program=program, env=one.env) for one in (held, free, free))
+        self.server.wait_for("worker .* joined", 5)
         run = self.begin_run(*JOB)
-        leaver = self.workers[-1]
-        state = self.machine_of(leaver)
-        eventually(lambda: self.machines().get(state, "").startswith("lent to"), "it is not lent")
-        self.assertEqual(leaver.stop(), 0)
-        self.server.wait_for(f"machine {state[:8]}.* is leaving")
+        leaver.wait_for(r"lease \d+: ")
+        leaver.send_signal(signal.SIGTERM)
+        self.server.wait_for(f"machine {self.machine_of(leaver)[:8]}.* is leaving")
+        held.scores.open()
+        free.loads.open()
+        self.assertEqual(leaver.wait(), 0)
         code, printed, complaints = run.end(RUN_S)
         self.assertEqual(code, 0, complaints)
         job = json.loads(printed.splitlines()[0])["job"]

@@ -80,8 +80,9 @@ class Mailer(PoolTest):
         mailer = self.mail_by(f"smtp://127.0.0.1:{smtp.port}")
         mailer.wait_for("was not sent")
         eventually(lambda: len(smtp.mails) == 1, "it was not even begun")
-        self.sql("UPDATE outbox SET next_ms = 0 WHERE state = 'due'")
         smtp.way = "accept"
+        eventually(lambda: self.sql("SELECT 1 FROM outbox WHERE state = 'due' AND error <> ''"), "the failure is not stored")
+        self.sql("UPDATE outbox SET next_ms = 0 WHERE state = 'due'")
         eventually(lambda: len(smtp.mails) == 2, "it is not sent again")
         ids = [email.message_from_string(text)["Message-ID"] for text in smtp.mails]
         self.assertEqual(ids[0], ids[1])
