@@ -383,6 +383,16 @@ TEST(FreezingJob, WaitsForUnreachableDataAndSaysWhy) {
   EXPECT_TRUE(asks_for<FreezeRequests>(later));
 }
 
+TEST_F(RunningJob, AsksForWorkersBeforeItReportsProgress) {
+  const Effects effects = wait(seconds(5));
+  const auto position = [&](pb::Envelope::BodyCase body) {
+    return std::ranges::find(effects.send, body,
+                             [](const Send& send) { return send.envelope.body_case(); });
+  };
+  ASSERT_TRUE(says(effects, pb::Envelope::kJobProgress));
+  EXPECT_TRUE(position(pb::Envelope::kWantWorkers) < position(pb::Envelope::kJobProgress));
+}
+
 TEST_F(RunningJob, IsNotSpokenOfBeforeItIsKnownWhosePoolItIs) {
   for (const auto& send : coordinator.step(Instant(), LineUp{}).send) {
     EXPECT_EQ(send.envelope.body_case(), pb::Envelope::BODY_NOT_SET);

@@ -567,8 +567,10 @@ void Job::report(Instant now, Effects& effects) {
     said.mutable_activity()->set_items_done(items_done(situation(), redundancy()));
   if (phase_ != Phase::kFlushing) said.mutable_activity()->set_phase(shown_phase());
   report_.add_events(now, said);
-  effects.send.push_back({std::move(progress)});
+  // Until it gets this request, the server takes a waiting reason for a stalled build, and admits
+  // another job.
   if (has_items) ask_for_workers(now, unused, effects);
+  effects.send.push_back({std::move(progress)});
 }
 
 pb::Activity::Phase Job::shown_phase() const {
