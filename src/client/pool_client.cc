@@ -203,6 +203,7 @@ struct PoolClient::Line {
   std::unique_ptr<dial::Tunnel> tunnel;                    // Null: the server is reached directly.
   std::shared_ptr<grpc::ChannelCredentials> credentials;   // Null: it is not open.
   std::optional<identity::Login> login;                    // What they are of, but for --insecure.
+  std::optional<identity::Certificate> certificate;        // Of the credentials; parsing is slow.
   std::atomic<bool> given_up = false;
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<pb::Pool::Stub> stub;
@@ -229,11 +230,13 @@ Status PoolClient::Line::open() {
 // Who goes on for months, as the website does, outlives a certificate, and maybe the token that it
 // was got for.
 Status PoolClient::Line::prove() {
+  if (certificate && !identity::is_renewal_due(*certificate, std::time(nullptr))) return {};
   MUSTER_TRY(auto held, login          ? renewed(*login, dialer, given_up)
                         : access.login ? renewed_and_kept(*access.login, dialer, given_up, on_news)
                                        : log_in(access, dialer, given_up));
   if (credentials && login && login->certificate == held.certificate) return {};
   MUSTER_TRY(const auto key, identity::openssl::machine_key(held.secret_key));
+  MUSTER_TRY(certificate, identity::read_certificate(held.certificate));
   credentials = identity::client_credentials(
       held.authority, {held.certificate, identity::openssl::to_pem(key.get())});
   login = std::move(held);
