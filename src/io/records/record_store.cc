@@ -160,6 +160,7 @@ Status RecordStore::read_state() {
 
 RecordStore::~RecordStore() {
   thread_.reset();
+  statements_.clear();
   sqlite3_close(database_);
 }
 
@@ -257,11 +258,11 @@ Status RecordStore::apply(const roles::RecordChange& change) {
 
 Status RecordStore::put(const roles::PutRecords& put) {
   MUSTER_TRY(auto insert,
-             Statement::prepare(database_,
-                                "INSERT INTO record (digest, job, run, bytes, seals) "
-                                "VALUES (?, ?, ?, ?, ?) ON CONFLICT (digest) DO UPDATE "
-                                "SET bytes = excluded.bytes "  // Mends a damaged one.
-                                "WHERE bytes <> excluded.bytes"));
+             statements_.prepare(database_,
+                                 "INSERT INTO record (digest, job, run, bytes, seals) "
+                                 "VALUES (?, ?, ?, ?, ?) ON CONFLICT (digest) DO UPDATE "
+                                 "SET bytes = excluded.bytes "  // Mends a damaged one.
+                                 "WHERE bytes <> excluded.bytes"));
   for (const roles::StoredRecord& record : put.records) {
     insert.reset();
     insert.bind(1, record.digest.view());
@@ -400,9 +401,9 @@ Result<pb::Feed> RecordStore::read_feed(const pb::Subscribe& request,
                                         std::vector<Digest>& damaged) {
   pb::Feed feed = answer_to(request);
   MUSTER_TRY(auto find,
-             Statement::prepare(database_,
-                                "SELECT sequence, bytes, digest FROM record WHERE job = ? AND "
-                                "run = ? AND sequence > ? ORDER BY sequence"));
+             statements_.prepare(database_,
+                                 "SELECT sequence, bytes, digest FROM record WHERE job = ? AND "
+                                 "run = ? AND sequence > ? ORDER BY sequence"));
   find.bind_text(1, request.job());
   find.bind(2, static_cast<int64_t>(request.run()));
   find.bind(3, static_cast<int64_t>(std::min<uint64_t>(request.cursor(), INT64_MAX)));

@@ -10,10 +10,9 @@
 #include "base/result.h"
 #include "host/ports.h"
 #include "io/records/file_identity.h"
+#include "io/records/sqlite.h"
 #include "io/work_thread.h"
 #include "roles/storage/storage_state.h"
-
-struct sqlite3;
 
 namespace muster::io {
 
@@ -107,6 +106,7 @@ class RecordStore final : public host::Records {
   bool is_copy_ = false;
   bool damaged_ = false;  // Found while it was open: nothing more is written until a restart.
   sqlite3* database_ = nullptr;
+  StatementCache statements_;  // Those that run for every answer.
   roles::storage::StorageState state_;
   std::unique_ptr<WorkThread<Work>> thread_;  // From open() on.
 };

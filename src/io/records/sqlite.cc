@@ -23,9 +23,17 @@ Result<Statement> Statement::prepare(sqlite3* database, const char* sql) {
 }
 
 Statement::Statement(Statement&& other) noexcept
-    : database_(other.database_), statement_(std::exchange(other.statement_, nullptr)) {}
+    : database_(other.database_),
+      statement_(std::exchange(other.statement_, nullptr)),
+      is_cached_(other.is_cached_) {}
 
-Statement::~Statement() { sqlite3_finalize(statement_); }
+Statement::~Statement() {
+  if (is_cached_) {
+    reset();  // An unfinished query would keep its read transaction open.
+  } else {
+    sqlite3_finalize(statement_);
+  }
+}
 
 void Statement::bind(int index, std::string_view blob) {
   sqlite3_bind_blob64(statement_, index, blob.data(), blob.size(), SQLITE_TRANSIENT);
@@ -50,6 +58,14 @@ std::string Statement::blob(int column) const {
 }
 
 int64_t Statement::integer(int column) const { return sqlite3_column_int64(statement_, column); }
+
+Result<Statement> StatementCache::prepare(sqlite3* database, const char* sql) {
+  if (!statements_.contains(sql)) {
+    MUSTER_TRY(auto prepared, Statement::prepare(database, sql));
+    statements_.emplace(sql, std::move(prepared));
+  }
+  return Statement(database, statements_.at(sql).statement_, true);
+}
 
 Status execute(sqlite3* database, const char* sql) {
   if (sqlite3_exec(database, sql, nullptr, nullptr, nullptr) == SQLITE_OK) return {};

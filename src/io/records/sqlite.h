@@ -2,6 +2,7 @@
 
 #include <sqlite3.h>
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -9,8 +10,9 @@
 
 namespace muster::io {
 
-// A prepared statement that finalises itself. Errors are kDisk, or kDataLoss where the file is
-// damaged. Columns and parameters count from 0 and 1, as SQLite's do.
+// A prepared statement that finalises itself, or only resets itself if a StatementCache owns it.
+// Errors are kDisk, or kDataLoss where the file is damaged. Columns and parameters count from 0 and
+// 1, as SQLite's do.
 class Statement {
  public:
   static Result<Statement> prepare(sqlite3* database, const char* sql);
@@ -29,10 +31,23 @@ class Statement {
   [[nodiscard]] int64_t integer(int column) const;
 
  private:
-  Statement(sqlite3* database, sqlite3_stmt* statement)
-      : database_(database), statement_(statement) {}
+  friend class StatementCache;
+  Statement(sqlite3* database, sqlite3_stmt* statement, bool is_cached = false)
+      : database_(database), statement_(statement), is_cached_(is_cached) {}
   sqlite3* database_;
   sqlite3_stmt* statement_;
+  bool is_cached_;
+};
+
+// Parses each statement of one connection once. Clear it before the connection is closed.
+class StatementCache {
+ public:
+  // `sql` is a string literal. Its previous Statement must have been destroyed.
+  Result<Statement> prepare(sqlite3* database, const char* sql);
+  void clear() { statements_.clear(); }
+
+ private:
+  std::map<const char*, Statement> statements_;
 };
 
 Status execute(sqlite3* database, const char* sql);
