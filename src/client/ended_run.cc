@@ -4,6 +4,7 @@
 
 #include "client/outage.h"
 #include "wire/results/merge_scores.h"
+#include "wire/route.h"
 
 namespace muster::client {
 namespace {
@@ -22,7 +23,7 @@ EndedRun::EndedRun(PoolClient& pool, const pb::JobRow& row)
     : pool_(&pool),
       job_(row.job()),
       run_(row.run()),
-      has_all_answers_(row.state() == pb::JOB_STATE_DONE && !row.request().is_open()) {}
+      has_all_answers_(wire::has_all_answers(row)) {}
 
 Result<EndedRun> EndedRun::open(PoolClient& pool, const pb::JobRow& row) {
   EndedRun run(pool, row);

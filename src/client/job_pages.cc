@@ -8,6 +8,7 @@
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
+#include "wire/route.h"
 #include "wire/token_limit.h"
 
 namespace muster::client {
@@ -81,7 +82,7 @@ Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::J
   if (manifest.empty()) return fail(Code::kNotFound, "job " + row.job() + " has no pages");
   MUSTER_TRY(auto tasks, wire::unpack_pages(manifest, page_reader(pool, row), only));
   for (eval::TaskData& task : tasks) {
-    if (row.request().is_open() && (only.empty() || only == task.task)) {
+    if (wire::route_of(row.request()).takes_appends() && (only.empty() || only == task.task)) {
       MUSTER_TRY(task, wire::unpack_items(row, page_reader(pool, row), task.task, 0, SIZE_MAX));
     }
     wire::record_token_limit(row.model(), task.config);

@@ -17,6 +17,7 @@ Route derive_route(const pb::JobRequest& request, bool is_uploaded, bool is_repo
     route.scored_by = ScoredBy::kLmEval;
     route.read_by = ReadBy::kEveryoneUnlessGated;
   }
+  if (request.is_open()) route.supply = ItemSupply::kAppended;
   route.is_rankable = !route.is_upload() && !is_reported;
   return route;
 }
@@ -36,6 +37,10 @@ Route route_of(const pb::JobRequest& request, const pb::TaskResult& task) {
   Route route = derive_route(request, task.uploaded(), task.reported());
   if (!route.is_upload()) route.read_by = task.gated() ? ReadBy::kGatedReaders : ReadBy::kEveryone;
   return route;
+}
+
+bool has_all_answers(const pb::JobRow& run) {
+  return run.state() == pb::JOB_STATE_DONE && route_of(run.request()).ends_by_itself();
 }
 
 }  // namespace muster::wire

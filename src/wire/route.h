@@ -29,6 +29,12 @@ enum class ReadBy : uint8_t {
   kGatedReaders,  // Operators, and the users whom they name. Submitting the job gives no right.
 };
 
+// When a job gets its items.
+enum class ItemSupply : uint8_t {
+  kFixed,     // All of them are known before the first is leased.
+  kAppended,  // An open job: it starts empty, and its submitter appends items until it closes it.
+};
+
 // The path that a job takes from its tasks to its scores. ARCHITECTURE.md lists the routes. Ask
 // this value for the property that matters, and do not test the stored fields.
 struct Route {
@@ -38,6 +44,7 @@ struct Route {
   bool is_rankable = true;  // The pool vouches for tasks and scores. Options may still bar a rank.
   bool uses_lm_eval = false;  // lm-eval made the prompts, or applied the chat template to them.
   bool is_reported = false;   // The scores that the submitter computed have arrived.
+  ItemSupply supply = ItemSupply::kFixed;
 
   [[nodiscard]] bool is_built_in() const { return built_by == BuiltBy::kCatalog; }
   [[nodiscard]] bool is_upload() const { return built_by == BuiltBy::kSubmitter; }
@@ -45,6 +52,14 @@ struct Route {
   [[nodiscard]] bool needs_lm_eval() const { return built_by == BuiltBy::kLmEval; }
   // Whether both the questions and the expected answers are the submitter's own.
   [[nodiscard]] bool is_own_benchmark() const { return is_upload() && !is_reported; }
+
+  // Whether items arrive while the job runs. They are then in the row's appended pages instead of
+  // the manifest, only the server knows their number, and their kinds and sizes are not declared.
+  [[nodiscard]] bool takes_appends() const { return supply == ItemSupply::kAppended; }
+  // Whether the job ends once its items are answered. Otherwise nothing may wait for its end.
+  [[nodiscard]] bool ends_by_itself() const { return supply == ItemSupply::kFixed; }
+  // Whether each answer is stored on its own and sent to the submitter at once.
+  [[nodiscard]] bool streams_answers() const { return supply == ItemSupply::kAppended; }
 
   bool operator==(const Route&) const = default;
 };
@@ -57,5 +72,9 @@ Route route_of(const pb::JobRow& run);
 
 // The route of one task of a finished run. Its `read_by` is never kEveryoneUnlessGated.
 Route route_of(const pb::JobRequest& request, const pb::TaskResult& task);
+
+// Whether `run` is done and has answered every item. An open run drops its unanswered items when it
+// ends.
+bool has_all_answers(const pb::JobRow& run);
 
 }  // namespace muster::wire

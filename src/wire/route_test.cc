@@ -39,6 +39,19 @@ TEST(Route, FollowsFromTheStoredFields) {
   for (const auto& [text, route] : cases) EXPECT_EQ(route_of(stored(text)), route) << text;
 }
 
+TEST(Route, AnOpenJobTakesAppendsAndMayEndWithUnansweredItems) {
+  for (const bool is_open : {false, true}) {
+    pb::JobRow row = stored("request { manifest: 'm' }");
+    row.mutable_request()->set_is_open(is_open);
+    EXPECT_EQ(route_of(row).takes_appends(), is_open);
+    EXPECT_EQ(route_of(row).streams_answers(), is_open);
+    EXPECT_EQ(route_of(row).ends_by_itself(), !is_open);
+    EXPECT_FALSE(has_all_answers(row));
+    row.set_state(pb::JOB_STATE_DONE);
+    EXPECT_EQ(has_all_answers(row), !is_open);
+  }
+}
+
 TEST(Route, ATaskDecidesWhoReadsIt) {
   const pb::JobRow row = stored(
       "request { lm_eval {} } result { tasks {} tasks { gated: true } tasks { uploaded: true } }");

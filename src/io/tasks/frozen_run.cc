@@ -38,7 +38,7 @@ Status check_upload_matches(const pb::JobRequest& request, const roles::FrozenTa
     return fail(Code::kDataLoss, "the uploaded tasks are not those that the job names");
   }
   const auto fits_job = [&](const eval::TaskData& task) {
-    if (!request.is_open()) return !task.items.empty();
+    if (!wire::route_of(request).takes_appends()) return !task.items.empty();
     return task.items.empty() && task.scoring.output == eval::Output::kUnscored &&
            task.scoring.metrics.empty();
   };
@@ -46,7 +46,7 @@ Status check_upload_matches(const pb::JobRequest& request, const roles::FrozenTa
     return fail(Code::kDataLoss,
                 "an open job must begin with an unscored task without items, and no other job may");
   }
-  if (request.is_open()) return {};
+  if (wire::route_of(request).takes_appends()) return {};
   const std::set<int> declared(request.kinds().begin(), request.kinds().end());
   const std::vector<pb::RequestKind> kinds = wire::kinds_in(tasks);
   if (declared == std::set<int>(kinds.begin(), kinds.end())) return {};

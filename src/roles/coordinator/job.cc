@@ -40,7 +40,7 @@ uint64_t life_of(Rng stream, Instant began) {
 pb::JobRow row_to_run(pb::JobRow row) {
   row.clear_appended();
   pb::JobRequest& request = *row.mutable_request();
-  if (request.is_open() && request.adaptive()) {
+  if (!wire::route_of(request).ends_by_itself() && request.adaptive()) {
     request.set_adaptive(false);
     request.set_redundancy(2);
   }
@@ -108,7 +108,7 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
            ? "limited by building the requests with lm-eval"
            : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
   tasks_ = *frozen.tasks;
-  if (row_.request().is_open()) {
+  if (wire::route_of(row_.request()).takes_appends()) {
     if (const Status opened = open(*tasks_); !opened) return give_up(opened.error(), effects);
   } else {
     if (!frozen.reusable.empty()) reusable_.push_back(frozen.reusable);

@@ -9,6 +9,7 @@
 #include "base/name_key.h"
 #include "wire/job_limits.h"
 #include "wire/pages/appended_items.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -66,7 +67,8 @@ Status may_append(const pb::Holder& holder, const pb::JobRow& run) {
 }
 
 Result<std::optional<pb::JobRow>> after_append(const pb::JobRow& run, const pb::Append& append) {
-  if (!run.request().is_open()) return fail(Code::kInvalidArgument, "that job is not an open job");
+  if (!wire::route_of(run.request()).takes_appends())
+    return fail(Code::kInvalidArgument, "that job is not an open job");
   const bool adds = append.has_page() && !has_appended(run, append);
   if (adds) MUSTER_TRY_STATUS(check_next_page(run, append));
   if (!adds && (run.is_closed() || !append.close())) return std::optional<pb::JobRow>();

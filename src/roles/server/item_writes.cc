@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "wire/envelope.h"
 #include "wire/model/hidden_paths.h"
+#include "wire/route.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
@@ -39,7 +40,8 @@ void ItemWrites::write(const pb::JobRow& run, const pb::CommitItems& commit, int
   if (commit.has_begun() && pending_.size() >= kMostBefore) return;
   SaveItems save{run.job(), run.run(), at_ms, commit.has_begun() ? commit.begun() : commit.chunk(),
                  reuse_scope(run)};
-  const size_t limit = run.request().is_open() ? kMaxOfOpenRun : kMostOfARun;
+  const size_t limit =
+      wire::route_of(run.request()).streams_answers() ? kMaxOfOpenRun : kMostOfARun;
   if (!fits(run, save.chunk) || !has_room(save, limit)) return;
   for (pb::ItemResult& result : *save.chunk.mutable_results()) {
     if (!result.failure().empty()) result.set_failure(without_paths(result.failure(), run.model()));

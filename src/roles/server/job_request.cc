@@ -82,7 +82,8 @@ Status check_tasks(const pb::JobRequest& request) {
     if (!names.insert(name).second) return refuse("task " + name + " is named twice");
   }
   MUSTER_TRY_STATUS(check_chat_options(request));
-  if (request.is_open() && (request.tasks_size() > 1 || !wire::route_of(request).is_upload()))
+  if (wire::route_of(request).takes_appends() &&
+      (request.tasks_size() > 1 || !wire::route_of(request).is_upload()))
     return refuse("an open job must be an upload with one task");
   if (wire::route_of(request).is_upload()) return check_upload(request);
   if (wire::route_of(request).needs_lm_eval()) return {};

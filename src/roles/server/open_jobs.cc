@@ -10,6 +10,7 @@
 #include "roles/server/state/client_replies.h"
 #include "wire/envelope.h"
 #include "wire/records/run_key.h"
+#include "wire/route.h"
 #include "wire/short_id.h"
 #include "wire/visibility.h"
 
@@ -38,7 +39,8 @@ void OpenJobs::on_append(Instant now, const pb::Envelope& call, Effects& effects
   if (!may) return effects.send.push_back({refusal(call.from().machine(), may.error().message)});
   const auto refuse = [&](const Error& error) { effects.send.push_back({failed(call, error)}); };
   const JobTable::Job* job = jobs_.find(call.append().job());
-  if (job == nullptr || job->row.run() != call.append().run() || !job->row.request().is_open() ||
+  if (job == nullptr || job->row.run() != call.append().run() ||
+      !wire::route_of(job->row.request()).takes_appends() ||
       !wire::may_see(wire::job_viewer_of(call.holder()), job->row))
     return refuse(not_running());
   if (const Status owns = may_append(call.holder(), job->row); !owns) return refuse(owns.error());
@@ -86,7 +88,7 @@ std::vector<pb::Envelope> OpenJobs::take_deferred() {
 void OpenJobs::keep(Instant now, Effects& effects) {
   forget_ended_jobs(effects);
   for (const auto& [id, job] : jobs_.all()) {
-    if (!job.row.request().is_open()) continue;
+    if (!wire::route_of(job.row.request()).takes_appends()) continue;
     Open& open = state_of(now, id);
     while (!job.is_writing && !open.calls.empty()) {
       const pb::Envelope call = std::move(open.calls.front());

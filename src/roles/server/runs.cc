@@ -14,6 +14,7 @@
 #include "wire/model/capabilities.h"
 #include "wire/model/model_needs.h"
 #include "wire/records/record_batch.h"
+#include "wire/route.h"
 #include "wire/short_id.h"
 #include "wire/task_options.h"
 #include "wire/visibility.h"
@@ -160,7 +161,8 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
     row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
   }
   if (commit.large_prompts()) add_need(pb::FEATURE_LARGE_PROMPTS, *row.mutable_model());
-  if (!row.request().is_open()) row.set_total_items(std::max<int64_t>(commit.items(), 0));
+  if (!wire::route_of(row.request()).takes_appends())
+    row.set_total_items(std::max<int64_t>(commit.items(), 0));
   const auto items = static_cast<uint64_t>(row.total_items());
   if (const Status may = parts_.limits.add(counted_run(row, items)); !may) {
     row = ended(job->row, pb::JOB_STATE_FAILED, may.error().message, start_.unix_ms(now));
@@ -298,7 +300,8 @@ void Runs::keep(Instant now, Effects& effects) {
 std::optional<Runs::Settled> Runs::settle(Instant now, const Stored& stored, Effects& effects) {
   const auto announce = [&](const SaveItems& saved) {
     const JobTable::Job* job = parts_.jobs.find(saved.job);
-    if (job != nullptr && job->row.run() == saved.run && job->row.request().is_open())
+    if (job != nullptr && job->row.run() == saved.run &&
+        wire::route_of(job->row.request()).streams_answers())
       parts_.watchers.tell_committed(job->row, saved.chunk, effects);
   };
   if (items_.settle(now, stored, effects, announce)) return std::nullopt;

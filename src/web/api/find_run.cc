@@ -165,7 +165,7 @@ tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::Jo
   MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, run));
   MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer));
   if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
-  if (!found->is_kept && run.state() == pb::JOB_STATE_DONE && !run.request().is_open()) {
+  if (!found->is_kept && wire::has_all_answers(run)) {
     return problem(
         ProblemKind::kGone,
         "This run has no per-item results, because an earlier release of muster ran it.");

@@ -24,7 +24,7 @@ const pb::TaskMarks* marks_for(const std::vector<pb::TaskMarks>& kept, const std
 std::string marks_of_all_items(const pb::JobRow& run, const TaskOutline& task,
                                const pb::TaskMarks& kept) {
   std::string marks = kept.marks();
-  if (run.request().is_open() && std::ssize(marks) < task.items)
+  if (wire::route_of(run.request()).takes_appends() && std::ssize(marks) < task.items)
     marks.resize(static_cast<size_t>(task.items), wire::kOpenItem);
   return marks;
 }

@@ -13,17 +13,13 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
+#include "wire/route.h"
 #include "wire/token_limit.h"
 
 namespace muster::web {
 namespace {
 
 constexpr size_t kSamplePieceBytes = 1U << 20;
-
-// An open run drops its unanswered items when it ends.
-bool has_all_answers(const pb::JobRow& run) {
-  return run.state() == pb::JOB_STATE_DONE && !run.request().is_open();
-}
 
 // The number of the item that follows each page.
 std::vector<size_t> sample_page_ends(const RunTask& task) {
@@ -63,7 +59,7 @@ wire::ItemCursor sample_answers(io::Archive& archive, const pb::JobRow& row, con
     }
     return chunk;
   };
-  if (has_all_answers(row)) return {task.name(), read};
+  if (wire::has_all_answers(row)) return {task.name(), read};
   return {task.name(), read, task.marks};
 }
 
@@ -85,7 +81,7 @@ Result<Reply> samples_reply(io::Archive& archive, const pb::JobRow& run, const R
                                       .read_items = page_by_page(archive, run, task),
                                       .answers = sample_answers(archive, run, task),
                                       .result = task.outline.result};
-  if (!has_all_answers(run)) source.repeats = run.request().repeats();
+  if (!wire::has_all_answers(run)) source.repeats = run.request().repeats();
   const auto lines = std::make_shared<results::SampleLines>(std::move(source));
   MUSTER_TRY(std::string first, next_sample_piece(*lines));
   Reply reply{.type = "application/jsonl"};

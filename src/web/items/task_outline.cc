@@ -41,7 +41,7 @@ void take_from_result(const pb::JobRequest& request, const pb::TaskResult& resul
                       TaskOutline& out) {
   out.version = result.version();
   out.shots = result.num_fewshot();
-  if (!request.is_open()) out.items = result.items();
+  if (!wire::route_of(request).takes_appends()) out.items = result.items();
   out.documents = result.documents();
   out.result = wire::with_item_metrics(result);
   out.samples = std::max<int64_t>(1, wire::items_per_document(result));
@@ -71,7 +71,8 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.stored_samples = wire::samples_of(listed);
-  if (!request.is_open()) out.items = static_cast<int64_t>(wire::item_count(listed));
+  if (!wire::route_of(request).takes_appends())
+    out.items = static_cast<int64_t>(wire::item_count(listed));
 }
 
 TaskOutline outline_from_request(const pb::JobRow& run, const std::string& task) {

@@ -7,6 +7,7 @@
 #include "wire/pages/compression.h"
 #include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -58,7 +59,7 @@ TaskText::TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outl
       owner_(wire::page_owner(run)),
       think_end_(eval::think_end_text_of(run.request().think_end_token())),
       outline_(std::move(outline)) {
-  if (run.request().is_open()) {
+  if (wire::route_of(run.request()).takes_appends()) {
     if (think_end_.empty()) think_end_ = "</think>";  // Only to fold it; nothing is scored here.
     appended_.emplace(run, [read = stored_pages(archive, owner_),
                             bytes = bytes_read_](const std::string& digest) {

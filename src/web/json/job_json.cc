@@ -44,7 +44,8 @@ Json items_per_s(const JobNow& job) {
 Json seconds_left(const JobNow& job) {
   const int64_t settled = job.row.settled_items(), total = job.row.total_items();
   const bool is_known = job_state(job.row) == "running" && total > 0 && job.items_per_s > 0 &&
-                        !job.row.request().is_open() && settled * kShareToJudgeBy >= total;
+                        wire::route_of(job.row.request()).ends_by_itself() &&
+                        settled * kShareToJudgeBy >= total;
   if (!is_known) return nullptr;
   return static_cast<double>(total - settled) / job.items_per_s;
 }
@@ -407,7 +408,7 @@ Json job_json(const JobNow& job) {
   add_upload_scores(row, json);
   add_activity(row, json);
   if (request.is_private()) json["private"] = true;
-  if (request.is_open()) json["open"] = true;
+  if (wire::route_of(request).takes_appends()) json["open"] = true;
   if (const Json settings = results::public_settings(request); !settings.empty())
     json["settings_label"] = results::describe_settings(settings);
   if (wire::route_of(row).is_reported) json["reported"] = true;

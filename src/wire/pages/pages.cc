@@ -225,7 +225,7 @@ Result<eval::TaskData> unpack_items(const std::string& manifest, const PageReade
 Result<eval::TaskData> unpack_items(const pb::JobRow& run, const PageReader& read,
                                     const std::string& task, size_t from, size_t to) {
   MUSTER_TRY(eval::TaskData data, unpack_items(manifest_of(run), read, task, from, to));
-  if (!run.request().is_open()) return data;
+  if (!route_of(run.request()).takes_appends()) return data;
   AppendedReader appended(run, read);
   data.documents = static_cast<int64_t>(appended.size());
   JobSize size;

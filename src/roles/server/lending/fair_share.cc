@@ -10,6 +10,7 @@
 #include "base/name_key.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/suitability.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -80,9 +81,11 @@ std::optional<Move> find_move(const Situation& pool, Share& rich, const Share& p
   for (auto lent = rich.to_give->begin(); lent != rich.to_give->end(); ++lent) {
     // Two open jobs with half a group each would wait for ever, so they take turns (open_shares.h).
     const pb::JobRow& giver = pool.jobs.at(lent->job).row;
-    const bool is_last_group = giver.request().is_open() && rich.has <= votes_per_item(giver);
+    const bool is_last_group =
+        !wire::route_of(giver.request()).ends_by_itself() && rich.has <= votes_per_item(giver);
     for (const auto& [job, lacks] : poor.lacks) {
-      if (is_last_group && pool.jobs.at(job).row.request().is_open()) continue;
+      if (is_last_group && !wire::route_of(pool.jobs.at(job).row.request()).ends_by_itself())
+        continue;
       if (lacks == 0 || pool.loans.has_released(job, lent->machine)) continue;
       const pb::ModelPin& model = pool.jobs.at(job).row.model();
       if (can_serve(*pool.nodes.find(lent->machine), model)) return Move{lent, job};

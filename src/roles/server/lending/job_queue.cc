@@ -7,6 +7,7 @@
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/suitability.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -36,7 +37,7 @@ class AdmittedJobs {
 
   // The text is empty if the job may leave the queue.
   [[nodiscard]] WaitReason reason_to_wait(const pb::JobRow& job) {
-    if (count_ < kMinActiveJobs || job.request().is_open()) return {};
+    if (count_ < kMinActiveJobs || !wire::route_of(job.request()).ends_by_itself()) return {};
     if (std::string why = why_nobody_can(pool_, job.model()); !why.empty())
       return {std::move(why), Cause::kNoSuitableMachine};
     const bool is_due =
@@ -47,7 +48,7 @@ class AdmittedJobs {
   }
 
   void add(const pb::JobRow& job) {
-    if (job.request().is_open()) return;  // It does not end, so no job may wait for it.
+    if (!wire::route_of(job.request()).ends_by_itself()) return;  // No job may wait for it.
     ++count_;
     if (!why_nobody_can(pool_, job.model()).empty()) return;
     ++by_sweep_[sweep_key(job)];

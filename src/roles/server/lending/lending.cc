@@ -19,6 +19,7 @@
 #include "wire/model/placement.h"
 #include "wire/owner.h"
 #include "wire/records/run_key.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -294,7 +295,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   const std::set<std::string> storing =
       has_plain_answers(pool, job) ? storage_owners(pool) : std::set<std::string>();
   std::optional<pb::ModelPin> with_large_prompts;
-  if (job.request().is_open())
+  if (wire::route_of(job.request()).takes_appends())
     wire::add_need(pb::FEATURE_LARGE_PROMPTS, with_large_prompts.emplace(job.model()));
   for (const std::string& machine : lent) {
     auto* loan = lend.add_loans();

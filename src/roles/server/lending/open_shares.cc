@@ -7,6 +7,7 @@
 #include "base/name_key.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/trust.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -230,7 +231,7 @@ void recall_for_others(const Situation& pool, const pb::JobRow& idle, bool is_pe
   for (const std::string& machine : pool.loans.lent(idle.job())) {
     for (auto& [id, count] : wishes) {
       const pb::JobRow& other = pool.jobs.at(id).row;
-      const bool are_peers = is_peer && other.request().is_open() &&
+      const bool are_peers = is_peer && !wire::route_of(other.request()).ends_by_itself() &&
                              is_same_name(other.researcher(), idle.researcher());
       if (count == 0 || are_peers || !suits_job(pool, other, machine)) continue;
       --count;
@@ -246,7 +247,7 @@ OpenShares::Plan OpenShares::plan(Instant now, const Situation& pool) {
   std::erase_if(histories_,
                 [&](const auto& entry) { return !pool.jobs.live().contains(entry.first); });
   for (const std::string& id : pool.jobs.live()) {
-    if (!pool.jobs.at(id).row.request().is_open()) continue;
+    if (wire::route_of(pool.jobs.at(id).row.request()).ends_by_itself()) continue;
     std::optional<Instant>& since = histories_[id].idle_since;
     since = pool.loans.is_idle(id) ? std::optional(since.value_or(now)) : std::nullopt;
   }

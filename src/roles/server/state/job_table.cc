@@ -8,6 +8,7 @@
 #include "roles/server/state/job_row.h"
 #include "wire/job_state.h"
 #include "wire/records/run_key.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 
@@ -57,7 +58,8 @@ const JobTable::Job* JobTable::current(const pb::JobKey& key, const std::string&
 bool JobTable::note_progress(const std::string& id, const pb::JobProgress& progress) {
   pb::JobRow& row = jobs_.at(id).row;
   // The coordinator of an open job may not have read its last pages yet.
-  const int64_t total = row.request().is_open() ? row.total_items() : progress.total();
+  const int64_t total =
+      wire::route_of(row.request()).takes_appends() ? row.total_items() : progress.total();
   const bool changed =
       row.settled_items() != progress.settled() || row.total_items() != total ||
       row.reason() != progress.reason() ||
