@@ -1,4 +1,4 @@
-# A whole pool on this machine: docs/docker.md.
+# A whole pool on this machine: docs/pools/docker.md.
 #   docker-compose build && docker-compose up
 #   docker-compose run --rm run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag
 x-muster: &muster

@@ -65,7 +65,7 @@ def main() -> None:
     ctypes.CDLL(None).mallopt(M_TRIM_THRESHOLD, -1)
     torch.manual_seed(0)
     tokenizer = transformers.AutoTokenizer.from_pretrained(SMOL)
-    pages = "".join(page.read_text() for page in sorted(Path(ROOT, "docs").glob("*.md")))
+    pages = "".join(page.read_text() for page in sorted(Path(ROOT, "docs").rglob("*.md")))
     corpus = [token for token in tokenizer.encode(pages, verbose=False) if token not in tokenizer.added_tokens_decoder]
     words, values = torch.tensor(corpus), torch.empty(TEXTS, VOCABULARY)
     unlikely = torch.randn(VOCABULARY)

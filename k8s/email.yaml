@@ -1,4 +1,4 @@
-# Sends the pool's mails. They wait in the database until the Secret `muster-mail` names a mail server (docs/kubernetes.md); its Service is for
+# Sends the pool's mails. They wait in the database until the Secret `muster-mail` names a mail server (docs/pools/kubernetes.md); its Service is for
 # whoever watches it.
 apiVersion: v1
 kind: Service

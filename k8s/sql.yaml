@@ -1,4 +1,4 @@
-# PostgreSQL, with a claim that outlives it. Its password is in the Secret `muster` (docs/kubernetes.md).
+# PostgreSQL, with a claim that outlives it. Its password is in the Secret `muster` (docs/pools/kubernetes.md).
 apiVersion: v1
 kind: Service
 metadata: {name: sql, labels: {app.kubernetes.io/name: sql, app.kubernetes.io/part-of: muster}}

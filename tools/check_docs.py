@@ -2,8 +2,8 @@
 """Checks the documentation against the tree. Needs no build.
 
 It reports broken relative links and anchors, references to pages under docs/ that do not exist, commands and flags
-that the generated command reference lacks, and environment variables that docs/cli.md omits. It prints one line per
-finding and exits with 1 if there is any.
+that the generated command reference lacks, and environment variables that docs/reference/cli.md omits. It prints one
+line per finding and exits with 1 if there is any.
 """
 
 import argparse

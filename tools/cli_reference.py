@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates the command reference in docs/cli.md from the programs' --help output.
+"""Generates the command reference in docs/reference/cli.md from the programs' --help output.
 
 Only the text between the two markers is replaced. With --check, nothing is written, and the exit code is 1 if the
 reference is out of date. The exit code is 2 if the reference cannot be generated.
@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-PAGE = "docs/cli.md"
+PAGE = "docs/reference/cli.md"
 PROGRAMS = ("muster", "muster-engine")
 BEGIN = "<!-- BEGIN GENERATED REFERENCE -->"
 END = "<!-- END GENERATED REFERENCE -->"

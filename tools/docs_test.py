@@ -37,7 +37,7 @@ class Tree(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.root = Path(directory.name)
         subprocess.run(["git", "init", "-q", self.root], check=True)
-        self.page = self.write(f"{DOCS}/cli.md", PAGE)
+        self.page = self.write(f"{DOCS}/reference/cli.md", PAGE)
         self.write("bin/muster", MUSTER).chmod(0o755)
         self.write("bin/muster-engine", ENGINE).chmod(0o755)
 
@@ -118,7 +118,7 @@ class Checks(Tree):
         self.assertEqual(done.returncode, 1 if expected else 0)
 
     def test_a_correct_tree_passes(self):
-        self.expect("README.md", [(f"[Commands]({DOCS}/cli.md#muster-run): `muster run --limit 1`", None)])
+        self.expect("README.md", [(f"[Commands]({DOCS}/reference/cli.md#muster-run): `muster run --limit 1`", None)])
 
     def test_an_empty_reference_is_an_error(self):
         done = self.tool("check_docs.py", "--root", self.root)
@@ -126,9 +126,9 @@ class Checks(Tree):
         self.assertIn("no command reference", done.stderr)
 
     def test_links(self):
-        self.expect(f"{DOCS}/a.md", [
+        self.expect(f"{DOCS}/reference/a.md", [
             ("# The `first`, heading\n\n# Twice\n\n# Twice", None),
-            ("[a](#the-first-heading) [b](#twice-1) [c](cli.md#commands) [d](../bin) [e](https://example.org)", None),
+            ("[a](#the-first-heading) [b](#twice-1) [c](cli.md#commands) [d](../..) [e](https://example.org)", None),
             ("`[code](gone.md)`\n\n    [code](gone.md)\n\n```\n# Comment\n[code](gone.md)\n```", None),
             ("[a](gone.md)", "broken link: gone.md"),
             ("![a](gone.png)", "broken link: gone.png"),
@@ -140,7 +140,7 @@ class Checks(Tree):
 
     def test_references_from_source_files(self):
         self.expect("src/a.proto", [
-            (f"// See {DOCS}/cli.md and https://example.org/{DOCS}/other.md.", None),
+            (f"// See {DOCS}/reference/cli.md and https://example.org/{DOCS}/other.md.", None),
             (f"// See {DOCS}/internals/gone.md.", f"no such page: {DOCS}/internals/gone.md"),
         ])
 
@@ -175,7 +175,7 @@ class Checks(Tree):
 
     def test_variables(self):
         self.write("src/a_test.cc", 'getenv("ONLY_IN_A_TEST")')
-        missing = f"environment variable {{}} is not in {DOCS}/cli.md".format
+        missing = f"environment variable {{}} is not in {DOCS}/reference/cli.md".format
         self.expect("src/a.cc", [
             ('std::getenv("HF_HOME");', None),
             ('std::getenv("HOME");', missing("HOME")),

@@ -130,7 +130,8 @@ def other_versions():
     """Containers are of the version that the program says it is."""
     with open("CMakeLists.txt") as file:
         version = re.search(r"project\(muster VERSION ([\d.]+)", file.read())[1]
-    named = ["docker-compose.yml", "master/Dockerfile", "slave/Dockerfile", "docs/docker.md", "docs/kubernetes.md"]
+    named = ["docker-compose.yml", "master/Dockerfile", "slave/Dockerfile"]
+    named += ["docs/pools/docker.md", "docs/pools/kubernetes.md"]
     named += [os.path.join(folder, name) for folder, _, files in os.walk("k8s") for name in sorted(files)]
     for path in named:
         with open(path) as file:

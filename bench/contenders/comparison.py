@@ -10,7 +10,7 @@ from bench.contenders.cases import CHOICES, PYTHIA, SMOL, Case, Outcome, Work
 if TYPE_CHECKING:
     from bench.contenders.lm_eval_backend import LmEval
 
-# In nats per (1 + tokens): the float32 tolerances of docs/performance.md.
+# In nats per (1 + tokens): the float32 tolerances of docs/reference/performance.md.
 TOLERANCES = {PYTHIA: 2e-3, SMOL: 1e-4}
 NEAR_TIE = 1e-3  # In logits.
 

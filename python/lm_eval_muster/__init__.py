@@ -1,4 +1,4 @@
-"""lm-eval's model `muster`, which sends every request to a pool. See docs/lm-eval.md."""
+"""lm-eval's model `muster`, which sends every request to a pool. See docs/reference/lm-eval.md."""
 
 import lm_eval_muster_hook
 from lm_eval_muster.errors import MusterError, exit_without_traceback

@@ -1,4 +1,4 @@
-"""Gives `muster ask` and `muster report` their input, and interprets their output. See docs/ask.md."""
+"""Gives `muster ask` and `muster report` their input, and interprets their output. See docs/reference/ask.md."""
 
 import json
 import os

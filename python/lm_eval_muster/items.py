@@ -1,4 +1,4 @@
-"""Turns lm-eval's requests into the input of `muster ask`, within the limits of docs/ask.md."""
+"""Turns lm-eval's requests into the input of `muster ask`, within the limits of docs/reference/ask.md."""
 
 import collections
 import hashlib

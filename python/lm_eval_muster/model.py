@@ -47,7 +47,7 @@ Response = dict[str, Any]
 
 
 class MusterLM(LM):  # type: ignore[misc]
-    """Sends lm-eval's requests to a pool. The arguments are described in docs/lm-eval.md.
+    """Sends lm-eval's requests to a pool. The arguments are described in docs/reference/lm-eval.md.
 
     Each call of a request method is one job, or several in turn if it exceeds a job's limits. Failures raise a
     MusterError. An interrupt leaves the job running, and the same call attaches to it again.

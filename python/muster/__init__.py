@@ -1,4 +1,4 @@
-"""Evaluates language models on a pool of machines. See docs/python.md."""
+"""Evaluates language models on a pool of machines. See docs/reference/python.md."""
 
 # The engine also imports this package, so the API is loaded on first use.
 TYPE_CHECKING = False

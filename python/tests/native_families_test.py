@@ -190,6 +190,6 @@ def test_equals_transformers(model_type, variant, dtype, fields, tmp_path, worke
 
 def test_the_docs_list_the_families_that_are_tested():
     """A unit test in src/engine/families compares the same table with the engine's list."""
-    section = (tiny.ROOT / "docs/models-and-tasks.md").read_text().split("### Native families")[1].split("\n#")[0]
+    section = (tiny.ROOT / "docs/reference/models.md").read_text().split("### Native families")[1].split("\n#")[0]
     cells = re.findall(r"^\| (`.*?) \|", section, re.MULTILINE)
     assert set(re.findall(r"`(\w+)`", " ".join(cells[1:]))) == {case[0] for case in CASES}

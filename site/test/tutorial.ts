@@ -1,4 +1,4 @@
-// The browser's part of docs/tutorial.md. tests/system/website/tutorial_test.py runs the commands and checks what this prints.
+// The browser's part of docs/start/tutorial.md. tests/system/website/tutorial_test.py runs the commands and checks what this prints.
 //
 //   node test/tutorial.ts LINK FOLDER WORD
 // LINK is the one that `muster view` printed, FOLDER receives the screenshots, and WORD is searched for among the wrong answers.

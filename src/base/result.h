@@ -26,7 +26,8 @@ enum class Code {
 // The word for a code, as logs print it: "data loss".
 std::string_view to_string(Code code);
 
-// The process exit code a command ends with when this error ends it (docs/cli.md, "Exit codes").
+// The process exit code a command ends with when this error ends it (docs/reference/cli.md, "Exit
+// codes").
 int exit_code(Code code);
 
 enum class Cause : uint8_t;  // base/cause.h

@@ -27,8 +27,9 @@ struct Benchmarks {
   std::vector<std::string> notes;     // How the files were read, one line each.
 };
 
-// Reads benchmark files with their task files and few-shot files (docs/own-benchmark.md).
-// `overrides` is an object whose keys replace those of the task files. Errors name the file.
+// Reads benchmark files with their task files and few-shot files
+// (docs/reference/benchmark-files.md). `overrides` is an object whose keys replace those of the
+// task files. Errors name the file.
 Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
                                    const eval::TaskOptions& options);
 

@@ -43,7 +43,7 @@ class StreamInput {
   bool has_news_ = false;
 };
 
-// Why a line has no answer, as in docs/ask.md.
+// Why a line has no answer, as in docs/reference/ask.md.
 enum class MissingCode { kInvalid, kImpossible, kQuota, kPool };
 
 // Answers lines as they come, with as many open jobs as that takes. Lines that arrive while a page

@@ -13,7 +13,7 @@
 #include "host/scores/scorer.h"
 #include "wire/pb.h"
 
-// Applies a scorer on this machine to answers that a pool has stored (docs/answers.md).
+// Applies a scorer on this machine to answers that a pool has stored (docs/reference/answers.md).
 namespace muster::client {
 
 // Reads the value of --scorer. Empty: the targets decide. kInvalidArgument: it is neither the name

@@ -9,7 +9,7 @@
 #include "host/scores/response_set.h"
 #include "wire/pb.h"
 
-// What `muster score` computes from a job or a file (docs/answers.md).
+// What `muster score` computes from a job or a file (docs/reference/answers.md).
 namespace muster::client {
 
 // The responses of one task or file.

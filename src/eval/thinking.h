@@ -9,9 +9,9 @@
 #include "eval/item.h"
 #include "eval/item_list.h"
 
-// Separates a model's thinking from its answer (docs/chat.md#thinking). Scores and all views use
-// this one rule. It reads only the request and the stored response, whose text omits special
-// tokens, and takes time in proportion to their length.
+// Separates a model's thinking from its answer (docs/reference/chat.md#thinking). Scores and all
+// views use this one rule. It reads only the request and the stored response, whose text omits
+// special tokens, and takes time in proportion to their length.
 namespace muster::eval {
 
 // How a family of models marks its thinking.

@@ -3,7 +3,7 @@
 #include "base/json.h"
 #include "wire/pb.h"
 
-// What a run that is not done lacks. docs/failures.md describes the keys.
+// What a run that is not done lacks. docs/reference/jobs.md describes the keys.
 namespace muster::results {
 
 // A list of the incomplete groups and tasks, for results files, summaries and the web API.

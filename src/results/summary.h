@@ -33,7 +33,7 @@ class Summary {
   [[nodiscard]] std::vector<std::vector<std::string>> table() const;
   // The lines below that table: what each column holds, and the runs' notes. Not yet printable().
   [[nodiscard]] std::vector<std::string> legend() const;
-  // docs/result-files.md describes both formats.
+  // docs/reference/result-files.md describes both formats.
   [[nodiscard]] Json json() const;
   [[nodiscard]] std::string csv() const;
 

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-// The sizes that a job may have. docs/limits.md states them for users.
+// The sizes that a job may have. docs/reference/limits.md states them for users.
 namespace muster::wire {
 
 constexpr size_t kMaxJobTasks = 4096;

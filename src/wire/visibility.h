@@ -5,8 +5,8 @@
 
 #include "wire/pb.h"
 
-// Who may see a private job (docs/private-runs.md). Privacy is part of a job's id, so all runs of a
-// job are visible to the same users.
+// Who may see a private job (docs/pools/private-runs.md). Privacy is part of a job's id, so all
+// runs of a job are visible to the same users.
 namespace muster::wire {
 
 // The user who asks about jobs. The default is an anonymous visitor.

@@ -1,4 +1,4 @@
-"""The manual's kubectl lines on a real cluster of one node (kubernetes.sh), as docs/kubernetes.md has them."""
+"""The manual's kubectl lines on a real cluster of one node (kubernetes.sh), as docs/pools/kubernetes.md has them."""
 import json
 import os
 import re
@@ -30,8 +30,8 @@ def kubectl(*words, check=True, **more):
 
 
 def documented(beginning):
-    """The line of docs/kubernetes.md that begins so, run by a shell as it is printed there."""
-    with open(os.path.join(CHECKOUT, "docs/kubernetes.md")) as file:
+    """The line of docs/pools/kubernetes.md that begins so, run by a shell as it is printed there."""
+    with open(os.path.join(CHECKOUT, "docs/pools/kubernetes.md")) as file:
         line, = [line.strip() for line in file if line.strip().startswith(beginning)]
     subprocess.run(["bash", "-ec", line], cwd=CHECKOUT, check=True, timeout=300, stdout=subprocess.DEVNULL)
 

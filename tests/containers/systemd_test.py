@@ -73,7 +73,7 @@ class Services(unittest.TestCase):
         os.chmod(self.packages, 0o755)
         shutil.copy(max(glob.glob(f"{TREE}/dist/muster_*.deb"), key=os.path.getmtime), self.packages)
         self.pool = Machine(self, "pool", self.packages)
-        self.pool.shell(documented("installing.md", "sudo systemctl enable --now muster\n").rpartition("\n")[0])
+        self.pool.shell(documented("start/install.md", "sudo systemctl enable --now muster\n").rpartition("\n")[0])
         eventually(self.workers, "the pool's own worker did not join")
         self.own = set(self.workers())
         self.token = self.muster("token create --owner lab")
@@ -94,7 +94,7 @@ class Services(unittest.TestCase):
     def test_the_packages_services_work_and_survive_restore_upgrade_and_reboot(self):
         settings = f's/^#ip = .*/ip = "{self.pool.address}"/; s/^#token_file/token_file/'
         self.lender.shell(f"sed -i '{settings}' /etc/muster/worker.toml")
-        self.lender.shell(documented("installing.md", "echo muster_...").replace("muster_...", self.token))
+        self.lender.shell(documented("start/install.md", "echo muster_...").replace("muster_...", self.token))
         lent = self.wait_for_lender()
 
         table = self.muster(f"run --llm_name /models/{os.path.basename(NEOX)} --tasks tinyMMLU --limit 4")
@@ -108,7 +108,7 @@ class Services(unittest.TestCase):
         self.muster("backup /var/lib/muster/pool.backup")
         self.pool.shell("mv /var/lib/muster/pool.backup .")
         self.pool.shell("test -f /var/lib/muster/.local/state/muster/server/server.db")
-        self.pool.shell(documented("backup.md", "sudo systemctl stop muster"))
+        self.pool.shell(documented("pools/backup.md", "sudo systemctl stop muster"))
         self.assertEqual(self.wait_for_lender(), lent)
 
         before = self.pool.main_process("muster")

@@ -1,4 +1,4 @@
-"""Right answers in sentences count, on every route, and a low score says why (docs/answers.md)."""
+"""Right answers in sentences count, on every route, and a low score says why (docs/reference/answers.md)."""
 
 import json
 import unittest

@@ -1,4 +1,4 @@
-"""An exception for each exit code of the program (docs/cli.md)."""
+"""An exception for each exit code of the program (docs/reference/cli.md)."""
 
 from typing import TYPE_CHECKING
 

@@ -1,1 +1,1 @@
-"""`muster-serve`, the OpenAI-compatible endpoint of `muster serve`. See docs/serve.md."""
+"""`muster-serve`, the OpenAI-compatible endpoint of `muster serve`. See docs/guides/serve.md."""

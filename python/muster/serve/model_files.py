@@ -15,7 +15,10 @@ _UNLIMITED_TOKENS = int(1e30)  # A tokenizer's model_max_length if it has none.
 
 
 class ModelFiles:
-    """`pin` is the `model` of the line `accepted` (docs/ask.md). Creating it may raise TaskError or FatalError."""
+    """`pin` is the `model` of the line `accepted` (docs/reference/ask.md).
+
+    Creating it may raise TaskError or FatalError.
+    """
 
     def __init__(self, settings: ModelSettings, pin: Json) -> None:
         self._settings = settings

@@ -1,4 +1,4 @@
-"""One `muster ask --stream`: sends it items, and delivers its answers (docs/ask.md)."""
+"""One `muster ask --stream`: sends it items, and delivers its answers (docs/reference/ask.md)."""
 
 import asyncio
 import itertools

@@ -1,4 +1,4 @@
-"""The step `math`: asks math-verify whether answers equal their targets (docs/scorers.md).
+"""The step `math`: asks math-verify whether answers equal their targets (docs/reference/scorers.md).
 
 A formula can keep C code busy for hours, where no signal handler runs. A forked worker therefore does the algebra, and
 the kernel ends it when one answer has used up its time. A new worker continues with the next answer.

@@ -1,4 +1,4 @@
-"""Evaluates the checkpoints of transformers' Trainer while it trains. See docs/python.md."""
+"""Evaluates the checkpoints of transformers' Trainer while it trains. See docs/reference/python.md."""
 
 from muster import versions
 

@@ -1,1 +1,1 @@
-"""muster-engine-vllm, which serves a worker with vLLM. See docs/vllm.md."""
+"""muster-engine-vllm, which serves a worker with vLLM. See docs/reference/vllm.md."""

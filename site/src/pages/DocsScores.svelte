@@ -24,7 +24,7 @@
     <figcaption class="caption">In this example, A and B have the same score, but A’s interval is 12 times narrower. C is a partial run, so it has no rank. The dotted line is the score of random guessing, and B may be no better than that.</figcaption>
   </figure>
   <h2 id="lm-eval">Differences from lm-eval</h2>
-  <p>The built-in tasks have the prompts, few-shot examples and metrics of lm-eval 0.4.13. Rounding can decide a near tie differently, and sampled text differs. The tiny tasks are ranked by their <a href="#metric">plain mean</a>, whereas lm-eval reports only an estimate. <code>docs/scoring.md</code> in muster’s source lists every difference.</p>
+  <p>The built-in tasks have the prompts, few-shot examples and metrics of lm-eval 0.4.13. Rounding can decide a near tie differently, and sampled text differs. The tiny tasks are ranked by their <a href="#metric">plain mean</a>, whereas lm-eval reports only an estimate. <code>docs/reference/scoring.md</code> in muster’s source lists every difference.</p>
   <h2>Two metrics for generated answers</h2>
   <p>lm-eval’s metrics give no credit for a correct answer in an unexpected format. Tasks that generate a number, a letter, a formula or a short answer therefore also get <a href="#muster_acc">muster_acc</a>. Use the main metric to compare with published numbers, and muster_acc to see how often a model is right. A large gap between them usually means that the model does not follow the task’s format.</p>
   <h2 id="ranked">What is ranked</h2>

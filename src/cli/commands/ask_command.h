@@ -5,7 +5,7 @@
 
 namespace muster::cli {
 
-// Adds `muster ask` and `muster report` (docs/ask.md). `download` fetches Hub models for
+// Adds `muster ask` and `muster report` (docs/reference/ask.md). `download` fetches Hub models for
 // --share_weights.
 void add_ask_commands(CLI::App& app, Commands& commands, client::HubDownload download);
 

@@ -5,7 +5,7 @@
 
 namespace muster::cli {
 
-// `muster serve` (docs/serve.md).
+// `muster serve` (docs/guides/serve.md).
 void add_serve_command(CLI::App& app, Commands& commands, client::HubDownload download);
 
 }  // namespace muster::cli

@@ -10,7 +10,7 @@
 #include "eval/task_data.h"
 #include "eval/tasks/task.h"
 
-// The command-line side of a user's benchmark files (docs/own-benchmark.md).
+// The command-line side of a user's benchmark files (docs/reference/benchmark-files.md).
 namespace muster::cli {
 
 struct BenchmarkFlags {

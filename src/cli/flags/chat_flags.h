@@ -9,7 +9,7 @@
 #include "client/job_request.h"
 #include "client/local_tasks.h"
 
-// The flags for chat models and for tasks that lm-eval builds (docs/chat.md).
+// The flags for chat models and for tasks that lm-eval builds (docs/reference/chat.md).
 namespace muster::cli {
 
 struct ChatFlags {

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "client/job_request.h"
 
-// --num_fewshot, which takes one number or a number for each task (docs/tasks.md).
+// --num_fewshot, which takes one number or a number for each task (docs/reference/tasks.md).
 namespace muster::cli {
 
 // Declares the flag under `names`. Parsing sets `run.num_fewshot` and the option `task_fewshot`,

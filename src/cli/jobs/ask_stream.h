@@ -19,8 +19,8 @@ struct AskStream {
   bool prefer_model_limit = false;
 };
 
-// Carries out `muster ask --stream` (docs/ask.md). Call watch_for_interrupt() first. The outer
-// error means that no job was opened. The inner status is that of the command.
+// Carries out `muster ask --stream` (docs/reference/ask.md). Call watch_for_interrupt() first. The
+// outer error means that no job was opened. The inner status is that of the command.
 Result<Status> stream_answers(client::PoolClient& pool, const AskStream& ask);
 
 }  // namespace muster::cli

@@ -12,7 +12,7 @@
 #include "cli/local/local_run_folder.h"
 #include "identity/access.h"
 
-// How commands reach the runs that --local and --slurm have kept (docs/local-runs.md).
+// How commands reach the runs that --local and --slurm have kept (docs/reference/runs.md).
 namespace muster::cli {
 
 // The store: an SQLite database of a pool's schema, with only runs that have ended. It may not

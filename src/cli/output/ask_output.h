@@ -8,7 +8,7 @@
 #include "eval/item.h"
 #include "wire/pb.h"
 
-// The events that `muster ask` prints (docs/ask.md).
+// The events that `muster ask` prints (docs/reference/ask.md).
 namespace muster::cli {
 
 // `position` is the item's place in the input, and `strip_thinking` the value of that flag.

@@ -7,7 +7,7 @@
 #include "client/scored_responses.h"
 #include "wire/pb.h"
 
-// What `muster score` prints. docs/answers.md describes the formats.
+// What `muster score` prints. docs/reference/answers.md describes the formats.
 namespace muster::cli {
 
 // The line of --json for one text.

@@ -254,7 +254,7 @@ TEST(Families, ThePoolAndTheDocsListThoseOfTheEngine) {
   add_quoted(section_of("src/eval/model_family.cc", "kNativeFamilies[]", ";"), '"', pooled);
   EXPECT_EQ(pooled, implemented);
 
-  std::istringstream table(section_of("docs/models-and-tasks.md", "| `model_type` |", "\n\n"));
+  std::istringstream table(section_of("docs/reference/models.md", "| `model_type` |", "\n\n"));
   for (std::string row; std::getline(table, row);) {
     add_quoted(row.substr(0, row.find('|', 1)), '`', documented);
   }

@@ -20,8 +20,8 @@ struct Window {
   [[nodiscard]] size_t first_output() const { return tokens.size() - targets.size(); }
 };
 
-// Turns requests into tokens with the rules of lm-eval's `hf` backend (docs/scoring.md). All ids
-// that it returns are within the model's vocabulary.
+// Turns requests into tokens with the rules of lm-eval's `hf` backend (docs/reference/scoring.md).
+// All ids that it returns are within the model's vocabulary.
 class Encoder {
  public:
   Encoder(Tokenizer& tokenizer, int64_t max_positions, int64_t vocabulary)

@@ -8,7 +8,7 @@
 namespace muster::eval::answers {
 
 // Finds short answers in a text, in the forms in which people write the same answer
-// (docs/scorers.md). It refers to the text.
+// (docs/reference/scorers.md). It refers to the text.
 class PhraseMatcher {
  public:
   PhraseMatcher(std::string_view question, std::string_view text);

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-// muster's scorers, which find the answer in a response of any form (docs/answers.md).
+// muster's scorers, which find the answer in a response of any form (docs/reference/answers.md).
 namespace muster::eval::answers {
 
 enum class Scorer : uint8_t { kNumber, kLetter, kMath, kContains };

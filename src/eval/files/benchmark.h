@@ -10,8 +10,9 @@
 #include "eval/task_data.h"
 #include "eval/tasks/task.h"
 
-// Turns a user's benchmark file into a task (docs/own-benchmark.md). The steps are read_table() or
-// table_of_objects(), read_documents() and build_benchmark(). No message names the file.
+// Turns a user's benchmark file into a task (docs/reference/benchmark-files.md). The steps are
+// read_table() or table_of_objects(), read_documents() and build_benchmark(). No message names the
+// file.
 namespace muster::eval::files {
 
 // What a file's extension says about its format.

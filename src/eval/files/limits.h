@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-// The limits on a user's benchmark file. docs/limits.md lists them.
+// The limits on a user's benchmark file. docs/reference/limits.md lists them.
 namespace muster::eval::files {
 
 constexpr size_t kMaxFileBytes = size_t{256} << 20;

@@ -186,7 +186,7 @@ tl::unexpected<Error> unknown_key(const std::string& key) {
     if (other == key) nearest = name;
   }
   return bad_file("unknown key " + quote(key) +
-                  (nearest.empty() ? "; docs/own-benchmark.md lists the keys"
+                  (nearest.empty() ? "; docs/reference/benchmark-files.md lists the keys"
                                    : "; did you mean " + quote(nearest) + "?"));
 }
 

@@ -18,7 +18,7 @@ namespace muster::eval::files {
 enum class TargetFormat : uint8_t { kText, kList, kNumber, kPattern };
 
 // How a benchmark file is read and asked. The keys of a task file have the same names
-// (docs/own-benchmark.md). An empty or absent value is inferred from the file.
+// (docs/reference/benchmark-files.md). An empty or absent value is inferred from the file.
 struct Settings {
   std::string name;
   std::optional<Output> task_type;

@@ -159,7 +159,8 @@ std::string note_on_dropped_columns(const Table& table, const Layout& layout,
     note.append(" (").append(advice).append(")");
   }
   if (note.size() <= kMaxBytes) return note;
-  return printable(lacking(all) + " (docs/own-benchmark.md says how to use them)", kMaxBytes);
+  return printable(lacking(all) + " (docs/reference/benchmark-files.md says how to use them)",
+                   kMaxBytes);
 }
 
 }  // namespace muster::eval::files

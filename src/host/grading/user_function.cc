@@ -1,4 +1,4 @@
-// Runs the user's own scorer (docs/scorers.md) in the user's Python.
+// Runs the user's own scorer (docs/reference/scorers.md) in the user's Python.
 
 #include <unistd.h>
 

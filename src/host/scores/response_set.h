@@ -13,7 +13,8 @@
 #include "host/lm_eval/task_process.h"
 #include "wire/pb.h"
 
-// Grades the responses of one task or file, and derives muster_acc from them (docs/answers.md).
+// Grades the responses of one task or file, and derives muster_acc from them
+// (docs/reference/answers.md).
 namespace muster::host {
 
 struct ResponseSet {

@@ -8,7 +8,8 @@
 #include "host/scores/scorer.h"
 #include "wire/pb.h"
 
-// The step after a task's own scorer: muster_acc, and the cause of each miss (docs/answers.md).
+// The step after a task's own scorer: muster_acc, and the cause of each miss
+// (docs/reference/answers.md).
 namespace muster::host {
 
 // Whether a metric of this name shows that a task compares its answers with targets.

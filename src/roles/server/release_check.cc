@@ -39,7 +39,7 @@ Status may_work_together(const pb::Hello& hello, const Release& own) {
                                       own.version +
                                       ", which are more than one release apart: upgrade the server "
                                       "to the package or image of version " +
-                                      version + "; see docs/upgrading.md");
+                                      version + "; see docs/pools/upgrading.md");
 }
 
 }  // namespace muster::roles::server

@@ -15,7 +15,7 @@
 
 namespace muster::wire {
 
-// The input of `muster ask` (docs/ask.md).
+// The input of `muster ask` (docs/reference/ask.md).
 struct AskedItems {
   std::vector<eval::TaskData> tasks;  // Unscored, in the order of their first items.
   // For each task and item: its position among all items of the input.

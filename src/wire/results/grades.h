@@ -9,7 +9,7 @@
 #include "wire/pb.h"
 #include "wire/results/metric_traits.h"
 
-// muster's own metric for generated answers, and the causes of misses (docs/answers.md).
+// muster's own metric for generated answers, and the causes of misses (docs/reference/answers.md).
 namespace muster::wire {
 
 // Its key is "muster_acc,SCORER". A group whose tasks have different scorers has kMixedScorers.

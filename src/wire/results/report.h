@@ -20,7 +20,7 @@ struct ReportedMetric {
   std::optional<bool> higher_is_better;
 };
 
-// The metrics that a client computed from the answers of its upload (docs/ask.md). The
+// The metrics that a client computed from the answers of its upload (docs/reference/ask.md). The
 // pool does not check them. All strings are a user's text.
 struct Report {
   std::vector<ReportedMetric> metrics;

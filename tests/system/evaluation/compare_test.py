@@ -1,4 +1,4 @@
-"""The table, the samples and `muster compare` for perplexities and groups (docs/scoring.md)."""
+"""The table, the samples and `muster compare` for perplexities and groups (docs/reference/scoring.md)."""
 
 import glob
 import json

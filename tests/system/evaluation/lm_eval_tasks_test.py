@@ -189,7 +189,7 @@ class BuiltInTasks(PoolTest):
         self.assert_fails(self.muster("run", "--tasks", "gsm8k", "--model_args", neutral), 69)
 
     def test_the_documentation_lists_the_catalog(self):
-        page = (ROOT / "docs/tasks.md").read_text()
+        page = (ROOT / "docs/reference/tasks.md").read_text()
         table = self.muster("ls", "tasks").stdout
         for task in listed("subtasks"):
             self.assertRegex(table, rf"\|{task['task']} *\| *{task['items']}\|")

@@ -1,4 +1,4 @@
-"""A user's benchmark files, from the command line through a pool (docs/own-benchmark.md)."""
+"""A user's benchmark files, from the command line through a pool (docs/reference/benchmark-files.md)."""
 
 import csv
 import glob

@@ -1,4 +1,4 @@
-"""Benchmark files in workbooks and in gzip, through `muster requests` (docs/own-benchmark.md)."""
+"""Benchmark files in workbooks and in gzip, through `muster requests` (docs/reference/benchmark-files.md)."""
 
 import gzip
 import json

@@ -1,4 +1,4 @@
-"""Follows docs/tutorial.md: its file and its commands as they stand, and its clicks in a browser.
+"""Follows docs/start/tutorial.md: its file and its commands as they stand, and its clicks in a browser.
 
 The two models are tiny stand-ins with scripted replies. The screenshots are saved to build/site/tutorial.
 """
@@ -18,7 +18,7 @@ from tests.support.processes import Process
 from tests.support.programs import ROOT
 from tests.support.system_programs import NODE, require_browser
 
-TUTORIAL = (ROOT / "docs/tutorial.md").read_text()
+TUTORIAL = (ROOT / "docs/start/tutorial.md").read_text()
 QUESTIONS = re.findall(r"```csv\n(.*?)```", TUTORIAL, re.DOTALL)[0]
 COMMANDS = [shlex.split(line) for line in re.findall(r"^\$ muster (.*)", TUTORIAL.replace("\\\n", ""), re.MULTILINE)]
 ROWS = list(csv.DictReader(QUESTIONS.splitlines()))

@@ -1,4 +1,4 @@
-"""Turns requests into token sequences, with the rules of lm-eval's `hf` backend (docs/scoring.md)."""
+"""Turns requests into token sequences, with the rules of lm-eval's `hf` backend (docs/reference/scoring.md)."""
 
 from dataclasses import dataclass, field
 from typing import Any
