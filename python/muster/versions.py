@@ -44,7 +44,7 @@ ENGINE = (
 # muster attaches to vLLM's internals. vLLM pins PyTorch, and transformers computes the reference of the self-check.
 VLLM = (Range("vllm", "0.36", "0.37"), _ENGINE_TRANSFORMERS, Range("accelerate", "1.3"))
 # The endpoint counts tokens as the engines do, and uses transformers' response parser.
-SERVE = (Range("aiohttp", "3.11"), Range("jinja2", "3.1.6"), _ENGINE_TRANSFORMERS)
+SERVE = (Range("aiohttp", "3.11"), Range("jinja2", "3.1.6"), Range("jsonschema", "4.21"), _ENGINE_TRANSFORMERS)
 # The plugin uses transformers only for tokenizers, and the callback only for its Trainer.
 _CLIENT_TRANSFORMERS = Range("transformers", "4.50")
 LM_EVAL = Range("lm_eval", "0.4.13", is_exact=True)  # lm_eval_adapter.py uses its private parts.

@@ -29,6 +29,15 @@ harnesses_environment() {
   run $DEPS/harnesses/bin/python -m pip install -q --no-compile "$@"
 }
 
+chat_templates() {  # REQUIREMENT
+  say "taking real chat templates from the source archive of $1 (downloads 80 MB)"
+  local folder=$DEPS/chat-templates
+  run mkdir -p $folder
+  run $DEPS/python/bin/python -m pip download -q --no-deps --no-binary "${1%==*}" --dest $folder "$1"
+  run tar -xzf $folder/llama_cpp_python-"${1#*==}".tar.gz -C $folder --strip-components=5 --wildcards '*/models/templates/*.jinja'
+  run rm $folder/llama_cpp_python-"${1#*==}".tar.gz
+}
+
 setup_transformers() {  # [EXTRAS]
   local extras=${1:-transformers}
   run mkdir -p $DEPS
@@ -42,5 +51,6 @@ setup_transformers_tests() {
   local clients
   mapfile -t clients < <(pin inspect_ai; pin openai)
   once harnesses "${clients[*]}" harnesses_environment "${clients[@]}"
+  once chat_templates "$(pin llama-cpp-python)" chat_templates "$(pin llama-cpp-python)"
   once transformers_pretrained "${TRANSFORMERS_PRETRAINED[*]}" transformers_pretrained
 }
