@@ -143,7 +143,8 @@ Scorer scorer_for(Scorer scorer, const Problem& problem) {
   return natural == scorer ? Scorer::kContains : natural;
 }
 
-Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response) {
+Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
+                    const Conventions&) {
   scorer = scorer_for(scorer, problem);
   const std::string_view text = without_echo(problem.question, response);
   const std::string_view reply = without_run_on(problem.question, text);

@@ -25,6 +25,12 @@ struct Problem {
   std::vector<std::string> targets;
 };
 
+// What one row cannot tell about its file or task. See conventions.h.
+struct Conventions {
+  std::vector<std::string> labels;  // Empty unless the targets are a few labels that repeat.
+  char decimal_separator = 0;       // '.' or ',', or 0 if the targets do not show it.
+};
+
 // What a scorer found in one response.
 struct Reading {
   double score = 0;    // 1 if it is right, or else 0. A user's function may give a value between.
@@ -33,20 +39,22 @@ struct Reading {
   bool is_marked = false;     // The response calls it the answer, as in "The answer is 70".
   // Equal for responses that give the same answer, whatever the target. Empty: it has no vote.
   std::string vote;
-  std::string reason;  // A short phrase that quotes neither the response nor the target.
+  std::string reason;         // A short phrase that quotes neither the response nor the target.
+  bool is_ambiguous = false;  // The other decimal separator would reverse the verdict.
 };
 
-// The scorer that suits all these targets. kContains suits any.
+// The scorer that names the score of these targets. Each target is compared by its own type.
 Scorer fitting_scorer(std::span<const Problem> problems);
 
 // Whether the scorer can use the problem's targets. `number` cannot use "Paris".
 bool can_judge(Scorer scorer, const Problem& problem);
 
-// The scorer that read_answer() uses: `scorer`, or one that suits a problem that it cannot judge.
+// The scorer to which the problem's type belongs. kMath also keeps numbers.
 Scorer scorer_for(Scorer scorer, const Problem& problem);
 
 // Takes time in proportion to the length of the response. For kMath the score is 1 only if the
 // answer is written like a target; host/grading/grader.h also finds equivalent ones.
-Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response);
+Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
+                    const Conventions& conventions = {});
 
 }  // namespace muster::eval::answers

@@ -27,6 +27,12 @@ constexpr int64_t kMaxGradedTexts = int64_t{1} << 40;
 
 }  // namespace
 
+bool has_outdated_rules(const pb::Metric& metric) {
+  // The name of a function or a judge has a colon.
+  return metric.traits().is_of_scorer() && metric.traits().rules_edition() < kRulesEdition &&
+         metric.name().find(':') == std::string::npos;
+}
+
 bool has_outdated_metrics(const pb::TaskResult& task) {
   return task.output_type() == eval::to_string(eval::Output::kGenerate) &&
          !task.metrics().empty() && task.metrics_edition() < kMetricsEdition;
