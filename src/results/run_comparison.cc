@@ -98,7 +98,14 @@ Status check_same_scorer(const pb::TaskResult& a, const pb::TaskResult& b,
   }
   const std::string scorer_a = wire::split_metric_name(of_a->name()).filter,
                     scorer_b = wire::split_metric_name(of_b->name()).filter;
-  if (scorer_a == scorer_b) return {};
+  const uint32_t rules_a = of_a->traits().rules_edition(), rules_b = of_b->traits().rules_edition();
+  if (scorer_a == scorer_b && rules_a == rules_b) return {};
+  if (scorer_a == scorer_b) {
+    return fail(
+        Code::kFailed,
+        std::string("run ") + (rules_a < rules_b ? "A" : "B") +
+            " was scored by earlier rules; repeat its command to score the stored answers again");
+  }
   return fail(Code::kFailed, "run A used the scorer " + scorer_a + " and run B used " + scorer_b +
                                  "; repeat one command with the other's --scorer");
 }
@@ -223,19 +230,34 @@ class RunComparer {
                    static_cast<size_t>(wire::items_per_document(longer.result))) == digest;
   }
 
+  // As CompareSources::metric, for one task.
+  std::string asked_metric(const pb::TaskResult& a, const pb::TaskResult& b,
+                           TaskComparison& out) const {
+    if (!sources_.metric.empty()) return sources_.metric;
+    const bool in_a = wire::leading_metric(a, sources_.lead) != wire::main_metric(a),
+               in_b = wire::leading_metric(b, sources_.lead) != wire::main_metric(b);
+    if (!in_a && !in_b) return "";
+    if (in_a == in_b || wire::main_metric(a) == nullptr) return wire::kScorerMetric;
+    add_sentence(std::string("Only run ") + (in_a ? "A" : "B") +
+                     " has muster_acc, so this is lm-eval's metric.",
+                 out.settings_difference);
+    return "";
+  }
+
   // Also sets the metric of `out`. A's main metric is the default.
   Result<PairedValues> paired_values(const ComparedTask& a, const ComparedTask& b,
                                      TaskComparison& out) const {
     const pb::Metric* main = wire::main_metric(a.result);
-    out.metric = sources_.metric.empty() && main != nullptr ? main->name() : sources_.metric;
+    const std::string asked = asked_metric(a.result, b.result, out);
+    out.metric = asked.empty() && main != nullptr ? main->name() : asked;
     const pb::Metric* metric = named_metric(a.result.metrics(), out.metric);
-    if (sources_.metric.starts_with(wire::kScorerMetric))
+    if (asked.starts_with(wire::kScorerMetric))
       MUSTER_TRY_STATUS(check_same_scorer(a.result, b.result, out.metric));
     if (metric != nullptr) out.metric = metric->name();
     out.by_loglikelihood =
         metric != nullptr && metric->traits().lower_is_better() && !metric->traits().is_mean();
     out.lower_is_better = metric != nullptr && metric->traits().lower_is_better();
-    if (sources_.metric.empty()) out.metric_of_b = main_with_other_filter(b.result, out.metric);
+    if (asked.empty()) out.metric_of_b = main_with_other_filter(b.result, out.metric);
     const std::string& in_b = out.metric_of_b.empty() ? out.metric : out.metric_of_b;
     PairedValues values;
     MUSTER_TRY(values.a, item_values(a, out.metric, static_cast<size_t>(out.common)));
@@ -250,6 +272,8 @@ class RunComparer {
     // The marks of release 1 are always those of a proportion.
     if (name.empty() && task.output_type().empty()) return values_of(side.marks.marks(), count);
     if (wire::is_unscored(task)) return fail(Code::kFailed, "the pool computed no metrics");
+    if (name.empty() && !task.questions_digest().empty())
+      return fail(Code::kFailed, "the questions have no targets");
     const pb::Metric* metric = counterpart_in(task, name);
     if (metric == nullptr) {
       return fail(Code::kFailed, "a run lacks " + (name.empty() ? "its main metric" : name));

@@ -8,6 +8,7 @@
 
 #include "eval/statistics/comparison.h"
 #include "wire/pb.h"
+#include "wire/results/leading_metric.h"
 #include "wire/results/metric_traits.h"
 
 namespace muster::results {
@@ -60,6 +61,10 @@ struct CompareSources {
   std::function<std::string(const RunItems& run, const pb::TaskResult& task, size_t count)>
       first_documents;
   bool with_groups = false;  // Append the groups that aggregate the compared metric.
+  // Chooses each task's metric if `metric` is empty. With kScorer, runs that were graded
+  // differently are not compared. If only one has a scorer, lm-eval's metric is used, and the
+  // result says so.
+  wire::Lead lead = wire::Lead::kLmEval;
 };
 
 // Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their

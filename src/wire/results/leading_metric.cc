@@ -1,0 +1,24 @@
+#include "wire/results/leading_metric.h"
+
+#include "eval/scoring.h"
+#include "wire/results/grades.h"
+#include "wire/results/item_marks.h"
+
+namespace muster::wire {
+
+const pb::Metric* leading_metric(const pb::TaskResult& task, Lead lead) {
+  const pb::Metric* of_scorer = lead == Lead::kScorer ? scorer_metric(task.metrics()) : nullptr;
+  return of_scorer != nullptr ? of_scorer : main_metric(task);
+}
+
+bool is_right(const pb::ItemResult& item, Lead lead) {
+  if (lead == Lead::kScorer && item.has_grade()) return is_right(item.grade());
+  return (item.marks() & item_mark::kRight) != 0;
+}
+
+bool is_ungraded(const pb::TaskResult& task) {
+  return task.metrics().empty() && !task.has_incomplete() && !task.questions_digest().empty() &&
+         task.output_type() == eval::to_string(eval::Output::kGenerate);
+}
+
+}  // namespace muster::wire
