@@ -72,6 +72,9 @@ struct Item {
   Json messages;  // The conversation that a chat template made the context of, or null.
   // In an open job: the index of the earlier item whose conversation this one continues.
   std::optional<uint32_t> parent{};
+  // The user's own columns of a file's row, as an object, or null. All items of a task have the
+  // same keys, and an empty cell is null. No hash of a document or request includes them.
+  Json columns{};
 };
 
 // What a model answered to one request.

@@ -11,7 +11,7 @@ namespace {
 // A list in memory omits the same members as a stored one, so no reader can depend on its kind.
 Item reduced_to(Detail detail, Item item) {
   if (detail == Detail::kAll) return item;
-  item.doc = item.messages = nullptr;
+  item.doc = item.messages = item.columns = nullptr;
   if (detail == Detail::kRequests) return item;
   for (Request& request : item.requests) request.context.clear();
   return item;

@@ -16,8 +16,8 @@ namespace muster::eval {
 
 // How much of an item to read. The other members are empty.
 enum class Detail : uint8_t {
-  kScoring,   // What judging an answer needs: all but the contexts, `doc` and `messages`.
-  kRequests,  // All but `doc` and `messages`.
+  kScoring,   // What judging an answer needs: all but the contexts and the JSON members.
+  kRequests,  // All but `doc`, `messages` and `columns`.
   kAll,
 };
 

@@ -137,6 +137,8 @@ Result<Scoring> read_scoring(const Json& json) {
     MUSTER_TRY(scoring.external, get_enumerator<Output>(json, "external", kOutputNames));
   }
   if (scoring.output == Output::kUnscored && get_or_null(json, "metrics").empty()) return scoring;
+  if (scoring.output == Output::kGenerate && get_or_null(json, "metrics") == Json::array())
+    return scoring;
   MUSTER_TRY(const Json* metrics, get_short_list(json, "metrics", kMaxScoringMetrics));
   for (const Json& entry : *metrics) {
     MUSTER_TRY(Metric metric, metric_from_json(entry));

@@ -66,8 +66,8 @@ struct Metric {
   [[nodiscard]] bool is_proportion() const;
 };
 
-// Everything that turns a task's answers into numbers. Unless the output is kUnscored, exactly one
-// metric is the main one.
+// Everything that turns a task's answers into numbers. Exactly one metric is the main one, except
+// that kUnscored and questions without targets have no metrics.
 struct Scoring {
   Output output = Output::kUnscored;
   std::vector<Metric> metrics;
@@ -76,7 +76,10 @@ struct Scoring {
   // With kUnscored: the output type of a task that lm-eval scores when the job ends.
   std::optional<Output> external;
 
-  // Null for kUnscored.
+  [[nodiscard]] bool lacks_targets() const {
+    return output == Output::kGenerate && metrics.empty();
+  }
+  // Null if there are no metrics.
   [[nodiscard]] const Metric* main() const;
 };
 

@@ -26,7 +26,8 @@ TEST(JobOptions, EveryFieldHasARowOrIsNoOption) {
       "tasks", "groups", "selection", "manifest", "lm_eval", "kinds", "features",
       "keeps_token_limit", "default_fewshot", "is_open",
       // How the pool runs the job, which changes no score.
-      "redundancy", "adaptive", "quorum_wait_ms", "username", "force", "setup", "is_private"};
+      "redundancy", "adaptive", "quorum_wait_ms", "username", "force", "setup",
+      "manifest_without_columns", "is_private"};
   for (const JobOption& option : kJobOptions) expected.insert(option.field);
   for (const auto* type : {pb::JobRequest::descriptor(), pb::LmEvalOptions::descriptor()}) {
     for (int i = 0; i < type->field_count(); ++i) {

@@ -19,6 +19,7 @@ void move_contexts(pb::PageItem& from, pb::PageItem& to) {
 void swap_documents(pb::PageItem& a, pb::PageItem& b) {
   a.mutable_doc()->swap(*b.mutable_doc());
   a.mutable_messages()->swap(*b.mutable_messages());
+  a.mutable_columns()->swap(*b.mutable_columns());
 }
 
 // ItemSpool::add() has decoded the same item before, so this cannot fail.

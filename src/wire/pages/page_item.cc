@@ -111,10 +111,11 @@ Status check_page_requests(const PackedRequests& requests) {
 size_t unpacked_memory(const pb::PageItem& item) {
   const auto begins_value = [](char c) { return c == ',' || c == '[' || c == '{'; };
   const auto values = static_cast<size_t>(std::ranges::count_if(item.doc(), begins_value) +
-                                          std::ranges::count_if(item.messages(), begins_value));
+                                          std::ranges::count_if(item.messages(), begins_value) +
+                                          std::ranges::count_if(item.columns(), begins_value));
   const auto numbers = static_cast<size_t>(item.lengths_size()) + item.labels_size();
-  size_t bytes = item.doc().size() + item.messages().size() + item.target().size() +
-                 values * kMemoryPerValue + numbers * sizeof(int64_t);
+  size_t bytes = item.doc().size() + item.messages().size() + item.columns().size() +
+                 item.target().size() + values * kMemoryPerValue + numbers * sizeof(int64_t);
   size_t context = 0;
   for (const pb::Request& request : item.requests()) {
     if (request.has_context()) context = request.context().size();
@@ -149,6 +150,8 @@ pb::PageItem to_page_item(const eval::Item& item) {
     out.set_messages(item.messages.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (out.ByteSizeLong() > kMaxPageItemBytes) out.clear_messages();  // It is only shown.
   }
+  if (!item.columns.empty())
+    out.set_columns(item.columns.dump(-1, ' ', false, Json::error_handler_t::replace));
   return out;
 }
 
@@ -179,6 +182,10 @@ Result<eval::Item> from_page_item(const pb::PageItem& item) {
   if (item.has_parent()) out.parent = item.parent();
   if (!item.messages().empty()) {
     MUSTER_TRY(out.messages, parse_json(item.messages(), kMaxStoredItemBytes));
+  }
+  if (!item.columns().empty()) {
+    MUSTER_TRY(out.columns, parse_json(item.columns(), kMaxStoredItemBytes));
+    if (!out.columns.is_object()) return fail(Code::kDataLoss, "its columns are not an object");
   }
   if (item.doc().empty()) return out;
   MUSTER_TRY(out.doc, parse_json(item.doc(), kMaxStoredItemBytes));
