@@ -20,6 +20,7 @@ constexpr std::array<MissWords, pb::Miss_ARRAYSIZE> kMissWords{{
     {"cut_at_limit", "cut at the limit"},
     {"unfinished_thinking", "with unfinished thinking"},
     {"does_not_compile", "with a program that does not compile"},
+    {"not_graded", ""},
 }};
 
 // A task has at most a million items. The bound keeps the sum of a foreign result's counts finite.
@@ -71,19 +72,24 @@ std::string misses_in_words(const pb::TaskResult& task) {
     causes.append(kMissWords.at(miss).phrase);
   }
   if (missed == 0) return "";
-  return std::to_string(missed) + " of " + std::to_string(missed + count_of(pb::MISS_NONE, task)) +
-         " texts " + (missed == 1 ? "is" : "are") + " not right" + causes;
+  const int64_t all = missed + count_of(pb::MISS_NONE, task) + count_of(pb::MISS_NOT_GRADED, task);
+  return std::to_string(missed) + " of " + std::to_string(all) + " texts " +
+         (missed == 1 ? "is" : "are") + " not right" + causes;
 }
 
 Json misses_json(const pb::TaskResult& task) {
   Json counts = Json::object();
   for (const pb::Miss miss : kMisses) counts[std::string(miss_name(miss))] = count_of(miss, task);
+  if (const int64_t count = count_of(pb::MISS_NOT_GRADED, task); count > 0)
+    counts[std::string(miss_name(pb::MISS_NOT_GRADED))] = count;
   return counts;
 }
 
 void count_grade(const pb::Grade& grade, pb::TaskResult& task) {
   const pb::Miss miss = pb::Miss_IsValid(grade.miss()) ? grade.miss() : pb::MISS_WRONG_ANSWER;
-  task.mutable_misses()->Resize(pb::Miss_ARRAYSIZE, 0);
+  // A job's own result has no entry for texts that are not graded.
+  task.mutable_misses()->Resize(std::max<int>({task.misses_size(), pb::MISS_NOT_GRADED, miss + 1}),
+                                0);
   task.set_misses(miss, task.misses(miss) + 1);
 }
 
