@@ -155,7 +155,7 @@ class Metrics(StatusTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         said = status.metrics(server.shown)
         for name, value in {
-                'muster_build_info{version="0.4.0"}': 1, 'muster_machines{role="storage",state="storage"}': 1,
+                'muster_build_info{version="0.5.0"}': 1, 'muster_machines{role="storage",state="storage"}': 1,
                 'muster_machines{role="compute",state="idle"}': 2, 'muster_machines{role="compute",state="lent"}': 0,
                 'muster_machines{role="coordinator",state="coordinator"}': 1, 'muster_jobs{state="assigned"}': 0,
                 'muster_jobs{state="waiting"}': 0, 'muster_jobs_ended_total{state="done"}': 1,
