@@ -42,7 +42,7 @@ static void group_commands(CLI::App& app) {
   };
   group(muster::cli::kForResearchers,
         {"run", "ls", "status", "jobs", "cancel", "why", "results", "score", "compare", "rename",
-         "private", "rm", "view", "serve", "ask", "report", "login", "logout"});
+         "private", "publish", "rm", "view", "serve", "ask", "report", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"up", "service", "server", "coordinator", "website", "mailer",
                                      "token", "machine", "pardon", "user", "backup", "restore"});

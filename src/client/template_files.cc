@@ -14,6 +14,7 @@
 #include "host/model/model_layout.h"
 #include "host/model/parameter_count.h"
 #include "wire/job_limits.h"
+#include "wire/runs/audience.h"
 
 namespace muster::client {
 namespace {
@@ -177,10 +178,6 @@ Result<Json> excerpts_of_directories(const pb::ModelPin& model, const pb::JobReq
 
 }  // namespace
 
-bool has_template_in_directory(const pb::ModelPin& model) {
-  return !template_directory(model).empty();
-}
-
 Result<Json> read_template_files(const pb::ModelPin& model, const pb::JobRequest& request) {
   auto parts = excerpts_of_directories(model, request);
   if (parts) return parts;
@@ -192,7 +189,7 @@ Result<Json> read_template_files(const pb::ModelPin& model, const pb::JobRequest
 void add_own_chat_template(const pb::JobRow& run, Json& configs) {
   for (Json& config : configs) {
     const auto digest = get_string(config, "chat_template_sha");
-    if (!digest || !has_template_in_directory(run.model())) continue;
+    if (!digest || !wire::has_template_in_directory(run.model())) continue;
     const Json values = read_template_files(run.model(), run.request()).value_or(Json()).flatten();
     for (const Json& value : values) {
       if (value.is_string() && sha256(value.get<std::string>()).hex() == *digest)

@@ -9,10 +9,6 @@
 // reads those as it would read the Hub's. docs/internals/task-protocol.md describes them.
 namespace muster::client {
 
-// Whether the template that a job applies belongs to a directory: that of tokenizer=, or else the
-// model's. `model` is a pin with its options.
-bool has_template_in_directory(const pb::ModelPin& model);
-
 // The excerpts by file name, under "tokenizer", "model" and "adapter" for each of these that is a
 // directory. They have no path, and are equal for the checkpoints of one training. `request`
 // selects the named template and the tokens.

@@ -16,7 +16,8 @@
 namespace muster::results {
 namespace {
 
-void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, Hasher& hasher) {
+void hash_questions(const pb::JobRow& run, const pb::TaskResult& task, Hasher& hasher) {
+  const pb::JobRequest& request = run.request();
   const eval::TaskOptions options = wire::task_options(request);
   hasher.add_field(task.task());
   hasher.add_field(task.version());
@@ -29,7 +30,7 @@ void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, H
       wire::route_of(request).is_upload() && !task.definition_digest().empty();
   if (has_definition) hasher.add_field(task.definition_digest());
   if (!has_definition || !has_template) hasher.add_field(request.manifest());
-  Json settings = score_settings(request, task);
+  Json settings = score_settings(run, task);
   settings.erase("gen_kwargs");
   if (!settings.empty()) hasher.add_field(settings_id(settings));
   if (task.output_type() != eval::to_string(eval::Output::kGenerate)) {
@@ -47,7 +48,7 @@ std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::Task
   Hasher hasher;
   hasher.add_field(score.task.task());
   hasher.add_field(score.metric.name());
-  for (const pb::TaskResult* task : tasks) hash_questions(run.request(), *task, hasher);
+  for (const pb::TaskResult* task : tasks) hash_questions(run, *task, hasher);
   return hasher.finish_sha256().hex().substr(0, kKeyDigits);
 }
 
@@ -71,7 +72,7 @@ std::vector<MainScore> scores_by(const pb::JobRow& run,
     MainScore& score = scores.emplace_back();
     score.metric = *metric;
     score.task = std::move(task);
-    score.settings = describe_settings(score_settings(run.request(), score.task));
+    score.settings = describe_settings(score_settings(run, score.task));
     score.key = key_of_score(run, members[score.task.task()], score);
   }
   return scores;

@@ -34,7 +34,7 @@ struct ComparedTask {
     return count > 0 ? static_cast<size_t>(count) : marks.marks().size();
   }
   [[nodiscard]] bool has_samples() const { return documents() < marks.marks().size(); }
-  [[nodiscard]] Json settings() const { return score_settings(run.row.request(), result); }
+  [[nodiscard]] Json settings() const { return score_settings(run.row, result); }
 };
 
 std::optional<ComparedTask> compared_task(const RunItems& run, const std::string& task) {

@@ -9,6 +9,7 @@
 #include "wire/job_options.h"
 #include "wire/results/grades.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 
 namespace muster::results {
 namespace {
@@ -21,7 +22,27 @@ std::string settings_text(const Json& value) {
   return value.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-std::string digest_tag(const std::string& text) { return "#" + sha256(text).hex().substr(0, 8); }
+std::string short_tag(const std::string& hex) { return "#" + hex.substr(0, 8); }
+std::string digest_tag(const std::string& text) { return short_tag(sha256(text).hex()); }
+
+// A private value is wrapped in an array, so that its run shares a ranking with public runs.
+bool is_wrapped_setting(const Json& value) { return value.is_array() && value.size() == 1; }
+
+Json unwrapped_settings(Json settings) {
+  for (Json& value : settings) {
+    if (is_wrapped_setting(value)) value = Json(value.front());
+  }
+  return settings;
+}
+
+Json settings_not_in(const Json& other, Json settings) {
+  const Json ours = unwrapped_settings(settings), theirs = unwrapped_settings(other);
+  for (const auto& setting : ours.items()) {
+    if (theirs.contains(setting.key()) && theirs.at(setting.key()) == setting.value())
+      settings.erase(setting.key());
+  }
+  return settings;
+}
 
 // A value that is cut gets a digest, so that different settings never read the same.
 std::string brief_value(const Json& value) {
@@ -32,6 +53,8 @@ std::string brief_value(const Json& value) {
 }
 
 std::string setting_phrase(const std::string& key, const Json& value) {
+  if (is_wrapped_setting(value))
+    return setting_phrase(key, digest_tag(wire::plain_text(value.front())));
   if (key == kOutdatedKey) return "scored before muster 0.4";
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (key != option.key || value.is_boolean() != (option.type == wire::JobOption::Type::kSwitch))
@@ -79,18 +102,26 @@ Json run_settings(const pb::JobRequest& request) {
   return settings;
 }
 
-Json public_settings(const pb::JobRequest& request) {
-  Json settings = run_settings(request);
-  if (wire::route_of(request).read_by != wire::ReadBy::kOwner) return settings;
+Json public_settings(const pb::JobRow& run) {
+  Json settings = run_settings(run.request());
+  if (!wire::has_owner_texts(run)) return settings;
   for (const wire::JobOption& option : wire::kJobOptions) {
-    if (option.is_private && settings.contains(option.key))
-      settings[option.key] = digest_tag(wire::plain_text(settings[option.key]));
+    if (!option.is_private || !settings.contains(option.key)) continue;
+    Json& value = settings[option.key];
+    if (!run.options_digest().empty()) {
+      value = short_tag(to_hex(run.options_digest()));
+    } else if (wire::route_of(run.request()).is_rankable) {
+      value = Json::array({value});
+    } else {
+      value = digest_tag(wire::plain_text(value));
+    }
   }
   return settings;
 }
 
-Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task) {
-  Json settings = public_settings(request);
+Json score_settings(const pb::JobRow& run, const pb::TaskResult& task) {
+  const pb::JobRequest& request = run.request();
+  Json settings = public_settings(run);
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (!option.applies_to(task)) settings.erase(option.key);
   }
@@ -112,7 +143,8 @@ std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult&
 }
 
 std::string settings_id(const Json& settings) {
-  return settings.empty() ? "" : sha256(settings_text(settings)).hex().substr(0, 16);
+  return settings.empty() ? ""
+                          : sha256(settings_text(unwrapped_settings(settings))).hex().substr(0, 16);
 }
 
 std::string describe_settings(const Json& settings) {
@@ -120,7 +152,8 @@ std::string describe_settings(const Json& settings) {
 }
 
 std::string describe_difference(const Json& a, const Json& b) {
-  const Phrases of_a = setting_phrases(a), of_b = setting_phrases(b);
+  const Phrases of_a = setting_phrases(settings_not_in(b, a)),
+                of_b = setting_phrases(settings_not_in(a, b));
   const std::string only_a = join_phrases(of_a, of_b), only_b = join_phrases(of_b, of_a);
   if (only_a.empty() && only_b.empty()) return "";
   return "The settings differ." + (only_a.empty() ? "" : " Only A: " + only_a + ".") +

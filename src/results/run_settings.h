@@ -11,12 +11,13 @@ namespace muster::results {
 
 Json run_settings(const pb::JobRequest& request);
 
-// The same for any reader. An upload's system prompt is private, so a digest replaces it.
-Json public_settings(const pb::JobRequest& request);
+// The same, for the functions below, which then show a digest in place of a private option such as
+// the system prompt. Do not show the object itself.
+Json public_settings(const pb::JobRow& run);
 
 // Those of public_settings() that can change the score of this task or group. A score that
 // a later correction may have changed has a further key.
-Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task);
+Json score_settings(const pb::JobRow& run, const pb::TaskResult& task);
 
 // Why an option, such as a seed, keeps this score from being ranked. Empty if none does.
 std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task);

@@ -64,7 +64,7 @@ TEST(RunSettings, SeparateExactlyTheScoresThatTheyCanChange) {
     std::set<std::string> ids, labels, keys;
     for (const pb::JobRow& run : runs) {
       const MainScore score = main_scores(run).at(0);
-      ids.insert(settings_id(score_settings(run.request(), score.task)));
+      ids.insert(settings_id(score_settings(run, score.task)));
       labels.insert(score.settings);
       keys.insert(score.key);
     }
@@ -84,7 +84,7 @@ TEST(RunSettings, SweepsRankingsAndComparisonsFollowTheTable) {
     SCOPED_TRACE(option.field);
     pb::JobRow run = plain;
     option.set(examples[static_cast<size_t>(option.type)], *run.mutable_request());
-    const Json settings = score_settings(run.request(), task);
+    const Json settings = score_settings(run, task);
     const bool separates = option.comparison == Comparison::kSeparates;
     EXPECT_EQ(!settings_id(settings).empty(), separates);
     EXPECT_EQ(!describe_difference(settings, Json::object()).empty(), separates);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -62,6 +63,7 @@ struct ReviseJob {
   std::vector<Owners> owners{};
   std::vector<uint32_t> removed{};  // These runs are erased.
   bool makes_private = false;       // All runs of the job, which are those in `owners`.
+  std::optional<bool> publishes{};  // Replaces JobRow.is_published of the runs in `owners`.
 };
 using Change = std::variant<SavePool, SaveView, SaveJob, SaveMachine, SaveSighting, DropSighting,
                             SaveReason, SaveToken, DropToken, SaveItems, ReviseJob, PostMail>;

@@ -11,6 +11,7 @@ inline void revise_row(const ReviseJob& revision, pb::JobRow& row) {
     row.set_researcher(owners.researcher);
     row.mutable_submitters()->Assign(owners.submitters.begin(), owners.submitters.end());
     if (revision.makes_private) row.mutable_request()->set_is_private(true);
+    if (revision.publishes) row.set_is_published(*revision.publishes);
   }
 }
 

@@ -199,6 +199,7 @@ const std::vector<Bound> kListedBounds = {
     text("JobRow.reason"),
     binary("JobRow.frozen_digest"),
     binary("JobRow.manifest"),
+    binary("JobRow.options_digest"),
     name("JobRow.coordinator"),
     list("JobRow.assignments", kAssignments),
     {"JobRow.numeric_classes", kClass, kClasses},

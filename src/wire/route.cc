@@ -9,13 +9,11 @@ Route derive_route(const pb::JobRequest& request, bool is_uploaded, bool is_repo
   Route route{.uses_lm_eval = request.has_lm_eval(), .is_reported = is_reported};
   if (is_uploaded || !request.manifest().empty()) {
     route.built_by = BuiltBy::kSubmitter;
-    route.read_by = ReadBy::kOwner;
     if (is_reported) route.scored_by = ScoredBy::kReporter;
     if (!request.lm_eval().selection().empty()) route.scored_by = ScoredBy::kClient;
   } else if (route.uses_lm_eval) {
     route.built_by = BuiltBy::kLmEval;
     route.scored_by = ScoredBy::kLmEval;
-    route.read_by = ReadBy::kEveryoneUnlessGated;
   }
   if (request.is_open()) route.supply = ItemSupply::kAppended;
   route.is_rankable = !route.is_upload() && !is_reported;
@@ -34,9 +32,7 @@ Route route_of(const pb::JobRow& run) {
 
 // A client joins the results of built-in tasks and of files under the request of the former.
 Route route_of(const pb::JobRequest& request, const pb::TaskResult& task) {
-  Route route = derive_route(request, task.uploaded(), task.reported());
-  if (!route.is_upload()) route.read_by = task.gated() ? ReadBy::kGatedReaders : ReadBy::kEveryone;
-  return route;
+  return derive_route(request, task.uploaded(), task.reported());
 }
 
 bool has_all_answers(const pb::JobRow& run) {

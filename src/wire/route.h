@@ -21,14 +21,6 @@ enum class ScoredBy : uint8_t {
   kReporter,  // Another program, such as the plugin. This is known only once it has reported.
 };
 
-// Who may read the prompts and answers of a job that they may see (wire/visibility.h).
-enum class ReadBy : uint8_t {
-  kEveryone,
-  kEveryoneUnlessGated,  // It depends on each task's data set.
-  kOwner,                // And operators.
-  kGatedReaders,  // Operators, and the users whom they name. Submitting the job gives no right.
-};
-
 // When a job gets its items.
 enum class ItemSupply : uint8_t {
   kFixed,     // All of them are known before the first is leased.
@@ -36,11 +28,11 @@ enum class ItemSupply : uint8_t {
 };
 
 // The path that a job takes from its tasks to its scores. ARCHITECTURE.md lists the routes. Ask
-// this value for the property that matters, and do not test the stored fields.
+// this value for the property that matters, and do not test the stored fields. Who may read its
+// texts also depends on its model; see wire/runs/audience.h.
 struct Route {
   BuiltBy built_by = BuiltBy::kCatalog;
   ScoredBy scored_by = ScoredBy::kPool;
-  ReadBy read_by = ReadBy::kEveryone;
   bool is_rankable = true;  // The pool vouches for tasks and scores. Options may still bar a rank.
   bool uses_lm_eval = false;  // lm-eval made the prompts, or applied the chat template to them.
   bool is_reported = false;   // The scores that the submitter computed have arrived.
@@ -70,7 +62,7 @@ Route route_of(const pb::JobRequest& request);
 // The route of a run. It counts as reported if any of its tasks is.
 Route route_of(const pb::JobRow& run);
 
-// The route of one task of a finished run. Its `read_by` is never kEveryoneUnlessGated.
+// The route of one task of a finished run.
 Route route_of(const pb::JobRequest& request, const pb::TaskResult& task);
 
 // Whether `run` is done and has answered every item. An open run drops its unanswered items when it

@@ -17,18 +17,18 @@ pb::JobRow stored(const std::string& text) {
 }
 
 Route upload(ScoredBy scorer, bool uses_lm_eval, bool is_reported) {
-  return {BuiltBy::kSubmitter, scorer, ReadBy::kOwner, false, uses_lm_eval, is_reported};
+  return {BuiltBy::kSubmitter, scorer, false, uses_lm_eval, is_reported};
 }
 
 TEST(Route, FollowsFromTheStoredFields) {
-  const Route built_in{BuiltBy::kCatalog, ScoredBy::kPool, ReadBy::kEveryone, true, false, false};
+  const Route built_in{BuiltBy::kCatalog, ScoredBy::kPool, true, false, false};
   const std::string report = " result { tasks {} tasks { reported: true } }";
   const std::string local = "request { manifest: 'm' lm_eval { selection: 'ifeval' } }";
   const std::vector<std::pair<std::string, Route>> cases = {
       {"request { tasks: 'tinyMMLU' }", built_in},
       {"request { tasks: 'gsm8k' } manifest: 'm'", built_in},
       {"request { lm_eval { selection: 'ifeval' } } manifest: 'm'",
-       {BuiltBy::kLmEval, ScoredBy::kLmEval, ReadBy::kEveryoneUnlessGated, true, true, false}},
+       {BuiltBy::kLmEval, ScoredBy::kLmEval, true, true, false}},
       {"request { tasks: 'gsm8k' manifest: 'm' }", upload(ScoredBy::kPool, false, false)},
       {"request { manifest: 'm' lm_eval { apply_chat_template: true } }",
        upload(ScoredBy::kPool, true, false)},
@@ -52,12 +52,10 @@ TEST(Route, AnOpenJobTakesAppendsAndMayEndWithUnansweredItems) {
   }
 }
 
-TEST(Route, ATaskDecidesWhoReadsIt) {
+TEST(Route, ATaskHasItsOwn) {
   const pb::JobRow row = stored(
       "request { lm_eval {} } result { tasks {} tasks { gated: true } tasks { uploaded: true } }");
   const auto of_task = [&](int i) { return route_of(row.request(), row.result().tasks(i)); };
-  EXPECT_EQ(of_task(0).read_by, ReadBy::kEveryone);
-  EXPECT_EQ(of_task(1).read_by, ReadBy::kGatedReaders);
   EXPECT_TRUE(of_task(1).is_rankable);
   EXPECT_EQ(of_task(2), upload(ScoredBy::kPool, true, false));
 }

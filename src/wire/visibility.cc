@@ -1,10 +1,7 @@
 #include "wire/visibility.h"
 
-#include <algorithm>
-
 #include "base/name_key.h"
 #include "compat/phrases.h"
-#include "wire/route.h"
 
 namespace muster::wire {
 
@@ -18,17 +15,6 @@ bool may_see(const JobViewer& viewer, const pb::JobRow& job) {
   if (!job.request().is_private() || viewer.sees_all) return true;
   const std::string key = muster::key_of(viewer.name);
   return !key.empty() && key == muster::key_of(job.researcher());
-}
-
-bool may_read_restricted(const JobViewer& viewer, const pb::JobRow& job, const pb::PoolRow& pool) {
-  if (viewer.sees_all) return true;
-  const std::string key = muster::key_of(viewer.name);
-  if (key.empty()) return false;
-  if (route_of(job.request()).is_upload()) return key == muster::key_of(job.researcher());
-  const auto& readers = pool.gated_readers();
-  return std::any_of(readers.begin(), readers.end(), [&](const std::string& reader) {
-    return reader == "*" || muster::key_of(reader) == key;
-  });
 }
 
 bool is_private(const pb::Charge& charge) {

@@ -24,11 +24,6 @@ JobViewer job_viewer_of(const pb::Holder& holder);
 // SQL.
 bool may_see(const JobViewer& viewer, const pb::JobRow& job);
 
-// Whether the viewer may read the prompts, documents and generated texts that are not for everyone
-// (ReadBy in route.h): those of an upload, or of the job's gated tasks. The server and the website
-// both ask this, after may_see().
-bool may_read_restricted(const JobViewer& viewer, const pb::JobRow& job, const pb::PoolRow& pool);
-
 // Replaces the details of a charge in a private job. A machine's record outlives the job and is
 // shown to everyone, so the details stay in the job's own event log.
 inline constexpr const char* kPrivateDifference = "an item of a private run";

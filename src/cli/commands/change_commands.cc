@@ -1,4 +1,4 @@
-// rename, private and rm: the commands that change stored runs.
+// rename, private, publish and rm: the commands that change stored runs.
 #include <cstdio>
 #include <memory>
 #include <set>
@@ -15,6 +15,7 @@
 #include "cli/local/kept_runs.h"
 #include "client/pool_client.h"
 #include "wire/job_state.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
 
@@ -42,7 +43,7 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
   if (is_id) {
     MUSTER_TRY(named, parse_run_name(text));
   }
-  if (named.run != 0 && !change.remove())
+  if (named.run != 0 && !change.remove() && !change.has_publish())
     return fail(Code::kInvalidArgument, "this applies to all runs of a job; write " + named.job);
   MUSTER_TRY(const auto rows, find_jobs_to_change(pool, named.job));
   for (const pb::JobRow& row : rows) {
@@ -55,6 +56,7 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
     }
     if (named.run > row.run())
       return fail(Code::kNotFound, job_with_name(row) + " has no run " + std::to_string(named.run));
+    if (change.publish()) MUSTER_TRY_STATUS(wire::check_publishable(row));
     // A name reaches only the runs that carry it, but privacy belongs to the whole job.
     const uint32_t run = is_id || change.make_private() ? named.run : row.run();
     const bool shows_run = run != 0 && (is_id || latest.run() > 1);
@@ -74,6 +76,8 @@ std::string change_in_words(const ChangedJob& job, const pb::ChangeJobReply& rep
   const std::string run = !job.shows_run ? "" : "run " + std::to_string(change.run()) + " of ";
   const std::string subject = run + job_with_name(job.row);
   if (change.make_private()) return subject + " is private";
+  if (change.has_publish())
+    return subject + (change.publish() ? " is published" : " is not published");
   if (change.has_name())
     return subject + (change.name().empty() ? " has no name" : " is named " + change.name());
   if (reply.shared_runs() == 0) return subject + " is removed";
@@ -84,6 +88,7 @@ Json change_json(const pb::ChangeJob& change, const pb::ChangeJobReply& reply) {
   Json json{{"job", change.job()}};
   if (change.has_name()) json["name"] = change.name();
   if (change.make_private()) json["private"] = true;
+  if (change.has_publish()) json["published"] = change.publish();
   if (!change.remove()) return json;
   json["removed_runs"] = reply.changed_runs() - reply.shared_runs();
   json["shared_runs"] = reply.shared_runs();
@@ -94,6 +99,8 @@ Json change_json(const pb::ChangeJob& change, const pb::ChangeJobReply& reply) {
 Status change_jobs(const ChangeOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
+  if (options.change.has_publish())
+    MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_OWNER_TEXTS, "publish runs"));
   std::vector<ChangedJob> jobs;
   for (const std::string& text : options.runs)
     MUSTER_TRY_STATUS(add_changes(pool, text, options.change, jobs));
@@ -157,6 +164,22 @@ void add_rename_command(CLI::App& app, Commands& commands) {
       ->check(CLI::Validator(check_unless_empty, ""));
 }
 
+void add_publish_command(CLI::App& app, Commands& commands) {
+  auto options = std::make_shared<ChangeOptions>();
+  options->change.set_publish(true);
+  auto* command =
+      add_change_command(app, commands, "publish", "Let everyone read the texts of finished runs",
+                         options, "baseline");
+  command
+      ->add_option("run", options->runs,
+                   "Names of runs or sweeps, job ids or their prefixes, or JOB.RUN for one run")
+      ->required()
+      ->check(id_or_name_check());
+  command->add_flag_callback(
+      "--undo", [options] { options->change.set_publish(false); },
+      "Restore the audience that the runs had before");
+}
+
 }  // namespace
 
 void add_change_commands(CLI::App& app, Commands& commands) {
@@ -167,6 +190,7 @@ void add_change_commands(CLI::App& app, Commands& commands) {
       ->add_option("run", hidden->runs, "Names of runs or sweeps, or job ids or their prefixes")
       ->required()
       ->check(id_or_name_check());
+  add_publish_command(app, commands);
   auto removed = std::make_shared<ChangeOptions>();
   removed->change.set_remove(true);
   add_change_command(app, commands, "rm", "Remove finished runs, and erase their texts", removed,

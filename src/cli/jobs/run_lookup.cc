@@ -124,7 +124,7 @@ std::map<std::string, ScoredTask> scored_tasks(const pb::JobRow& row, const std:
     // The requests that lm-eval builds differ between models.
     tasks[task.task()] = {
         wire::document_count(task), task.num_fewshot(),
-        results::settings_id(results::score_settings(row.request(), task)),
+        results::settings_id(results::score_settings(row, task)),
         wire::route_of(row).uses_lm_eval ? task.documents_digest() : task.task_digest()};
   };
   for (const pb::TaskResult& task : row.result().tasks()) add(task);

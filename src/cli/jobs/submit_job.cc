@@ -14,6 +14,7 @@
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 
 namespace muster::cli {
 namespace {
@@ -32,13 +33,13 @@ Status attach_template(client::PoolClient& pool, const RunPlan& plan, pb::JobReq
   if (!request.lm_eval().apply_chat_template()) return {};
   pb::ModelPin model = request.directory_pin();
   *model.mutable_options() = request.options();
-  if (!client::has_template_in_directory(model)) {
+  if (!wire::has_template_in_directory(model)) {
     if (!plan.share) return {};
     return fail(Code::kUnsupported, "--share_weights does not send a Hub model's chat template",
                 Cause::kNeedsClient);
   }
-  // An older server would pass the template on to everyone who lists the job.
-  Status able = pool.require_feature(pb::FEATURE_TEMPLATE_FILES, "take a directory's template");
+  // An older server would show the template or the rendered prompts to everyone.
+  Status able = pool.require_feature(pb::FEATURE_OWNER_TEXTS, "take a directory's template");
   if (!able && able.error().code == Code::kUnsupported) able.error().cause = Cause::kNeedsClient;
   MUSTER_TRY_STATUS(able);
   MUSTER_TRY(const Json files, client::read_template_files(model, request));

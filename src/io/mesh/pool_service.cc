@@ -20,6 +20,7 @@
 #include "wire/records/keys.h"
 #include "wire/records/link_key.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/task_options.h"
 
 namespace muster::io {
@@ -221,9 +222,13 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
 // Whether the submitter has no account with which to read the run's texts on the website.
 bool needs_link_key(const pb::Submit& submit, const Result<Peer>& peer) {
   if (!peer || !submit.acting_for().empty()) return false;
+  pb::JobRow run;
+  *run.mutable_request() = submit.request();
+  *run.mutable_model() = submit.request().directory_pin();
+  *run.mutable_model()->mutable_options() = submit.request().options();
   // "local" owns the researcher token in the server's --token_dir.
   return (peer->holder.role() == pb::POOL_ROLE_OPERATOR || peer->holder.owner() == "local") &&
-         wire::route_of(submit.request()).is_upload() && !submit.request().is_private();
+         wire::has_owner_texts(run) && !submit.request().is_private();
 }
 
 }  // namespace

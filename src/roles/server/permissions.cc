@@ -5,6 +5,7 @@
 #include "base/name_key.h"
 #include "wire/pool_role.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/visibility.h"
 
 namespace muster::roles::server {
@@ -81,9 +82,8 @@ Status may_cancel(const pb::Holder& holder, const pb::JobRow& job) {
 }
 
 Status may_read_items(const pb::Holder& holder, const pb::JobRow& job) {
-  const bool may = wire::route_of(job).read_by != wire::ReadBy::kOwner ||
-                   wire::may_read_restricted(wire::job_viewer_of(holder), job, {});
-  if (may) return {};
+  if (!wire::route_of(job).is_upload() || wire::is_owner(wire::job_viewer_of(holder), job))
+    return {};
   return fail(Code::kPermission, "job " + job.job() +
                                      " is another user's upload; only its owner or an operator may "
                                      "read its requests and answers");

@@ -7,6 +7,7 @@
 #include "base/name_key.h"
 #include "wire/job_limits.h"
 #include "wire/job_state.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
 
@@ -45,6 +46,25 @@ Status plan_hiding(const JobRuns& runs, ReviseJob& revision) {
   return fail(Code::kFailed, "job " + revision.job +
                                  " stays public, because several researchers have submitted it; "
                                  "remove it from your runs, and submit it again with --private");
+}
+
+// A run bears the name of the researcher who began it, so a later submitter does not decide.
+Status plan_publishing(const JobRuns& runs, const wire::JobViewer& viewer,
+                       const pb::ChangeJob& asked, ReviseJob& revision) {
+  revision.publishes = asked.publish();
+  bool has_run_of_other = false;
+  for (const pb::JobRow& run : runs) {
+    if (asked.run() != 0 && run.run() != asked.run()) continue;
+    if (!viewer.sees_all && !is_same_name(viewer.name, run.researcher())) {
+      has_run_of_other = true;
+      continue;
+    }
+    if (asked.publish()) MUSTER_TRY_STATUS(wire::check_publishable(run));
+    revision.owners.push_back(owners_of_run(run));
+  }
+  if (!has_run_of_other || !revision.owners.empty()) return {};
+  return fail(Code::kPermission, "only the researcher who began a run of job " + asked.job() +
+                                     ", or an operator, decides whether it is published");
 }
 
 // An operator who has not submitted the job removes it for everyone.
@@ -124,6 +144,8 @@ Result<PlannedChange> plan_change(const std::vector<pb::JobRow>& runs,
     MUSTER_TRY_STATUS(plan_renaming(runs, viewer, asked, revision));
   } else if (asked.make_private()) {
     MUSTER_TRY_STATUS(plan_hiding(runs, revision));
+  } else if (asked.has_publish()) {
+    MUSTER_TRY_STATUS(plan_publishing(runs, viewer, asked, revision));
   } else if (asked.remove()) {
     plan_removal(runs, viewer, asked.run(), revision);
     plan.reply.set_shared_runs(static_cast<uint32_t>(revision.owners.size()));

@@ -4,6 +4,7 @@
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
+#include "wire/runs/audience.h"
 #include "wire/wide_job.h"
 
 namespace muster::roles::server {
@@ -94,7 +95,7 @@ void Watchers::tell_committed(const pb::JobRow& row, const pb::ItemChunk& chunk,
   if (found == by_job_.end()) return;
   const std::optional change = wire::without_tasks(row);
   for (auto& [client, watcher] : found->second.clients) {
-    if (!watcher.takes_changes || !wire::may_read_restricted(watcher.viewer, row, {})) continue;
+    if (!watcher.takes_changes || !wire::is_owner(watcher.viewer, row)) continue;
     pb::Envelope update = update_for(client, watcher, row, change);
     for (int i = 0; i < chunk.results_size(); ++i)
       update.mutable_job_update()->add_committed_items(chunk.first() + static_cast<uint32_t>(i));

@@ -291,7 +291,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job can be compared only with another uploaded job.");
   }
-  const pb::JobRow& stricter = of_a.read_by != wire::ReadBy::kEveryone ? a.row : b.row;
+  const pb::JobRow& stricter = wire::may_have_restricted_texts(a.row) ? a.row : b.row;
   MUSTER_ANSWER(query.caller, reader_of(sources, request, stricter));
   // A sweep can plot a group, whose items are compared task by task.
   if (std::ranges::count(a.row.result().groups(), query.task, &pb::GroupResult::group) > 0)

@@ -123,7 +123,7 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
 tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
                                                        const Request& request,
                                                        const pb::JobRow& run) {
-  if (wire::route_of(run).read_by == wire::ReadBy::kEveryone) return std::optional<Caller>();
+  if (!wire::may_have_restricted_texts(run)) return std::optional<Caller>();
   MUSTER_ANSWER(auto caller, sources.accounts.who(request));
   return with_link_keys(std::move(caller), request.field(kLinkKeysField));
 }
@@ -135,19 +135,21 @@ std::optional<Caller> with_link_keys(std::optional<Caller> caller, std::string_v
   return caller;
 }
 
-Result<Viewer> viewer_of(const ApiSources& sources, const std::optional<Caller>& caller,
-                         const pb::JobRow& run) {
-  if (!caller) return Viewer::kPublic;
+Result<wire::TextAccess> text_access_of(const ApiSources& sources,
+                                        const std::optional<Caller>& caller,
+                                        const pb::JobRow& run) {
+  if (!caller) return wire::text_access({}, run, {});
   MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
-  const bool may_read = wire::may_read_restricted(job_viewer(caller), run, pool) ||
-                        (wire::route_of(run).is_upload() &&
-                         wire::has_link_key(caller->link_keys, pool.link_secret(), run.job()));
-  return may_read ? Viewer::kReader : Viewer::kPublic;
+  const wire::TextAccess access = wire::text_access(job_viewer(caller), run, pool);
+  const bool needs_key = access == wire::TextAccess::kNone;
+  return needs_key && wire::has_link_key(caller->link_keys, pool.link_secret(), run.job())
+             ? wire::owner_access(run)
+             : access;
 }
 
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
   set_tag(request, reply);
-  if (wire::route_of(run).read_by != wire::ReadBy::kEveryone) make_private(reply);
+  if (wire::may_have_restricted_texts(run)) make_private(reply);
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
@@ -162,8 +164,8 @@ void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,
                                          const std::string& task,
                                          const std::optional<Caller>& caller) {
-  MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, run));
-  MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer));
+  MUSTER_ANSWER(const wire::TextAccess access, text_access_of(sources, caller, run));
+  MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, access));
   if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
   if (!found->is_kept && wire::has_all_answers(run)) {
     return problem(

@@ -60,14 +60,14 @@ tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources
 // only to decide which texts are shown.
 std::optional<Caller> with_link_keys(std::optional<Caller> caller, std::string_view keys);
 
-Result<Viewer> viewer_of(const ApiSources& sources, const std::optional<Caller>& caller,
-                         const pb::JobRow& run);
+Result<wire::TextAccess> text_access_of(const ApiSources& sources,
+                                        const std::optional<Caller>& caller, const pb::JobRow& run);
 
 // Tags the reply. For such a run it also forbids caching, because the reply depends on who asks.
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply);
 
 // Of a model in a directory, where that lies is for its owner and for operators: to others it is
-// called as the directory is. An upload's system prompt is hidden too.
+// called as the directory is.
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run);
 
 }  // namespace muster::web

@@ -171,7 +171,8 @@ Result<PickedItems> pick_listed(const ApiSources& sources, const Request& reques
 
 tl::unexpected<Problem> text_is_private() {
   return problem(ProblemKind::kForbidden,
-                 "The text of an uploaded job is available only to the job's submitter and to "
+                 "The text of an uploaded job, or of one with its own chat template, is available "
+                 "only to the job's submitter and to "
                  "operators. For that of a gated data set, ask an operator.");
 }
 
@@ -301,11 +302,12 @@ tl::expected<JobNow, Problem> find_with_files(const ApiSources& sources, const C
 }
 
 // The configuration of each task in the run's manifest. It may quote the task's prompts.
-Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run, Viewer viewer) {
+Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run,
+                          wire::TextAccess access) {
   Json configs = Json::object();
   MUSTER_TRY(const auto outlines, read_outlines(sources.archive, run));
   for (const TaskOutline& task : outlines) {
-    if (task.is_restricted && viewer != Viewer::kReader) continue;
+    if (!wire::may_read(access, task.is_gated)) continue;
     if (auto config = parse_json(task.config, task.config.size())) {
       configs[task.task] = *std::move(config);
     }
@@ -319,8 +321,9 @@ Answer tell_results(const ApiSources& sources, const Request& request, const Cap
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
   MUSTER_ANSWER(JobNow job, find_with_files(sources, captured, request));
   hide_path(caller, job.row);
-  MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, job.row));
-  MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, viewer));
+  wire::hide_private_options(job_viewer(caller), job.row);
+  MUSTER_ANSWER(const wire::TextAccess access, text_access_of(sources, caller, job.row));
+  MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, access));
   const std::string text =
       results::results_json(job.row, results::typed_names(job.row), configs).dump(2) + "\n";
   Reply reply{.type = "application/json", .body = std::make_shared<const std::string>(text)};

@@ -1,4 +1,5 @@
-// The routes that rename a run, make it private and remove it. The pool's server makes each change.
+// The routes that rename a run, make it private, publish it and remove it. The pool's server makes
+// each change.
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
@@ -34,7 +35,9 @@ tl::expected<pb::ChangeJobReply, Problem> send_change(const ApiSources& sources,
                                                       const Caller& caller, const pb::JobRow& run,
                                                       pb::ChangeJob change, const char* action) {
   change.set_job(run.job());
-  if (wire::is_submitter(caller.person.name, run)) change.set_acting_for(caller.person.name);
+  const bool acts_as_operator = change.has_publish() && job_viewer(caller).sees_all;
+  if (!acts_as_operator && wire::is_submitter(caller.person.name, run))
+    change.set_acting_for(caller.person.name);
   auto done = sources.accounts.acts().change_job(change);
   if (!done) return refusal(done.error());
   MUSTER_ANSWER_DONE(sources.accounts.note(caller, action, run.job(), run.model().name()));
@@ -43,17 +46,26 @@ tl::expected<pb::ChangeJobReply, Problem> send_change(const ApiSources& sources,
 
 Answer patch_run(const ApiSources& sources, const Request& request, const Captured& captured,
                  const Caller& caller) {
-  MUSTER_ANSWER(Body body, Body::read(request, {"name", "private"}));
+  MUSTER_ANSWER(Body body, Body::read(request, {"name", "private", "published"}));
   const std::string name = read_own_run_name(body);
   if (body.has("private") && !body.flag("private")) {
     body.refuse("private", "A private run cannot be made public.");
   }
+  const bool publishes = body.has("published") && body.flag("published");
+  if (publishes && body.has("private"))
+    body.refuse("published", "A private run cannot be published.");
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const pb::JobRow run, find_changeable_run(sources, captured, caller));
   pb::ChangeJob change;
   if (body.has("private") && !run.request().is_private()) {  // First, because it may be refused.
     change.set_make_private(true);
     MUSTER_ANSWER_DONE(send_change(sources, caller, run, change, "job.private"));
+  }
+  if (body.has("published")) {
+    change.set_run(run.run());
+    change.set_publish(publishes);
+    MUSTER_ANSWER_DONE(
+        send_change(sources, caller, run, change, publishes ? "job.publish" : "job.unpublish"));
   }
   if (body.has("name")) {
     change.set_run(run.run());

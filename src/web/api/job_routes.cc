@@ -261,12 +261,18 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   MUSTER_ANSWER(const auto reasons,
                 sources.archive.reasons(job.row.job(), job.row.run(), INT64_MAX, kMostReasons));
   MUSTER_ANSWER(const auto items, task_items(sources.archive, job.row));
-  Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
+  Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event,
+                              job_viewer(caller));
   if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
-  MUSTER_ANSWER(const Viewer viewer,
-                viewer_of(sources, with_link_keys(caller, link_keys), job.row));
-  if (viewer == Viewer::kReader) json["is_readable"] = true;
+  MUSTER_ANSWER(const wire::TextAccess access,
+                text_access_of(sources, with_link_keys(caller, link_keys), job.row));
+  json["is_readable"] = std::ranges::all_of(
+      items, [&](const TaskItems& task) { return wire::may_read(access, task.outline.is_gated); });
+  for (size_t i = 0; json["is_readable"] == false && i < items.size(); ++i) {
+    if (wire::has_owner_texts(job.row) && wire::may_read(access, items[i].outline.is_gated))
+      json["task_details"][i]["is_readable"] = true;
+  }
   if (wire::route_of(job.row).is_upload()) {
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
     if (report) json["report"] = report_json(report->report, report->at_ms);
@@ -278,6 +284,10 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   json["can_cancel"] = (is_operator || has_begun_it) && !wire::is_over(job.row.state());
   if (sources.accounts.acts().change_job && wire::may_change(job_viewer(caller), job.row))
     json["can_change"] = true;
+  if (json.contains("can_change") && (is_operator || has_begun_it) &&
+      (job.row.is_published() ||
+       (wire::has_owner_texts(job.row) && wire::check_publishable(job.row))))
+    json["can_publish"] = true;
   return json;
 }
 

@@ -73,7 +73,7 @@ std::optional<std::pair<std::string, int64_t>> place_of(const std::vector<TaskOu
 }  // namespace
 
 Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::JobRow& run,
-                                             const std::string& task, Viewer viewer) {
+                                             const std::string& task, wire::TextAccess access) {
   MUSTER_TRY(auto outlines, read_outlines(archive, run, task));
   const auto outline = std::find_if(outlines.begin(), outlines.end(),
                                     [&](const TaskOutline& one) { return one.task == task; });
@@ -89,7 +89,7 @@ Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::Job
     const int64_t items = std::clamp<int64_t>(out.outline.items, 0, kMaxOpenItems);
     out.marks.assign(static_cast<size_t>(items), wire::kOpenItem);
   }
-  const bool is_private = out.outline.is_restricted && viewer != Viewer::kReader;
+  const bool is_private = !wire::may_read(access, out.outline.is_gated);
   out.text =
       is_private ? TaskText(TextStatus::kPrivate) : TaskText(archive, run, out.outline, kept);
   return std::optional(std::move(out));
@@ -175,7 +175,7 @@ Json run_task_json(const pb::JobRow& run, const RunTask& task) {
 
 Result<Json> settled_item(io::Archive& archive, const pb::JobRow& run, const std::string& task,
                           int64_t number) {
-  MUSTER_TRY(auto found, find_run_task(archive, run, task, Viewer::kPublic));
+  MUSTER_TRY(auto found, find_run_task(archive, run, task, wire::text_access({}, run, {})));
   if (!found || found->text.status() != TextStatus::kShown) return Json();
   if (found->outline.scoring.external) return Json();  // Its items are scored only at the end.
   MUSTER_TRY(const auto results, results_of(archive, run, task, {number}));

@@ -12,6 +12,7 @@
 #include "web/items/task_text.h"
 #include "web/json/item_json.h"
 #include "web/json/job_json.h"
+#include "wire/runs/audience.h"
 
 namespace muster::web {
 
@@ -26,12 +27,9 @@ struct RunTask {
   [[nodiscard]] const std::string& name() const { return outline.task; }
 };
 
-// Who looks at a run. Restricted text is for those whom wire::may_read_restricted() admits.
-enum class Viewer : uint8_t { kPublic, kReader };
-
 // None: the run has no such task. kUnavailable and others: as Archive.
 Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::JobRow& run,
-                                             const std::string& task, Viewer viewer);
+                                             const std::string& task, wire::TextAccess access);
 
 // What is kept of the items of each task of a run, in order. A task's subjects are given
 // where TaskText knows them and each one's items follow one another; else it has one, without a

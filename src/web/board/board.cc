@@ -16,6 +16,7 @@
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/visibility.h"
 
 namespace muster::web {
@@ -84,9 +85,10 @@ void Board::add(const pb::JobRow& job) {
   row.is_directory = !pin.path().empty();
   const auto add_scores = [&](const pb::TaskResult& task) {
     if (!why_not_ranked(job, task).empty()) return;
-    const Json settings = results::score_settings(job.request(), task);
+    const Json settings = results::score_settings(job, task);
     const std::string id = results::settings_id(settings);
-    if (!settings_labels_.contains(id)) settings_labels_[id] = results::describe_settings(settings);
+    if (!settings_labels_.contains(id) || !wire::has_owner_texts(job))
+      settings_labels_[id] = results::describe_settings(settings);
     if (!wire::route_of(job).is_built_in() && first_task_of(task.task()) == nullptr) {
       int64_t& documents = other_tasks_[task.task()].documents;
       documents = std::max(documents, task.documents());

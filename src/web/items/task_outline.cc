@@ -12,6 +12,7 @@
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -46,7 +47,7 @@ void take_from_result(const pb::JobRequest& request, const pb::TaskResult& resul
   out.result = wire::with_item_metrics(result);
   out.samples = std::max<int64_t>(1, wire::items_per_document(result));
   const wire::Route route = wire::route_of(request, result);
-  out.is_restricted = route.read_by != wire::ReadBy::kEveryone;
+  out.is_gated = result.gated();
   if (!out.scoring.metrics.empty()) return;
   if (route.uses_lm_eval || route.is_reported) {
     out.scoring.external = output_of(result);
@@ -67,7 +68,7 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   if (route.is_reported && !scoring->external) scoring->external = out.scoring.external;
   out.scoring = std::move(*scoring);
   out.samples = std::max(out.samples, samples_asked(request, out.scoring));
-  out.is_restricted = route.read_by != wire::ReadBy::kEveryone || listed.gated();
+  out.is_gated = out.result.gated() || listed.gated();
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.stored_samples = wire::samples_of(listed);
@@ -78,8 +79,7 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
 TaskOutline outline_from_request(const pb::JobRow& run, const std::string& task) {
   TaskOutline outline{.task = task, .items = static_cast<int64_t>(wire::appended_item_count(run))};
   // Data counts as gated until the result or the manifest says otherwise. Both can be missing.
-  outline.is_restricted =
-      wire::route_of(run).read_by != wire::ReadBy::kEveryone && !wire::manifest_of(run).empty();
+  outline.is_gated = wire::may_have_restricted_texts(run) && !wire::manifest_of(run).empty();
   if (const eval::Task* known = built_in_task(run.request(), task)) {
     take_from_catalog(*known, run.request(), outline);
   }

@@ -23,7 +23,7 @@ struct TaskOutline {
   std::vector<pb::PageRef> pages;    // Empty if the run has none, or they were dropped.
   pb::TaskResult result;             // Empty until scored; see wire::with_item_metrics().
   int64_t samples = 1;               // Items per document; at least 1.
-  bool is_restricted = false;        // See wire::may_read_restricted().
+  bool is_gated = false;             // See wire::may_read().
   uint32_t stored_samples = 1;       // Items for each one in `pages`.
 };
 

@@ -53,7 +53,7 @@ std::string digest_of(const pb::TaskResult& task, const std::vector<pb::TaskMark
 
 // What distinguishes the task's prompts or generated text from those of a default run.
 std::string settings_of(const pb::JobRow& run, const pb::TaskResult& task) {
-  const Json settings = results::score_settings(run.request(), task);
+  const Json settings = results::score_settings(run, task);
   std::string text = settings.empty() ? "" : ", " + results::describe_settings(settings);
   if (results::why_not_default(run.request(), task).empty()) return text;
   const eval::TaskOptions options = wire::task_options(run.request());

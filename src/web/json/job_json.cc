@@ -24,6 +24,7 @@
 #include "wire/results/seconds_taken.h"
 #include "wire/results/task_notes.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
@@ -155,7 +156,7 @@ Json job_task_json(const pb::JobRow& row, const TaskItems& kept) {
                                                                      : task.items / task.samples)},
             {"requests", requests_for(row.request(), task.task, task.items).value_or(0)},
             {"digest", kept.digest.empty() ? Json(nullptr) : Json(kept.digest)},
-            {"is_public", !task.is_restricted},
+            {"is_public", !task.is_gated && !wire::has_owner_texts(row)},
             {"output_type", eval::to_string(output_type(task.scoring))},
             {"has_right_answers", has_right_answers(task.scoring, task.result)},
             {"reused", result != nullptr ? Json(result->reused()) : Json(nullptr)},
@@ -409,7 +410,7 @@ Json job_json(const JobNow& job) {
   add_activity(row, json);
   if (request.is_private()) json["private"] = true;
   if (wire::route_of(request).takes_appends()) json["open"] = true;
-  if (const Json settings = results::public_settings(request); !settings.empty())
+  if (const Json settings = results::public_settings(row); !settings.empty())
     json["settings_label"] = results::describe_settings(settings);
   if (wire::route_of(row).is_reported) json["reported"] = true;
   return json;
@@ -420,8 +421,8 @@ void add_name(const wire::JobViewer& viewer, const pb::JobRow& row, Json& job) {
 }
 
 Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
-                     const std::vector<pb::JobRow>& runs, int64_t reasons,
-                     const std::string& event) {
+                     const std::vector<pb::JobRow>& runs, int64_t reasons, const std::string& event,
+                     const wire::JobViewer& viewer) {
   const pb::JobRow& row = job.row;
   Json json = job_json(job);
   json["disagreed"] = disagreed_json(row, items);
@@ -431,9 +432,11 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   if (wire::partially_scored_tasks(row) > 0) json["partial"] = partial_result_json(row);
   json["notes"] = is_over(row) ? results::run_notes(row) : wire::result_notes(row.partial());
   json["report"] = nullptr;
-  const pb::JobRequest& request = row.request();
-  json["is_readable"] = std::none_of(
-      items.begin(), items.end(), [](const TaskItems& task) { return task.outline.is_restricted; });
+  pb::JobRow shown = row;
+  wire::hide_private_options(viewer, shown);
+  const pb::JobRequest& request = shown.request();
+  json["is_readable"] = false;
+  if (row.is_published()) json["published"] = true;
   json["run_settings"] = results::run_settings(request);
   if (request.has_fewshot_seed()) json["run_settings"]["fewshot_seed"] = request.fewshot_seed();
   if (request.has_sampling_seed()) json["run_settings"]["sampling_seed"] = request.sampling_seed();
@@ -449,7 +452,7 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["seconds"] = row.has_result() ? Json(wire::seconds_taken(row)) : Json(nullptr);
   if (const pb::JobResult& scores = wire::scores_of(row); scores.has_timeline())
     json["timeline"] = timeline_json(scores.timeline());
-  json["command"] = command_of(row);
+  json["command"] = command_of(shown);
   json["runs"] = Json::array();
   for (const pb::JobRow& run : runs) {
     json["runs"].push_back({{"run", run.run()},

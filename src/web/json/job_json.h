@@ -37,10 +37,11 @@ struct TaskItems {
   std::vector<Subject> subjects;  // In the order of the items; empty: not known.
 };
 // With what the list leaves out. `items`: one per task, in order. `runs`: all of the job, the
-// latest first. `report` and the ranks are null, and `is_readable` is that of the public.
+// latest first. `report` and the ranks are null, and `is_readable` is false. `viewer` decides
+// whether the system prompt is shown.
 Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
-                     const std::vector<pb::JobRow>& runs, int64_t reasons,
-                     const std::string& event);
+                     const std::vector<pb::JobRow>& runs, int64_t reasons, const std::string& event,
+                     const wire::JobViewer& viewer = {});
 // The metrics that the submitter of an upload reported.
 Json report_json(const wire::Report& report, int64_t at_ms);
 // The command line that asks for the same. Empty for an upload, unless `muster run` built it

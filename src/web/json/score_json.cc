@@ -52,7 +52,7 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Met
              {"note", wire::whole_note(task)}};
   if (route.is_upload()) score["uploaded"] = true;
   if (route.is_reported) score["reported"] = true;
-  if (const Json settings = results::score_settings(run.request(), task); !settings.empty()) {
+  if (const Json settings = results::score_settings(run, task); !settings.empty()) {
     score["settings"] = {{"id", results::settings_id(settings)},
                          {"label", results::describe_settings(settings)}};
   }

@@ -6,9 +6,8 @@
 #include "base/digest.h"
 #include "base/name_key.h"
 #include "eval/text.h"
-#include "wire/job_options.h"
 #include "wire/model/model_label.h"
-#include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::wire {
@@ -79,13 +78,6 @@ void drop_template_files(pb::JobRow& job) {
 
 void hide_paths(pb::JobRow& job) {
   drop_template_files(job);
-  const bool has_private_text = route_of(job.request()).read_by == ReadBy::kOwner;
-  for (const JobOption& option : kJobOptions) {
-    if (!has_private_text || !option.is_private || option.get(job.request()).is_null()) continue;
-    const Json hidden = "(private)";
-    option.set(option.type == JobOption::Type::kObject ? Json{{option.key, hidden}} : hidden,
-               *job.mutable_request());
-  }
   if (!has_paths(job.model())) return;
   job.set_reason(without_paths(job.reason(), job.model()));
   if (job.has_result()) hide_result_paths(job.model(), *job.mutable_result());
@@ -100,6 +92,7 @@ void hide_paths(pb::JobRow& job) {
 pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
   drop_template_files(job);
   const bool sees_paths = may_see_paths(viewer, job);
+  hide_private_options(viewer, job);
   hide_other_submitters(viewer, job);
   if (sees_paths) return job;
   const pb::ModelPin whole = job.model();

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/name_key.h"
 #include "wire/model/model_needs.h"
-#include "wire/route.h"
+#include "wire/runs/audience.h"
 
 namespace muster::wire {
 namespace {
@@ -15,9 +15,9 @@ constexpr const char* kScoringEdition = "2";
 
 bool is_public_run(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
-  return !row.request().is_private() && route_of(row).read_by != ReadBy::kOwner &&
-         model.path().empty() && !model.has_shared() &&
-         model.options().tokenizer().path().empty() && model.options().adapter().path().empty();
+  return !row.request().is_private() && !has_owner_texts(row) && model.path().empty() &&
+         !model.has_shared() && model.options().tokenizer().path().empty() &&
+         model.options().adapter().path().empty();
 }
 
 }  // namespace

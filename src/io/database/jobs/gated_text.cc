@@ -7,6 +7,7 @@
 #include "wire/pages/page_parts.h"
 #include "wire/pages/pages.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 
 namespace muster::io {
 namespace {
@@ -31,7 +32,7 @@ Result<const GatedText::Listing*> GatedText::listing(soci::session& sql, const p
   MUSTER_TRY(const pb::Manifest manifest, wire::read_manifest(run.manifest(), read));
   if (listings_.size() >= kMaxCachedListings) listings_.clear();
   Listing& listed = listings_[run.manifest()];
-  add_stored_digests(manifest.sections(), listed.open_pages);
+  add_stored_digests(manifest.sections(), listed.sections);
   for (const pb::ManifestTask& task : manifest.tasks()) {
     if (!task.gated()) listed.open_tasks.insert(task.task());
     add_stored_digests(task.pages(), task.gated() ? listed.gated_pages : listed.open_pages);
@@ -43,10 +44,19 @@ Status GatedText::check_page(soci::session& sql, const wire::JobViewer& viewer,
                              const pb::JobRow& run, const std::string& digest) {
   if (viewer.sees_all || wire::route_of(run).is_upload() || digest == run.manifest()) return {};
   MUSTER_TRY(const Listing* listed, listing(sql, run));
+  if (listed->sections.contains(digest)) return {};
+  const wire::TextAccess access = wire::text_access(viewer, run, read_pool_row(sql));
+  if (access == wire::TextAccess::kNone) {
+    return fail(Code::kPermission,
+                "job " + run.job() +
+                    " uses another user's chat template; only its owner or an "
+                    "operator may read its prompts and answers, unless the owner "
+                    "runs 'muster publish'");
+  }
   if (listed->open_pages.contains(digest)) return {};
   if (!listed->gated_pages.contains(digest))
     return fail(Code::kPermission, "that page does not belong to job " + run.job());
-  if (wire::may_read_restricted(viewer, run, read_pool_row(sql))) return {};
+  if (access == wire::TextAccess::kAll) return {};
   return fail(Error{Code::kPermission,
                     "the data set is gated, so this pool gives you its scores but not its samples; "
                     "ask an operator to add you with 'muster server --gated_reader', or use your "
@@ -55,7 +65,7 @@ Status GatedText::check_page(soci::session& sql, const wire::JobViewer& viewer,
 }
 
 bool GatedText::is_gated(soci::session& sql, const pb::JobRow& run, const std::string& task) {
-  if (wire::route_of(run).read_by != wire::ReadBy::kEveryoneUnlessGated) return false;
+  if (!wire::route_of(run).needs_lm_eval()) return false;
   for (const pb::TaskResult& result : run.result().tasks()) {
     if (result.task() == task) return result.gated();
   }
@@ -65,10 +75,16 @@ bool GatedText::is_gated(soci::session& sql, const pb::JobRow& run, const std::s
 
 void GatedText::withhold(soci::session& sql, const wire::JobViewer& viewer, const pb::JobRow& run,
                          pb::ItemChunk& chunk) {
-  if (viewer.sees_all || !is_gated(sql, run, chunk.task())) return;
-  if (wire::may_read_restricted(viewer, run, read_pool_row(sql))) return;
+  if (viewer.sees_all || !wire::may_have_restricted_texts(run)) return;
+  const bool is_gated_task = is_gated(sql, run, chunk.task());
+  const wire::TextAccess access =
+      wire::text_access(viewer, run, is_gated_task ? read_pool_row(sql) : pb::PoolRow());
+  if (wire::may_read(access, is_gated_task)) return;
   for (pb::ItemResult& result : *chunk.mutable_results()) {
     result.clear_answers();
+    // An engine's error may quote the prompt.
+    if (access == wire::TextAccess::kNone && !result.failure().empty())
+      result.set_failure("the cause is hidden, like the item's text");
     if (result.has_grade()) {
       const pb::Miss miss = result.grade().miss();
       result.clear_grade();

@@ -12,14 +12,15 @@
 
 namespace muster::io {
 
-// Keeps the text of gated tasks from users whom wire::may_read_restricted() does not admit. It
-// covers the runs that a coordinator built, in any state. The caller checks the owner of an upload.
+// Keeps the text of a run's tasks from users whom wire::text_access() does not admit. It covers
+// the runs that a coordinator built, in any state. The caller checks the owner of an upload.
 //
 // It caches what a few manifests list. Not thread-safe. It throws what SOCI does.
 class GatedText {
  public:
-  // kPermission with Cause::kGatedData for a page of a gated task. Also kPermission for a page that
-  // the run does not list, because all built runs and operators' uploads share one key.
+  // kPermission with Cause::kGatedData for a page of a gated task. Also kPermission for another
+  // owner's texts, and for a page that the run does not list, because all built runs and operators'
+  // uploads share one key.
   Status check_page(soci::session& sql, const wire::JobViewer& viewer, const pb::JobRow& run,
                     const std::string& digest);
 
@@ -30,7 +31,7 @@ class GatedText {
 
  private:
   struct Listing {
-    std::set<std::string> open_tasks, open_pages, gated_pages;
+    std::set<std::string> sections, open_tasks, open_pages, gated_pages;
   };
   // The pointer is valid until the next call.
   Result<const Listing*> listing(soci::session& sql, const pb::JobRow& run);

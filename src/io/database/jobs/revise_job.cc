@@ -83,7 +83,8 @@ long long pragma_value(soci::session& sql, const char* name) {
 std::set<std::string> revise_job(Connection& connection, const roles::ReviseJob& revision) {
   soci::session& sql = connection.session();
   UnusedFiles files;
-  bool is_withdrawal = revision.makes_private || !revision.removed.empty();
+  bool is_withdrawal =
+      revision.makes_private || revision.publishes.has_value() || !revision.removed.empty();
   for (const roles::ReviseJob::Owners& owners : revision.owners) {
     const pb::JobRow before = lock_run(sql, {revision.job, owners.run});
     if (before.job().empty()) continue;
