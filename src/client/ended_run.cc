@@ -1,7 +1,9 @@
 #include "client/ended_run.h"
 
+#include <algorithm>
 #include <string_view>
 
+#include "client/gradings.h"
 #include "client/outage.h"
 #include "wire/results/merge_scores.h"
 #include "wire/route.h"
@@ -47,8 +49,12 @@ Result<EndedRun> EndedRun::open(PoolClient& pool, const pb::JobRow& row) {
 }
 
 wire::ItemCursor EndedRun::answers(const std::string& task, const pb::ItemScores* scores) const {
-  const auto read = [pool = pool_, job = job_, run = run_, name = task, scores](uint32_t item) {
+  const auto result = std::ranges::find(tasks_, task, &pb::TaskResult::task);
+  const std::string grading = result == tasks_.end() ? "" : result->grading().id();
+  const auto read = [pool = pool_, job = job_, run = run_, name = task, scores,
+                     grading](uint32_t item) -> Result<pb::ItemChunk> {
     auto chunk = through_outage(*pool, [&] { return pool->answers(job, run, name, item); });
+    if (chunk) MUSTER_TRY_STATUS(add_kept_grades(*pool, job, run, grading, *chunk));
     if (chunk && scores != nullptr) add_item_scores(*scores, *chunk);
     return chunk;
   };

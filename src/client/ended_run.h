@@ -21,7 +21,8 @@ class EndedRun {
   // of items and its digest.
   [[nodiscard]] const std::vector<pb::TaskResult>& tasks() const { return tasks_; }
 
-  // `scores` are added to the items. They must outlive the cursor.
+  // `scores` are added to the items. They must outlive the cursor. Without them, the items have the
+  // grading that is overlaid on the row.
   [[nodiscard]] wire::ItemCursor answers(const std::string& task,
                                          const pb::ItemScores* scores = nullptr) const;
 

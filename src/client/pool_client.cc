@@ -559,10 +559,9 @@ Result<Reply> PoolClient::call_pages(const Call& send) {
   const auto send_to_pages = [&](auto&, grpc::ClientContext* context, Reply* out) {
     grpc::Status status = send(*pb::Pages::NewStub(line_->channel), context, out);
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-      *out->mutable_failure() =
-          wire::to_failure({Code::kUnsupported,
-                            "the server at " + line_->address +
-                                " is too old to store requests and reports; upgrade the server"});
+      *out->mutable_failure() = wire::to_failure(
+          {Code::kUnsupported, "the server at " + line_->address +
+                                   " is too old to store this data; upgrade the server"});
     }
     return status;
   };
@@ -588,6 +587,17 @@ Status PoolClient::put_report(const pb::PutReport& asked) {
   MUSTER_TRY_STATUS(call_pages<pb::PutReportReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.Report(context, asked, out); }));
   return {};
+}
+
+Status PoolClient::put_grading(const pb::PutGrading& asked) {
+  MUSTER_TRY_STATUS(call_pages<pb::PutGradingReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.KeepGrading(context, asked, out); }));
+  return {};
+}
+
+Result<pb::GetGradingsReply> PoolClient::get_gradings(const pb::GetGradings& asked) {
+  return call_pages<pb::GetGradingsReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.ReadGradings(context, asked, out); });
 }
 
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {

@@ -12,10 +12,13 @@
 namespace muster::v1 {
 class BeginUpload;
 class BeginUploadReply;
+class GetGradings;
+class GetGradingsReply;
 class GetPage;
 class GetPageReply;
 class MissingPages;
 class MissingPagesReply;
+class PutGrading;
 class PutPage;
 class PutPageReply;
 class PutReport;
@@ -98,6 +101,8 @@ class PoolClient {
   Result<pb::PutPageReply> put_page(const pb::PutPage& asked);
   Result<pb::GetPageReply> get_page(const pb::GetPage& asked);
   Status put_report(const pb::PutReport& asked);  // Run 0 is the latest.
+  Status put_grading(const pb::PutGrading& asked);
+  Result<pb::GetGradingsReply> get_gradings(const pb::GetGradings& asked);
 
   // A new token, whose secret nobody but the caller ever has. Its id and hash are drawn here.
   struct MadeToken {

@@ -103,4 +103,18 @@ grpc::ServerUnaryReactor* PagesService::Find(grpc::CallbackServerContext* contex
                });
 }
 
+grpc::ServerUnaryReactor* PagesService::KeepGrading(grpc::CallbackServerContext* context,
+                                                    const pb::PutGrading* request,
+                                                    pb::PutGradingReply* reply) {
+  return serve(*context, request->ByteSizeLong(), reply, writer_,
+               [=, this](const Peer& peer) { return store_.keep_grading(peer.holder, *request); });
+}
+
+grpc::ServerUnaryReactor* PagesService::ReadGradings(grpc::CallbackServerContext* context,
+                                                     const pb::GetGradings* request,
+                                                     pb::GetGradingsReply* reply) {
+  return serve(*context, request->ByteSizeLong(), reply, reader_,
+               [=, this](const Peer& peer) { return store_.gradings(peer.holder, *request); });
+}
+
 }  // namespace muster::io

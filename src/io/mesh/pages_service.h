@@ -37,6 +37,12 @@ class PagesService final : public pb::Pages::CallbackService {
   grpc::ServerUnaryReactor* Find(grpc::CallbackServerContext* context,
                                  const pb::FindAnswers* request,
                                  pb::FindAnswersReply* reply) override;
+  grpc::ServerUnaryReactor* KeepGrading(grpc::CallbackServerContext* context,
+                                        const pb::PutGrading* request,
+                                        pb::PutGradingReply* reply) override;
+  grpc::ServerUnaryReactor* ReadGradings(grpc::CallbackServerContext* context,
+                                         const pb::GetGradings* request,
+                                         pb::GetGradingsReply* reply) override;
 
  private:
   using Task = ServiceCall::Task;

@@ -19,11 +19,15 @@ class PageStore {
   virtual Result<pb::PutPageReply> put(const pb::Holder& caller, const pb::PutPage& asked) = 0;
   virtual Result<pb::PutReportReply> report(const pb::Holder& caller,
                                             const pb::PutReport& asked) = 0;
+  virtual Result<pb::PutGradingReply> keep_grading(const pb::Holder& caller,
+                                                   const pb::PutGrading& asked) = 0;
   // Drops the pages that are no longer needed.
   virtual Status sweep() = 0;
 
   // These read.
   virtual Result<pb::GetPageReply> get(const pb::Holder& caller, const pb::GetPage& asked) = 0;
+  virtual Result<pb::GetGradingsReply> gradings(const pb::Holder& caller,
+                                                const pb::GetGradings& asked) = 0;
   // Only for coordinators, which the service checks.
   virtual Result<pb::FindAnswersReply> find(const pb::FindAnswers& asked) = 0;
 };

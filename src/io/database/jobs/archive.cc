@@ -2,6 +2,7 @@
 
 #include "base/hex.h"
 #include "base/lower_case.h"
+#include "io/database/jobs/grading_rows.h"
 #include "io/database/jobs/reason_paths.h"
 #include "io/database/jobs/revise_job.h"
 #include "io/database/jobs/voter_rows.h"
@@ -300,6 +301,16 @@ Result<std::optional<StoredReport>> Archive::report(const std::string& job, uint
     return {};
   }));
   return report;
+}
+
+Result<wire::Gradings> Archive::gradings(const pb::JobRow& run, const wire::JobViewer& viewer) {
+  return connection_.read([&](soci::session& sql) { return read_gradings(sql, run, viewer); });
+}
+
+Result<pb::ItemScores> Archive::grades(const std::string& job, uint32_t run, const std::string& id,
+                                       const std::string& task, uint32_t from, uint32_t to) {
+  return connection_.read(
+      [&](soci::session& sql) { return read_grades(sql, job, run, id, task, from, to); });
 }
 
 template <typename Message>

@@ -11,6 +11,7 @@
 #include "io/database/jobs/page_rows.h"
 #include "io/database/schema/shared_connection.h"
 #include "wire/pb.h"
+#include "wire/results/gradings.h"
 #include "wire/visibility.h"
 
 namespace muster::io {
@@ -104,6 +105,10 @@ class Archive {
   Result<std::optional<std::string>> page(const std::string& owner, const std::string& digest);
   // None: no metrics were reported for the run.
   Result<std::optional<StoredReport>> report(const std::string& job, uint32_t run);
+  // As read_gradings() and read_grades() in grading_rows.h.
+  Result<wire::Gradings> gradings(const pb::JobRow& run, const wire::JobViewer& viewer);
+  Result<pb::ItemScores> grades(const std::string& job, uint32_t run, const std::string& id,
+                                const std::string& task, uint32_t from, uint32_t to);
 
  private:
   // Rows of a table, as their messages.

@@ -12,12 +12,15 @@
 #include "base/printable.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/answer_rows.h"
+#include "io/database/jobs/grading_rows.h"
 #include "io/database/jobs/page_rows.h"
+#include "io/database/jobs/recount.h"
 #include "io/database/jobs/reported_scores.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
 #include "roles/server/permissions.h"
+#include "wire/bounds.h"
 #include "wire/job_state.h"
 #include "wire/pages/pages.h"
 #include "wire/route.h"
@@ -144,6 +147,11 @@ Status check_reportable(const pb::Holder& caller, const pb::JobRow& row) {
                                       "'; only a finished job takes a report");
 }
 
+Result<wire::JobViewer> grading_user(const pb::Holder& caller) {
+  if (caller.role() != pb::POOL_ROLE_COORDINATOR) return wire::job_viewer_of(caller);
+  return fail(Code::kPermission, "only a user may read or add gradings");
+}
+
 // The next runs after `last` that are running or ended at `cutoff_ms` or later.
 Result<std::vector<pb::JobRow>> recent_runs_after(soci::session& sql, const pb::JobRow& last,
                                                   int64_t cutoff_ms) {
@@ -253,6 +261,66 @@ Result<pb::FindAnswersReply> PageArchive::find(const pb::FindAnswers& asked) {
                read_named_run(sql, asked.job(), asked.run(), wire::JobViewer::all_seeing()));
     return find_answers(sql, row, asked);
   });
+}
+
+Result<pb::PutGradingReply> PageArchive::keep_grading(const pb::Holder& caller,
+                                                      const pb::PutGrading& asked) {
+  MUSTER_TRY(const wire::JobViewer author, grading_user(caller));
+  return writer_.write([&](soci::session& sql) -> Result<pb::PutGradingReply> {
+    MUSTER_TRY(const pb::JobRow named, read_named_run(sql, asked.job(), asked.run(), author));
+    const pb::JobRow run = lock_run(sql, {named.job(), named.run()});
+    if (run.job().empty()) return fail(Code::kNotFound, "job " + named.job() + " was removed");
+    pb::PutGradingReply reply;
+    MUSTER_TRY(*reply.mutable_id(), write_grading_part(sql, author, run, asked, options_.now_ms()));
+    return reply;
+  });
+}
+
+// A run that is not found has no gradings.
+Result<pb::GetGradingsReply> PageArchive::gradings(const pb::Holder& caller,
+                                                   const pb::GetGradings& asked) {
+  MUSTER_TRY(const wire::JobViewer viewer, grading_user(caller));
+  return reader_.read([&](soci::session& sql) -> Result<pb::GetGradingsReply> {
+    if (!asked.id().empty()) return grades(sql, caller, asked);
+    pb::GetGradingsReply reply;
+    size_t bytes = 0;
+    for (const pb::GradedRun& named : asked.runs()) {
+      if (bytes > wire::kMaxEnvelopeBytes || reply.runs_size() == wire::kMaxListedGradedRuns) break;
+      pb::GradedRun& listed = *reply.add_runs();
+      const auto run = read_named_run(sql, named.job(), named.run(), viewer);
+      if (!run && run.error().code == Code::kNotFound) continue;
+      if (!run) return fail(run.error());
+      MUSTER_TRY(const wire::Gradings kept, read_gradings(sql, *run, viewer));
+      listed.mutable_gradings()->Assign(kept.begin(), kept.end());
+      bytes += listed.ByteSizeLong();
+    }
+    return reply;
+  });
+}
+
+Result<pb::GetGradingsReply> PageArchive::grades(soci::session& sql, const pb::Holder& caller,
+                                                 const pb::GetGradings& asked) {
+  if (asked.runs_size() != 1 || asked.to() - asked.from() > uint32_t{wire::kGradesPerPart})
+    return fail(Code::kInvalidArgument, "a call may read up to 256 grades of one run");
+  const wire::JobViewer viewer = wire::job_viewer_of(caller);
+  MUSTER_TRY(const pb::JobRow run,
+             read_named_run(sql, asked.runs(0).job(), asked.runs(0).run(), viewer));
+  MUSTER_TRY(const wire::Gradings kept, read_gradings(sql, run, viewer));
+  if (std::ranges::none_of(kept, [&](const auto& one) { return one.info().id() == asked.id(); }))
+    return fail(Code::kNotFound, "job " + run.job() + " has no such grading");
+  pb::GetGradingsReply reply;
+  pb::ItemScores& found = *reply.mutable_grades();
+  MUSTER_TRY(found, read_grades(sql, run.job(), run.run(), asked.id(), asked.task(), asked.from(),
+                                asked.to()));
+  // An answer or a reason may quote the task's text.
+  pb::ItemChunk chunk;
+  chunk.set_task(asked.task());
+  for (const pb::ItemScore& item : found.items())
+    *chunk.add_results()->mutable_grade() = item.grade();
+  gated_.withhold(sql, viewer, run, chunk);
+  for (int i = 0; i < found.items_size(); ++i)
+    *found.mutable_items(i)->mutable_grade() = chunk.results(i).grade();
+  return reply;
 }
 
 Status PageArchive::sweep() {

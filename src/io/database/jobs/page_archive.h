@@ -43,7 +43,14 @@ class PageArchive final : public PageStore {
   Result<pb::GetPageReply> get(const pb::Holder& caller, const pb::GetPage& asked) override;
   Result<pb::FindAnswersReply> find(const pb::FindAnswers& asked) override;
 
+  Result<pb::PutGradingReply> keep_grading(const pb::Holder& caller,
+                                           const pb::PutGrading& asked) override;
+  Result<pb::GetGradingsReply> gradings(const pb::Holder& caller,
+                                        const pb::GetGradings& asked) override;
+
  private:
+  Result<pb::GetGradingsReply> grades(soci::session& sql, const pb::Holder& caller,
+                                      const pb::GetGradings& asked);
   Status mark_pages_of_recent_runs(int64_t cutoff_ms);
   Status mark_pages_of(const pb::JobRow& row);
 

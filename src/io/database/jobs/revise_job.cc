@@ -3,6 +3,7 @@
 #include <soci/sqlite3/soci-sqlite3.h>
 
 #include "io/database/jobs/answer_rows.h"
+#include "io/database/jobs/grading_rows.h"
 #include "io/database/jobs/recount.h"
 #include "io/database/jobs/unused_files.h"
 #include "io/database/schema/rows.h"
@@ -68,6 +69,7 @@ void erase_run(Connection& connection, const pb::JobRow& run) {
   erase_answers(sql, run);
   connection.got_on();
   erase_texts(sql, run);
+  erase_gradings(sql, run, nullptr);
   merge_shares(sql, run);
   erase_mails(sql, run);
 }
@@ -95,17 +97,21 @@ std::set<std::string> revise_job(Connection& connection, const roles::ReviseJob&
       is_withdrawal = true;
     }
     files.add_weights_lost(before, row);
+    erase_gradings(sql, before, &row);
     write_row(sql, row);
     if (revision.makes_private) restrict_answers(sql, row);
     connection.got_on();
   }
-  for (const uint32_t number : revision.removed) {
-    const pb::JobRow run = lock_run(sql, {revision.job, number});
-    if (run.job().empty()) continue;
+  const auto remove = [&](const std::string& job, uint32_t number) {
+    const pb::JobRow run = lock_run(sql, {job, number});
+    if (run.job().empty()) return;
     note_removal(sql, run);
     files.add_removed(sql, run);
     erase_run(connection, run);
-  }
+    is_withdrawal = true;
+  };
+  for (const uint32_t number : revision.removed) remove(revision.job, number);
+  for (const pb::GradedRun& run : take_unused_judge_runs(sql)) remove(run.job(), run.run());
   if (is_withdrawal) {
     sql << "INSERT INTO withdrawals (id, number) VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET "
            "number = withdrawals.number + 1";

@@ -62,6 +62,26 @@ Result<pb::GetPageReply> KeptPages::get(const pb::Holder& caller, const pb::GetP
   return is_own ? reply : kept;
 }
 
+Result<pb::PutGradingReply> KeptPages::keep_grading(const pb::Holder& caller,
+                                                    const pb::PutGrading& asked) {
+  auto reply = own_.keep_grading(caller, asked);
+  if (reply || reply.error().code != Code::kNotFound) return reply;
+  pb::PutGrading stored = asked;
+  stored.set_run(runs_.stored_run(asked.job(), asked.run()));
+  return kept_.keep_grading(caller, stored);
+}
+
+// An ended run is in the server's own database only if the store has failed.
+Result<pb::GetGradingsReply> KeptPages::gradings(const pb::Holder& caller,
+                                                 const pb::GetGradings& asked) {
+  if (asked.runs_size() == 1 && read_own_run(asked.runs(0).job(), asked.runs(0).run()))
+    return own_.gradings(caller, asked);
+  pb::GetGradings stored = asked;
+  for (pb::GradedRun& run : *stored.mutable_runs())
+    run.set_run(runs_.stored_run(run.job(), run.run()));
+  return kept_.gradings(caller, stored);
+}
+
 Result<pb::JobRow> KeptPages::read_own_run(const std::string& job, uint32_t run) {
   return own_reader_.read([&](soci::session& sql) -> Result<pb::JobRow> {
     std::string text;

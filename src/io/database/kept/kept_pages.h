@@ -31,6 +31,11 @@ class KeptPages final : public PageStore {
   // If the store cannot be read, it has no answers, and the job computes them.
   Result<pb::FindAnswersReply> find(const pb::FindAnswers& asked) override;
 
+  Result<pb::PutGradingReply> keep_grading(const pb::Holder& caller,
+                                           const pb::PutGrading& asked) override;
+  Result<pb::GetGradingsReply> gradings(const pb::Holder& caller,
+                                        const pb::GetGradings& asked) override;
+
  private:
   Result<pb::JobRow> read_own_run(const std::string& job, uint32_t run);
 

@@ -305,10 +305,25 @@ void fourteenth(Connection& connection) {
   for (const char* statement : kFourteenth) connection.session() << statement;
 }
 
+constexpr const char* kFifteenth[] = {
+    ("CREATE TABLE gradings (job TEXT NOT NULL, run BIGINT NOT NULL, grading TEXT NOT NULL, "
+     "owner TEXT NOT NULL, scorer_hex TEXT NOT NULL, leads BIGINT NOT NULL, at_ms BIGINT NOT NULL, "
+     "row TEXT NOT NULL, PRIMARY KEY (job, run, grading))"),
+    ("CREATE TABLE grades (job TEXT NOT NULL, run BIGINT NOT NULL, grading TEXT NOT NULL, "
+     "task TEXT NOT NULL, first_item BIGINT NOT NULL, data TEXT NOT NULL, "
+     "PRIMARY KEY (job, run, grading, task, first_item))"),
+    ("CREATE TABLE judge_jobs (job TEXT NOT NULL, run BIGINT NOT NULL, judge_job TEXT NOT NULL, "
+     "owner TEXT NOT NULL, unused BIGINT NOT NULL, PRIMARY KEY (job, run, judge_job))"),
+};
+
+void fifteenth(Connection& connection) {
+  for (const char* statement : kFifteenth) connection.session() << statement;
+}
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first,    second,  third,      fourth,    fifth,
-                                     sixth,    seventh, eighth,     ninth,     tenth,
-                                     eleventh, twelfth, thirteenth, fourteenth};
+constexpr Migration kMigrations[] = {first,    second,  third,      fourth,     fifth,
+                                     sixth,    seventh, eighth,     ninth,      tenth,
+                                     eleventh, twelfth, thirteenth, fourteenth, fifteenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

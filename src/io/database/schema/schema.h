@@ -25,6 +25,8 @@ namespace muster::io {
 //   texts, run_texts     long generated texts, and the runs that use them (packed_chunk.h)
 //   machine_shares       who answered how many of them, in rows of the same 256
 //   pages, reports       the requests of jobs, and the metrics that clients reported (page_rows.h)
+//   gradings, grades, judge_jobs
+//                        verdicts that clients added to runs, and their judges (grading_rows.h)
 //   answers              which chunks have the answers that later jobs reuse (answer_rows.h)
 //   run_voters, distrusted_machines
 //                        whose votes each run relies on, and which are revoked (voter_rows.h)
@@ -43,7 +45,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 14;
+constexpr long long kSchema = 15;
 
 constexpr size_t kMarksPerPart = 1024;  // In a row of item_marks.
 
@@ -72,6 +74,9 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"machine_shares", "job, run, task, chunk, machine"},
                              {"pages", "owner, digest"},
                              {"reports", "job, run"},
+                             {"gradings", "job, run, grading"},
+                             {"grades", "job, run, grading, task, first_item"},
+                             {"judge_jobs", "job, run, judge_job"},
                              {"answers", "model_key, request_digest, owner"},
                              {"run_voters", "job, run, machine"},
                              {"distrusted_machines", "machine"},
