@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Checks the documentation against the tree. Needs no build.
 
-It reports broken relative links and anchors, references to pages under docs/ that do not exist, commands and flags
-that the generated command reference lacks, and environment variables that docs/reference/cli.md omits. It prints one
-line per finding and exits with 1 if there is any.
+It reports broken relative links and anchors, references in any file to pages or headings under docs/ that do not exist,
+pages that the index lacks, commands and flags that the generated command reference lacks, and environment variables
+that docs/reference/cli.md omits. It prints one line per finding and exits with 1 if there is any.
 """
 
 import argparse
@@ -26,7 +26,8 @@ HIDDEN_COMMANDS: Flags = {("muster-engine", "serve"): {"--fd", "--engine"}}
 CODE_SPAN = re.compile(r"(`+)((?:(?!\n\n).)+?)\1", re.DOTALL)
 LINK = re.compile(r"\]\(<?([^\s)>]+)>?(?:\s+\"[^\"]*\")?\)|^\[[^\]]+\]:\s+(\S+)", re.MULTILINE)
 HEADING = re.compile(r"^#{1,6} +(.+?) *$", re.MULTILINE)
-PAGE_REFERENCE = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md\b")
+PAGE_REFERENCE = re.compile(r"(?<![\w/.-])(docs/[\w/-]+\.md)\b(?:#([\w-]+))?")
+INDEX = "docs/README.md"
 
 SHELL_SEPARATOR = re.compile(r"\s#.*|[|;&()]")
 PROGRAM = re.compile(r"(?:\S*bin/)?(muster-engine|muster)|(muster)(?:-worker)?:\d\S*")  # A program or its image.
@@ -99,8 +100,18 @@ def broken_links(path: Path, page: Markdown) -> Iterator[tuple[int, str]]:
 
 def missing_pages(root: Path, text: str) -> Iterator[tuple[int, str]]:
     for reference in PAGE_REFERENCE.finditer(text):
-        if not (root / reference[0]).exists():
-            yield line_at(text, reference.start()), f"no such page: {reference[0]}"
+        page, anchor = root / reference[1], reference[2]
+        if not page.exists():
+            yield line_at(text, reference.start()), f"no such page: {reference[1]}"
+        elif anchor and anchor not in anchors(page.read_text(encoding="utf-8")):
+            yield line_at(text, reference.start()), f"no such heading: {reference[0]}"
+
+
+def unlisted_pages(index: Path, text: str) -> Iterator[tuple[int, str]]:
+    for page in sorted(index.parent.rglob("*.md")):
+        name = page.relative_to(index.parent)
+        if page != index and name.parts[0] != "internals" and f"]({name})" not in text:
+            yield 1, f"the index lacks {name}"
 
 
 def shell_commands(code: str) -> Iterator[list[str]]:
@@ -202,13 +213,15 @@ def check(root: Path) -> list[str]:
     findings = []
     for name, text in text_files(root):
         problems = list(missing_pages(root, text))
+        if name == INDEX:
+            problems += unlisted_pages(root / name, text)
         if name.endswith(".md"):
             page = parse_markdown(written_part if name == PAGE else text)
             problems += broken_links(root / name, page)
             problems += unknown_flags(page, HIDDEN_COMMANDS | flags)
         elif name.endswith((".cc", ".h", ".py")) and not NOT_PRODUCT.search(name):
             problems += undocumented_variables(text, written_part)
-        findings += [f"{name}:{line}: {problem}" for line, problem in sorted(problems)]
+        findings += [f"{name}:{line}: {problem}" for line, problem in sorted(set(problems))]
     return findings
 
 

@@ -142,7 +142,14 @@ class Checks(Tree):
         self.expect("src/a.proto", [
             (f"// See {DOCS}/reference/cli.md and https://example.org/{DOCS}/other.md.", None),
             (f"// See {DOCS}/internals/gone.md.", f"no such page: {DOCS}/internals/gone.md"),
+            (f'"see {DOCS}/reference/cli.md#commands"', None),
+            (f'"see {DOCS}/reference/cli.md#gone"', f"no such heading: {DOCS}/reference/cli.md#gone"),
         ])
+
+    def test_the_index_lists_every_page_but_the_internals(self) -> None:
+        self.write(f"{DOCS}/guides/new.md", "# New")
+        self.write(f"{DOCS}/internals/other.md", "# Other")
+        self.expect(f"{DOCS}/README.md", [("[Commands](reference/cli.md)", "the index lacks guides/new.md")])
 
     def test_flags(self):
         self.expect("README.md", [
