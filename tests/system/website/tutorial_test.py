@@ -19,7 +19,7 @@ from tests.support.programs import ROOT
 from tests.support.system_programs import NODE, require_browser
 
 TUTORIAL = (ROOT / "docs/start/tutorial.md").read_text()
-QUESTIONS = re.findall(r"```csv\n(.*?)```", TUTORIAL, re.DOTALL)[0]
+QUESTIONS = (ROOT / "examples/questions.csv").read_text()
 COMMANDS = [shlex.split(line) for line in re.findall(r"^\$ muster (.*)", TUTORIAL.replace("\\\n", ""), re.MULTILINE)]
 ROWS = list(csv.DictReader(QUESTIONS.splitlines()))
 PICTURES = ROOT / "build/site/tutorial"
@@ -87,7 +87,7 @@ class Tutorial(ChatPoolTest):
             "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
             "MUSTER_STAND_IN": self.folder,
         }
-        Path(self.path("questions.csv")).write_text(QUESTIONS)
+        shutil.copytree(ROOT / "examples", self.path("examples"))
         self.assertEqual([words[0] for words in COMMANDS], ["run", "run", "jobs", "compare", "view", "rm"])
         first, second, jobs, compare, view, remove = COMMANDS
         self.assertRegex(self.run_scripted(first), r"muster_acc.*0\.75")
