@@ -52,6 +52,8 @@ std::string to_string(Cause cause) {
       return "usage quota";
     case Cause::kCacheTooSmall:
       return "cache too small";
+    case Cause::kModelChanged:
+      return "model_changed";
     case Cause::kReplyHeld:
       return "reply held";
   }

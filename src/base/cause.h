@@ -35,6 +35,7 @@ enum class Cause : uint8_t {
   kJobClosed,         // An open job takes no more items.
   kUsageQuota,        // The researcher has used up the items of a day, or the room for uploads.
   kCacheTooSmall,     // A request exceeds the KV cache of sound cards.
+  kModelChanged,      // The files of a loaded model were overwritten.
   kReplyHeld,         // An open job's answer lacks votes, and no voter is trusted or the user's.
 };
 
