@@ -26,7 +26,7 @@
 </ul>
 <p class="prose">
   {#if session.is_local}<code>muster ls tasks</code> lists{:else}The <a href="/submit">submit page</a> and <code>muster ls tasks</code> list{/if} the built-in tasks, and <code>muster --help</code> lists the
-  commands. The full manual is in the folder <code>docs</code> of muster’s source.
+  commands. The full manual begins at <code>docs/README.md</code> in muster’s source.
 </p>
 
 <style>
