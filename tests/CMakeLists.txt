@@ -109,6 +109,13 @@ if(MUSTER_WHOLE)
   add_test(NAME docs.tools COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/docs_test.py")
   add_test(NAME docs.cli_reference COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"
     --check --bin "${bin}")
+  # The examples of the README and the manual.
+  add_python_test(docs.transcript Python3::Interpreter docs/transcript_test.py)
+  add_python_test(docs.examples Python3::Interpreter docs/examples.py)
+  add_python_test(docs.slow_examples Python3::Interpreter docs/examples.py --slow)
+  set_tests_properties(docs.examples docs.slow_examples PROPERTIES ENVIRONMENT
+    "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 1800)
+  set_tests_properties(docs.slow_examples PROPERTIES LABELS long)
   # Longer, and with other seeds: ./dev chaos.
   add_python_test(system.chaos Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/chaos.py"
     --bin "${bin}" --model "${models}/random-neox" --seed 1 --minutes 0.7)
