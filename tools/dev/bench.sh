@@ -49,10 +49,10 @@ cmd_bench() {
     agreement | memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
     answers) setup_transformers; measure $transformers answers "$@" ;;
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
-    command) setup_tests; setup_transformers transformers,test; tools matplotlib; measure $tools command $BIN "$@" ;;
+    command) setup_tests; setup_transformers; tools matplotlib; measure $tools command $BIN "$@" ;;
     drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;
-    engine) setup_tests; setup_transformers transformers,test; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
-    large) setup_tests; setup_transformers transformers,test; measure $transformers full_size.cases "$@" ;;
+    engine) setup_tests; setup_transformers; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
+    large) setup_tests; setup_transformers; measure $transformers full_size.cases "$@" ;;
     machines) measure python3 machines "$@" ;;
     native_memory) setup_models; debian time; measure python3 native_memory "$@" ;;
     parity)

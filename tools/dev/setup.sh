@@ -17,7 +17,7 @@ setup_ci() {
   wait $pages
   {
     debian "${TEST_PACKAGES[@]}" "${BROWSER[@]}" "${SANITIZE_PACKAGES[@]}" clang-format shellcheck
-    setup_tests; setup_transformers_tests; setup_transformers; tools clang-tidy ruff mypy
+    tools "${TEST_TOOLS[@]}" clang-tidy ruff mypy; setup_tests; setup_transformers_tests
   } &
   local downloads=$! status=0
   build release || status=$?

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Installs system and Python packages when they are first needed.
+source tools/dev/lib/cache.sh
 source tools/dev/lib/conda.sh
 
-DEPS=build/deps
 # The environments are installed without bytecode, so Python must cache the modules that it imports.
 unset PYTHONDONTWRITEBYTECODE
 
@@ -50,31 +50,27 @@ install_debian_packages() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
 }
 
-# once STAMP WORDS COMMAND...: runs the command unless its last run recorded the same WORDS.
-once() {
-  local stamp=$DEPS/$1.stamp words=$2
-  shift 2
-  [ -f "$stamp" ] && [ "$(cat "$stamp")" = "$words" ] && return
-  "$@"
-  [ -n "$DRY" ] || printf '%s' "$words" > "$stamp"
-}
-
 # pin PACKAGE: prints its requirement from tools/pins.txt.
 pin() {
   grep -o "^$1==[^ ]*" tools/pins.txt || { say "tools/pins.txt has no version of $1"; return 1; }
 }
 
-# tools PACKAGE...: installs the missing ones into the environment that tests, checkers and benchmarks share.
+# tools PACKAGE...: adds them to the environment that tests, checkers and benchmarks share.
 tools() {
-  local package requirement missing=()
-  for package in "$@"; do
-    requirement=$(pin "$package")
-    grep -qsxF "$requirement" "$DEPS/tools/$package.stamp" || missing+=("$requirement")
+  local package packages
+  for package in "$@"; do pin "$package" > /dev/null; done
+  mapfile -t packages < <({ printf '%s\n' "$@"; cat $DEPS/tools/requested 2> /dev/null || true; } | LC_ALL=C sort -u)
+  cached_environment tools "$(grep -o '^[^# ]*' tools/pins.txt)" -c tools/pins.txt "${packages[@]}"
+  # Lint and tests call this at the same time, so the list is only appended to.
+  for package in "${packages[@]}"; do
+    [ -n "$DRY" ] || grep -qsxF "$package" $DEPS/tools/requested || echo "$package" >> $DEPS/tools/requested
   done
-  [ ${#missing[@]} = 0 ] && return
-  say "installing ${missing[*]} into $DEPS/tools"
-  [ -x $DEPS/tools/bin/pip ] || run python3 -m venv $DEPS/tools
-  run $DEPS/tools/bin/python -m pip install -q --no-compile -c tools/pins.txt "${missing[@]}"
-  [ -z "$DRY" ] || return 0
-  for package in "$@"; do pin "$package" > "$DEPS/tools/$package.stamp"; done
 }
+
+download_model() {  # FOLDER NAME FILE...
+  say "fetching $2 from the Hugging Face Hub"
+  run env HF_HUB_DISABLE_PROGRESS_BARS=1 $DEPS/python/bin/hf download --quiet "${@:2}" --local-dir "$1" >&2
+}
+
+# hub_model PARENT ORG/NAME FILE...: puts these files of a model into PARENT/NAME.
+hub_model() { cached_files "$1/${2#*/}" "" download_model "${@:2}"; }

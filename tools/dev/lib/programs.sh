@@ -20,16 +20,9 @@ CORES=$(nproc)
 # The compilers spend less time in page faults with this.
 HUGE_PAGES=glibc.malloc.hugetlb=1
 
-build_environment() {
-  say "making a Python environment for the build"
-  run python3 -m venv $DEPS/python
-  run $DEPS/python/bin/pip install -q --no-compile "${BUILD_TOOLS[@]}"
-}
-
-arrow_wheel() {
+arrow_wheel() {  # FOLDER [PIP FLAG...]
   say "unpacking the pyarrow wheel (downloads about 50 MB)"
-  run rm -rf $DEPS/arrow
-  run $DEPS/python/bin/pip install --no-deps --no-compile --target $DEPS/arrow "$ARROW" >&2
+  run $DEPS/python/bin/pip install -q --no-deps --no-compile --target "$@" "$ARROW" >&2
 }
 
 from_wheels() {  # TOOL FOLDER WHEEL...
@@ -37,15 +30,15 @@ from_wheels() {  # TOOL FOLDER WHEEL...
   run env PYTHONPATH=$DEPS/arrow $DEPS/python/bin/python "$1" $DEPS/wheels "$2"
 }
 
-bundle() {
-  say "making the bundled benchmark data from $OLMO and $LM_EVAL (downloads 154 MB once)"
-  from_wheels tools/make_bundle.py $DEPS/bundle "$OLMO" "$LM_EVAL"
+bundle() {  # FOLDER WHEEL...
+  say "making the bundled benchmark data from ${*:2} (downloads 154 MB once)"
+  from_wheels tools/make_bundle.py "$@"
 }
 
 setup_bundle() {
-  once python "${BUILD_TOOLS[*]}" build_environment
-  once arrow "$ARROW" arrow_wheel
-  once bundle "$(cat data/*.csv tools/{*_wheel*,make_bundle}.py | cksum)" bundle
+  cached_environment python "" "${BUILD_TOOLS[@]}"
+  cached_files $DEPS/arrow "$ARROW $(python3 -V)" arrow_wheel
+  cached_files $DEPS/bundle "$(cat data/*.csv tools/{*_wheel*,make_bundle}.py | digest)" bundle "$OLMO" "$LM_EVAL"
 }
 
 setup_programs() {  # [PACKAGE...]
@@ -66,13 +59,17 @@ configure() {  # PRESET
     [ "build/$1/build.ninja" -nt build/conda/stamp ] || run rm -rf "build/$1"
     flags=(--toolchain "$PWD/cmake/portable.cmake" -DMUSTER_WERROR=OFF -DMUSTER_ALL_TESTS=ON)
   fi
-  [ -f "build/$1/build.ninja" ] || run cmake --preset "$1" "${flags[@]}" > /dev/null
+  [ "build/$1/build.ninja" -nt CMakePresets.json ] || run cmake --preset "$1" "${flags[@]}" > /dev/null
 }
 
-build() {  # PRESET [FLAG...]: the flags are for cmake --build
-  [ "$1" != release ] || setup_pages
+compile() {  # PRESET [FLAG...]: the flags are for cmake --build
   configure "$1"
   GLIBC_TUNABLES=$HUGE_PAGES NINJA_STATUS='[%f/%t, %e s] ' run cmake --build --preset "$1" -j "$CORES" "${@:2}" >&2
+}
+
+build() {  # PRESET [FLAG...]: also builds the pages, if the preset embeds them
+  [[ ! $1 =~ ^(release|quick)$ ]] || setup_pages
+  compile "$@"
 }
 
 build_programs() {

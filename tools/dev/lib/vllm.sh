@@ -32,7 +32,7 @@ vllm_test_environment() {
 }
 
 setup_vllm_tests() {
-  setup_transformers transformers,test
+  setup_transformers
   if [ -x $VLLM/bin/muster-engine-vllm ]; then setup_vllm; return; fi
   once vllm/tests "$(pin vllm) $(cksum < python/constraints.txt)" vllm_test_environment
 }
