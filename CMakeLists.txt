@@ -8,7 +8,10 @@ option(MUSTER_TESTS "Build the tests, too" ON)
 option(MUSTER_ALL_TESTS "Build the unit and interaction tests without sanitizers, too" OFF)
 option(MUSTER_SIM_ONLY "Only what the simulator needs: no gRPC" OFF)
 option(MUSTER_ENGINE_ONLY "Only muster-engine: no gRPC, protobuf or Arrow" OFF)
-option(MUSTER_DEMO "Optimize only the engine, and leave out the simulator" OFF)
+option(MUSTER_QUICK "Optimize only the code that runs a model" OFF)
+option(MUSTER_DEMO "Leave out the simulator" OFF)
+set(MUSTER_BATCH_SIZE 0 CACHE STRING "How many files of a library are compiled together; 0 compiles each alone")
+option(MUSTER_BATCH_PER_FOLDER "A batch has files of one folder only" OFF)
 option(MUSTER_WERROR "Enable compiler warnings, as errors" ON)
 # The sanitizers and the simulator do without gRPC.
 set(MUSTER_WHOLE ON)
@@ -23,18 +26,13 @@ set(MUSTER_ARROW "${CMAKE_SOURCE_DIR}/build/deps/arrow/pyarrow" CACHE PATH "The 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_UNITY_BUILD OFF)  # See cmake/batches.cmake.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 
 find_program(CCACHE ccache)
-if(CCACHE AND NOT MUSTER_DEMO)  # An empty cache only slows the first build.
-  # Two checkouts share what is compiled alone; precompiled headers want the sloppiness. Those of clang name their
-  # folder, and are of no use in another.
-  set(shared "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=1)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-    set(shared "")
-  endif()
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env ${shared} CCACHE_SLOPPINESS=pch_defines,time_macros "${CCACHE}")
+if(CCACHE)
+  set(CMAKE_CXX_COMPILER_LAUNCHER bash "${CMAKE_SOURCE_DIR}/cmake/cached_compiler.sh" "${CMAKE_SOURCE_DIR}")
 endif()
 
 add_compile_definitions(MUSTER_VERSION="${PROJECT_VERSION}")
@@ -57,6 +55,7 @@ elseif(MUSTER_SANITIZE)
 endif()
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
+include(batches)
 include(muster)
 
 if(MUSTER_ENGINE_ONLY)

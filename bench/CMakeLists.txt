@@ -1,4 +1,3 @@
-set(CMAKE_UNITY_BUILD OFF)
 add_link_options(${MUSTER_TEST_LINKER})
 add_executable(bench_submits submits.cc)
 target_link_libraries(bench_submits PRIVATE muster_io_database muster_roles_server)
@@ -8,7 +7,9 @@ add_executable(bench_samples samples.cc)
 target_link_libraries(bench_samples PRIVATE muster_io_database muster_wire)
 add_executable(bench_machines machines.cc)
 target_link_libraries(bench_machines PRIVATE muster_io_mesh muster_identity muster_identity_channels muster_services ssl crypto sodium)
+# ./dev bench builds the one that it needs.
 foreach(program bench_submits bench_board bench_samples bench_machines)
+  set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
   muster_precompile(${program} messages)
 endforeach()
 # muster with a bundle of its own, in which tinyHellaswag has 56,000 items: for bench/large.py. The linker

@@ -10,9 +10,14 @@ if(MUSTER_TESTS)
   include(GoogleTest)
   # mold links the many test programs faster. The programs that are shipped keep the default linker.
   find_program(MUSTER_MOLD mold)
-  if(MUSTER_MOLD AND CMAKE_UNITY_BUILD AND NOT MUSTER_FUZZ AND NOT MUSTER_PORTABLE)
+  if(MUSTER_MOLD AND MUSTER_BATCH_SIZE AND NOT MUSTER_FUZZ AND NOT MUSTER_PORTABLE)
     set(MUSTER_TEST_LINKER -fuse-ld=mold)
   endif()
+  file(CONFIGURE OUTPUT source_folder.cc CONTENT
+    "namespace muster { extern const char* const kSourceFolder = \"${CMAKE_SOURCE_DIR}\"; }\n")
+  add_library(source_folder STATIC "${CMAKE_BINARY_DIR}/source_folder.cc")  # For base/source_path_for_test.h.
+  # tools/test_plan.py reads from this which program has a unit test, before any is built.
+  file(WRITE "${CMAKE_BINARY_DIR}/unit_tests.txt" "")
 endif()
 find_package(PkgConfig REQUIRED)
 find_package(spdlog REQUIRED)
@@ -23,7 +28,7 @@ find_package(CLI11 REQUIRED)
 function(muster_precompile target set)
   if(NOT TARGET precompiled_${set})
     set(source "${CMAKE_BINARY_DIR}/precompiled/${set}.cc")
-    file(WRITE "${source}" "")
+    file(CONFIGURE OUTPUT "${source}" CONTENT "")
     add_library(precompiled_${set} OBJECT "${source}")
     set(headers <algorithm> <chrono> <deque> <functional> <map> <memory> <optional> <set> <string> <vector>
       <nlohmann/json.hpp> <soci/soci.h> <tl/expected.hpp>
@@ -59,46 +64,25 @@ function(muster_precompile target set)
   endif()
 endfunction()
 
-# Adds test files to a test program. A unity build compiles them in batches, because most of a test file's time goes
-# into templates that its neighbours instantiate too.
-function(muster_test_sources target)
-  if(NOT CMAKE_UNITY_BUILD)
-    target_sources(${target} PRIVATE ${ARGN})
-    return()
-  endif()
-  set(script "${CMAKE_SOURCE_DIR}/cmake/join_tests.cmake")
-  list(LENGTH ARGN count)
-  math(EXPR last "${count} - 1")
-  foreach(first RANGE 0 ${last} ${CMAKE_UNITY_BUILD_BATCH_SIZE})
-    list(SUBLIST ARGN ${first} ${CMAKE_UNITY_BUILD_BATCH_SIZE} batch)
-    list(GET batch 0 name)
-    file(RELATIVE_PATH name "${CMAKE_CURRENT_SOURCE_DIR}" "${name}")
-    set(joined "${CMAKE_CURRENT_BINARY_DIR}/joined/${name}")
-    add_custom_command(OUTPUT "${joined}" DEPENDS ${batch} "${script}" VERBATIM
-      COMMAND "${CMAKE_COMMAND}" "-DOUTPUT=${joined}" "-DSOURCES=${batch}" -P "${script}")
-    target_sources(${target} PRIVATE "${joined}")
-  endforeach()
-endfunction()
-
 function(muster_optimize_under_sanitizers target)
   if(MUSTER_SANITIZE AND NOT MUSTER_FUZZ)
     target_compile_options(${target} PRIVATE -O1 -fsanitize=alignment,null)
   endif()
 endfunction()
 
-# A unity build (see the presets) compiles the files of a library in batches, so a name in an anonymous namespace must
-# be unique within its library.
+# ALONE and BATCH_SIZE are those of muster_sources().
 function(muster_library name)
-  cmake_parse_arguments(ARG "" "" "DEPS;FOLDERS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "" "BATCH_SIZE" "ALONE;DEPS;FOLDERS;LIBS" ${ARGN})
   list(TRANSFORM ARG_FOLDERS APPEND "/*.cc")
-  file(GLOB sources CONFIGURE_DEPENDS *.cc ${ARG_FOLDERS})
+  file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cc ${ARG_FOLDERS})
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
-  add_library(muster_${name} STATIC ${sources})
+  add_library(muster_${name} STATIC)
+  muster_sources(muster_${name} ${sources} ALONE ${ARG_ALONE} BATCH_SIZE ${ARG_BATCH_SIZE})
   target_include_directories(muster_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src")
   target_link_libraries(muster_${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_LIBS})
-  if(MUSTER_DEMO AND name MATCHES "^(base|engine)")
+  if(MUSTER_QUICK AND name MATCHES "^(base|engine_(cores|math|kernels|model|tokenizer|generation|scoring))$")
     target_compile_options(muster_${name} PRIVATE $<IF:$<STREQUAL:${name},engine_model>,-O3,-O2>)
   endif()
   if(name MATCHES "^(base|engine_(math|kernels|model|tokenizer|weights))$")
@@ -106,9 +90,6 @@ function(muster_library name)
   endif()
   if(name MATCHES "^(client|compat|dial|engine_families|identity.*|io_status|mail|roles_mailer)$")  # Their speed does not matter.
     target_compile_options(muster_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-  endif()
-  if(name STREQUAL engine_model)  # Its speed was measured with these batches, which affect inlining.
-    set_target_properties(muster_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 5)
   endif()
   if(name STREQUAL cli)
     muster_precompile(muster_${name} programs)
@@ -119,22 +100,28 @@ function(muster_library name)
   if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR MUSTER_ALL_TESTS OR
       name MATCHES "^(engine_(model|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
     add_executable(${name}_test)
-    muster_test_sources(${name}_test ${tests})
+    muster_sources(${name}_test ${tests} TESTS)
     target_link_options(${name}_test PRIVATE ${MUSTER_TEST_LINKER})
-    set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)
     # libc comes first, because Debian's Oniguruma has a regcomp() of its own that breaks GoogleTest's patterns.
     # g++ would move a plain -lc to the end.
-    target_link_libraries(${name}_test PRIVATE -l:libc.so.6 muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)
-    target_compile_definitions(${name}_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+    target_link_libraries(${name}_test PRIVATE -l:libc.so.6 muster_${name} source_folder GTest::gtest GTest::gmock GTest::gtest_main)
     muster_precompile(${name}_test tests)
     set(prefix "${name}.")
     if(name MATCHES "^roles")
       set(prefix "${name}.parts.")  # ./dev test parts
     endif()
-    gtest_discover_tests(${name}_test TEST_PREFIX ${prefix} TEST_FILTER -*/OnPostgres DISCOVERY_TIMEOUT 60)
+    gtest_discover_tests(${name}_test TEST_PREFIX ${prefix} TEST_FILTER -*/OnPostgres DISCOVERY_TIMEOUT 60
+      PROPERTIES LABELS builds.${name}_test)
+    file(APPEND "${CMAKE_BINARY_DIR}/unit_tests.txt" "${name}_test;${prefix};${CMAKE_CURRENT_SOURCE_DIR};${tests}\n")
     if(name MATCHES "^(io_database|web)$")  # One process shares one PostgreSQL, whose start takes longer than most cases.
       add_test(NAME ${prefix}OnPostgres COMMAND ${name}_test --gtest_filter=*/OnPostgres --gtest_brief=1)
-      set_tests_properties(${prefix}OnPostgres PROPERTIES TIMEOUT 900)
+      set_tests_properties(${prefix}OnPostgres PROPERTIES TIMEOUT 900 LABELS builds.${name}_test)
     endif()
   endif()
+endfunction()
+
+# muster_test(NAME PROGRAM ARGUMENT...): a test that needs only this program, which `./dev test NAME` then builds.
+function(muster_test name program)
+  add_test(NAME ${name} COMMAND ${program} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS builds.${program})
 endfunction()

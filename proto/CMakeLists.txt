@@ -1,6 +1,5 @@
 # Generates C++ for every message (muster_proto) and, for io/ and client/ alone, the services
 # (muster_services).
-set(CMAKE_UNITY_BUILD OFF)
 find_package(Protobuf REQUIRED)
 set(proto_dir "${CMAKE_CURRENT_SOURCE_DIR}")
 set(out "${CMAKE_CURRENT_BINARY_DIR}")
@@ -46,11 +45,14 @@ if(MUSTER_WHOLE)
       -I ${proto_dir} muster/v1/pages.proto
     DEPENDS ${proto_dir}/muster/v1/pages.proto)
   list(APPEND generated ${pages})
-  add_library(muster_services STATIC ${generated})
-  set_source_files_properties("${out}/muster/v1/weights.pb.cc" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  set(stubs muster/v1/pool.grpc.pb.cc muster/v1/weights.grpc.pb.cc muster/v1/pages.grpc.pb.cc)
+  list(JOIN stubs "\"\n#include \"" includes)
+  file(CONFIGURE OUTPUT stubs.cc CONTENT "#include \"${includes}\"\n")
+  list(TRANSFORM stubs PREPEND "${out}/")
+  set_source_files_properties(${stubs} PROPERTIES HEADER_FILE_ONLY ON)
+  add_library(muster_services STATIC "${out}/stubs.cc" ${generated})
   target_link_libraries(muster_services PUBLIC muster_proto gRPC::grpc++)
   target_compile_options(muster_services PRIVATE -w $<$<CONFIG:RelWithDebInfo>:-O1>)  # The stubs only forward calls.
-  set_target_properties(muster_services PROPERTIES UNITY_BUILD ON)
   list(APPEND proto_sources ${generated})
 endif()
 add_custom_target(muster_generated DEPENDS ${proto_sources})

@@ -1,23 +1,22 @@
-set(CMAKE_UNITY_BUILD OFF)
 add_link_options(${MUSTER_TEST_LINKER})
 # Unit tests sit beside their code; here is what spans several folders.
 add_executable(sim_seeds sim/seeds.cc)
 target_link_libraries(sim_seeds PRIVATE muster_sim)
 muster_precompile(sim_seeds messages)
 if(MUSTER_SANITIZE)
-  add_test(NAME sim.sanitized COMMAND sim_seeds 1 2)
-elseif(MUSTER_WHOLE)
+  muster_test(sim.sanitized sim_seeds 1 2)
+elseif(MUSTER_WHOLE AND NOT MUSTER_QUICK)
   # A hundred pools under faults; thousands by ./dev sim.
-  add_test(NAME sim.seeds COMMAND sim_seeds 1 100)
+  muster_test(sim.seeds sim_seeds 1 100)
   # A storage node retires from one researcher's job, and does not go to the other researcher.
-  add_test(NAME sim.retiring_store COMMAND sim_seeds 592951249 1)
-  add_test(NAME sim.failed_item_with_all_classes COMMAND sim_seeds 346 1)
+  muster_test(sim.retiring_store sim_seeds 592951249 1)
+  muster_test(sim.failed_item_with_all_classes sim_seeds 346 1)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
-  add_test(NAME sim.batches COMMAND sim_seeds 1 1 batches)
-  add_test(NAME sim.conversations COMMAND sim_seeds 1 1 conversations)
-  add_test(NAME sim.liars COMMAND muster sim --liars 5000)
-  add_test(NAME sim.detection COMMAND muster sim --nodes 10000)
-  add_test(NAME sim.scaling COMMAND muster sim --scale 200)
+  muster_test(sim.batches sim_seeds 1 1 batches)
+  muster_test(sim.conversations sim_seeds 1 1 conversations)
+  muster_test(sim.liars muster sim --liars 5000)
+  muster_test(sim.detection muster sim --nodes 10000)
+  muster_test(sim.scaling muster sim --scale 200)
 endif()
 if(MUSTER_SANITIZE)
   add_subdirectory(fuzz)  # The targets measure memory through the sanitizers' hooks.
@@ -25,29 +24,26 @@ endif()
 if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
   # From rows and answers to the result files, which spans several layers.
   add_executable(lm_eval_results_test scoring/lm_eval_results_test.cc)
-  target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results GTest::gmock GTest::gtest_main)
-  target_compile_definitions(lm_eval_results_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+  target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results source_folder GTest::gmock GTest::gtest_main)
   muster_precompile(lm_eval_results_test tests)
-  add_test(NAME eval.lm_eval_results COMMAND lm_eval_results_test)
+  muster_test(eval.lm_eval_results lm_eval_results_test)
   # Real roles over simulated ports, as text. One test a script.
   add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc
     interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc
     interaction/open_job_test.cc)
   target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-  target_compile_definitions(interaction_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   # libc comes first for its regcomp(), as in cmake/muster.cmake.
-  target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim GTest::gmock GTest::gtest_main)
+  target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim source_folder GTest::gmock GTest::gtest_main)
   muster_precompile(interaction_test tests)
-  add_test(NAME roles.interaction COMMAND interaction_test --gtest_filter=Commands.*)
-  add_test(NAME roles.sweep COMMAND interaction_test --gtest_filter=SimulatedSweep.*)
-  add_test(NAME roles.partial_job COMMAND interaction_test --gtest_filter=PartialJob.*)
-  add_test(NAME roles.open_job COMMAND interaction_test --gtest_filter=OpenJob*)
-  add_test(NAME roles.repeated_job COMMAND interaction_test --gtest_filter=Kinds/RepeatedJob.*)
+  muster_test(roles.interaction interaction_test --gtest_filter=Commands.*)
+  muster_test(roles.sweep interaction_test --gtest_filter=SimulatedSweep.*)
+  muster_test(roles.partial_job interaction_test --gtest_filter=PartialJob.*)
+  muster_test(roles.open_job interaction_test --gtest_filter=OpenJob*)
+  muster_test(roles.repeated_job interaction_test --gtest_filter=Kinds/RepeatedJob.*)
   file(GLOB scripts CONFIGURE_DEPENDS interaction/*.txt)
   foreach(script ${scripts})
     get_filename_component(name "${script}" NAME_WE)
-    add_test(NAME roles.interaction.${name}
-      COMMAND interaction_test --gtest_filter=interaction/Script.PrintsWhatItSays/${name})
+    muster_test(roles.interaction.${name} interaction_test --gtest_filter=interaction/Script.PrintsWhatItSays/${name})
   endforeach()
 endif()
 if(MUSTER_WHOLE)
@@ -122,13 +118,13 @@ if(MUSTER_WHOLE)
   set_tests_properties(system.chaos PROPERTIES RUN_SERIAL ON TIMEOUT 900)
   # The pages, on a stand-in for the server: units, sizes, and what they do in a browser. The rest: ./dev site walk.
   add_test(NAME website.pages COMMAND "${CMAKE_SOURCE_DIR}/dev" site)
-  set_tests_properties(website.pages PROPERTIES RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.pages PROPERTIES LABELS builds.nothing RUN_SERIAL ON TIMEOUT 1200)
   add_test(NAME website.quick COMMAND "${CMAKE_SOURCE_DIR}/dev" site quick)
-  set_tests_properties(website.quick PROPERTIES RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.quick PROPERTIES LABELS builds.nothing RUN_SERIAL ON TIMEOUT 1200)
   # A large job, smaller here; whole by ./dev bench large.
   add_python_test(system.large "${CMAKE_SOURCE_DIR}/build/deps/tools/bin/python"
     "${CMAKE_SOURCE_DIR}/bench/large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4)
-  set_tests_properties(system.large PROPERTIES RUN_SERIAL ON TIMEOUT 900)
+  set_tests_properties(system.large PROPERTIES LABELS "builds.programs;builds.muster-large" RUN_SERIAL ON TIMEOUT 900)
   # The transformers engine (python/tests). Each process spends seconds on imports, so the files are grouped.
   function(add_models_test name)
     list(TRANSFORM ARGN REPLACE "(.+)" "tests/\\1_test.py")
@@ -169,7 +165,7 @@ if(MUSTER_WHOLE)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)
   add_python_test(engine.tokenizers "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python"
     "${CMAKE_CURRENT_SOURCE_DIR}/tokenizer/transformers_test.py" --verbose)
-  set_tests_properties(engine.tokenizers PROPERTIES ENVIRONMENT
+  set_tests_properties(engine.tokenizers PROPERTIES LABELS builds.engine_tokenizer_probe ENVIRONMENT
     "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>;MUSTER_MODELS=${models}" TIMEOUT 900)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)
@@ -185,8 +181,8 @@ if(MUSTER_WHOLE)
   get_property(long DIRECTORY PROPERTY TESTS)
   string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
     "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|failed_routes_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages"
-    "serve.(harness|slurm|pool|cache)$" "models.(native_engine|files|process)$" "engine.tokenizers" "sim.liars"
+    "serve.(harness|slurm|pool|cache)$" "models.(files|process)$" "sim.liars"
     "system.(gpu_cards|hashing|large_messages|option_pairs|share_weights)_test")
   list(FILTER long INCLUDE REGEX "^(${pattern})")
-  set_tests_properties(${long} PROPERTIES LABELS long)
+  set_property(TEST ${long} APPEND PROPERTY LABELS long)
 endif()

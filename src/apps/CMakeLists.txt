@@ -1,13 +1,24 @@
 if(MUSTER_WHOLE)
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*.cc)
-  list(REMOVE_ITEM sources commands/no_sim_command.cc)
-  add_executable(muster muster.cc hub_download.cc ${sources})
-  target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_sim muster_roles_server muster_roles_worker muster_roles_mailer
+  add_executable(muster)
+  if(MUSTER_DEMO)
+    list(REMOVE_ITEM sources commands/sim_command.cc)
+  else()
+    list(REMOVE_ITEM sources commands/no_sim_command.cc)
+    target_link_libraries(muster PRIVATE muster_sim)
+    add_executable(muster-sim EXCLUDE_FROM_ALL muster_sim.cc commands/sim_command.cc)
+    target_link_libraries(muster-sim PRIVATE muster_sim CLI11::CLI11)
+    muster_precompile(muster-sim programs)
+    # Never built. It gives clang-tidy the file's flags.
+    add_library(no_sim_command OBJECT EXCLUDE_FROM_ALL commands/no_sim_command.cc)
+    target_link_libraries(no_sim_command PRIVATE muster_cli CLI11::CLI11 spdlog::spdlog)
+  endif()
+  muster_sources(muster muster.cc hub_download.cc ${sources} ALONE daemon/config_file.cc)
+  target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_roles_server muster_roles_worker muster_roles_mailer
     muster_roles_storage muster_roles_coordinator muster_engine_cores CLI11::CLI11 spdlog::spdlog)
   muster_precompile(muster programs)
   # toml++ is used as headers only. config_file.cc sets macros for it, so it is compiled alone.
   find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)
-  set_source_files_properties(daemon/config_file.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
   if(MUSTER_PORTABLE)  # conda-forge's mimalloc does not replace the allocator by itself.
     file(CONFIGURE OUTPUT new_delete.cc CONTENT "#include <mimalloc-new-delete.h>\n")
@@ -43,16 +54,6 @@ if(MUSTER_WHOLE)
     target_link_options(${program} PRIVATE -Wl,--disable-new-dtags)
   endforeach()
 
-  if(MUSTER_DEMO)
-    get_target_property(sources muster SOURCES)
-    list(TRANSFORM sources REPLACE "/sim_command" /no_sim_command)
-    get_target_property(libraries muster LINK_LIBRARIES)
-    list(REMOVE_ITEM libraries muster_sim)
-    set_target_properties(muster PROPERTIES SOURCES "${sources}" LINK_LIBRARIES "${libraries}")
-  else()  # Never built. It gives clang-tidy the file's flags.
-    add_library(no_sim_command OBJECT EXCLUDE_FROM_ALL commands/no_sim_command.cc)
-    target_link_libraries(no_sim_command PRIVATE muster_cli CLI11::CLI11 spdlog::spdlog)
-  endif()
   add_custom_target(programs DEPENDS muster muster-engine muster-parquet)
 
   install(TARGETS muster COMPONENT muster)

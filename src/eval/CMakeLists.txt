@@ -1,7 +1,8 @@
 add_subdirectory(answers)
 add_subdirectory(files)
 add_subdirectory(statistics)
-muster_library(eval FOLDERS tasks
+# muster-large replaces the object of bundle.cc.
+muster_library(eval FOLDERS tasks ALONE bundle.cc
   DEPS muster_base LIBS onig utf8proc)
 
 # tools/make_bundle.py writes this folder.
@@ -18,5 +19,3 @@ set(parts "${bundle}/tinyMMLU.jsonl" "${bundle}/tinyHellaswag.jsonl" "${bundle}/
 add_custom_command(OUTPUT "${rows}" DEPENDS ${parts} COMMAND "${CMAKE_COMMAND}" -E cat ${parts} > "${rows}" VERBATIM)
 target_sources(muster_eval PRIVATE "${rows}")
 install(FILES "${rows}" DESTINATION share/muster COMPONENT parquet)
-# muster-large replaces this object.
-set_source_files_properties(bundle.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <functional>
 
+#include "base/source_path_for_test.h"
 #include "eval/documents_digest.h"
 #include "eval/exact_match.h"
 #include "eval/irt.h"
@@ -26,7 +27,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 const Json& python(const char* section) {
-  static const Json whole = Json::parse(std::ifstream(MUSTER_SOURCE_DIR "/tests/data/python.json"));
+  static const Json whole = Json::parse(std::ifstream(source_path("tests/data/python.json")));
   return whole.at(section);
 }
 

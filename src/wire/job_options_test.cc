@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/generation/foreign_settings.h"
+#include "base/source_path_for_test.h"
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
 #include "wire/bounds.h"
@@ -15,7 +16,7 @@ namespace muster::wire {
 namespace {
 
 std::string source_file(const std::string& path) {
-  return read_file(MUSTER_SOURCE_DIR "/" + path, 16u << 20).value_or("");
+  return read_file(source_path(path), 16u << 20).value_or("");
 }
 
 TEST(JobOptions, EveryFieldHasARowOrIsNoOption) {
@@ -115,7 +116,7 @@ std::string python_tables() {
 TEST(JobOptions, PythonHasTheSameTables) {
   const std::string path = "python/muster/option_tables.py";
   if (std::getenv("MUSTER_REWRITE") != nullptr) {
-    ASSERT_TRUE(write_output(MUSTER_SOURCE_DIR "/" + path, python_tables()));
+    ASSERT_TRUE(write_output(source_path(path), python_tables()));
   }
   EXPECT_EQ(source_file(path), python_tables()) << "run ./dev test --rewrite";
 }

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "base/check.h"
+#include "base/source_path_for_test.h"
 #include "interaction/commands.h"
 
 namespace muster::interaction {
@@ -52,8 +53,7 @@ Result<Replayed> replay(const std::string& script, Restarted restarted = Restart
 class Script : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(Script, PrintsWhatItSays) {
-  const std::string path =
-      std::string(MUSTER_SOURCE_DIR "/tests/interaction/") + GetParam() + ".txt";
+  const std::string path = source_path("tests/interaction/") + GetParam() + ".txt";
   std::ifstream file(path);
   std::stringstream content;
   content << file.rdbuf();
@@ -103,8 +103,7 @@ TEST(Commands, WhatIsNotInTheTableNamesItsLine) {
 
 std::vector<std::string> scripts() {
   std::vector<std::string> names;
-  for (const auto& entry :
-       std::filesystem::directory_iterator(MUSTER_SOURCE_DIR "/tests/interaction")) {
+  for (const auto& entry : std::filesystem::directory_iterator(source_path("tests/interaction"))) {
     if (entry.path().extension() == ".txt") names.push_back(entry.path().stem().string());
   }
   std::sort(names.begin(), names.end());

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/source_path_for_test.h"
 #include "eval/tasks/task.h"
 #include "host/scores/built_in_scorer.h"
 #include "host/scores/score_job.h"
@@ -23,8 +24,7 @@ using testing::Contains;
 using testing::ElementsAre;
 
 const Json& lm_eval(const char* section) {
-  static const Json whole =
-      Json::parse(std::ifstream(MUSTER_SOURCE_DIR "/tests/data/scoring.json"));
+  static const Json whole = Json::parse(std::ifstream(source_path("tests/data/scoring.json")));
   return whole.at(section);
 }
 

@@ -20,7 +20,7 @@ lint_new() {  # [CHECKER...]
 
 lint_build() {  # PRESET FOLDER
   # Precompiled headers and unity builds would hide missing includes.
-  [ -f "$2/build.ninja" ] || run cmake --preset "$1" -B "$2" -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DCMAKE_UNITY_BUILD=OFF > /dev/null
+  [ -f "$2/build.ninja" ] || run cmake --preset "$1" -B "$2" -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DMUSTER_BATCH_SIZE=0 > /dev/null
   run cmake --build "$2" --target muster_generated -- --quiet
 }
 

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/file.h"
+#include "base/source_path_for_test.h"
 #include "engine/families/decoder_spec.h"
 #include "engine/families/decoder_weights.h"
 #include "engine/families/family.h"
@@ -233,7 +234,7 @@ TEST(DecoderSpec, HasTheDefaultSizesOfEachFamily) {
 
 // The part of a source file from `begin` to the next `end`.
 std::string section_of(const char* file, const std::string& begin, const std::string& end) {
-  const std::string text = read_file(Path(MUSTER_SOURCE_DIR) / file, 1 << 20).value_or("");
+  const std::string text = read_file(source_path(file), 1 << 20).value_or("");
   const size_t start = text.find(begin) + begin.size();
   return text.substr(start, text.find(end, start) - start);
 }

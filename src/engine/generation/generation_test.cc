@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/source_path_for_test.h"
 #include "engine/generation/choice.h"
 #include "engine/generation/draft_check.h"
 #include "engine/generation/stop_rule.h"
@@ -144,7 +145,7 @@ std::string text_of(StopRule rule, const std::vector<TokenId>& tokens) {
 
 // One test, because loading the tokenizer is slow under the sanitizers.
 TEST(StopRule, EndsAndCutsTheText) {
-  Tokenizer tokenizer = Tokenizer::load(MUSTER_SOURCE_DIR "/build/models/random-neox").value();
+  Tokenizer tokenizer = Tokenizer::load(source_path("build/models/random-neox")).value();
   const auto ids = [&](const std::vector<std::string>& parts) {
     std::vector<TokenId> all;
     for (const std::string& part : parts) {

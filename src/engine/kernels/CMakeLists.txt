@@ -4,7 +4,6 @@ muster_library(engine_kernels DEPS muster_base muster_engine_math muster_engine_
 # its namespaces, so inline functions of the standard library stay usable on every CPU.
 function(muster_instruction_set name highway_target)
   add_library(engine_kernels_${name} OBJECT vector/table.cc)
-  set_target_properties(engine_kernels_${name} PROPERTIES UNITY_BUILD OFF)
   target_link_libraries(engine_kernels_${name} PRIVATE muster_base)
   target_compile_definitions(engine_kernels_${name} PRIVATE MUSTER_INSTRUCTION_SET=${name}
     HWY_BASELINE_TARGETS=${highway_target} HWY_COMPILE_ONLY_STATIC HWY_DISABLE_PCLMUL_AES HWY_IS_DEBUG_BUILD=0)

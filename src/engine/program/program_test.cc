@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/source_path_for_test.h"
 #include "engine/program/memory_plan.h"
 #include "engine/program/scheduler.h"
 
@@ -18,7 +19,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-const Path kModel = MUSTER_SOURCE_DIR "/build/models/random-neox";
+const Path kModel = source_path("build/models/random-neox");
 
 std::string words(int count, int first = 0) {
   std::string text;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/source_path_for_test.h"
 #include "engine/scoring/encoder.h"
 #include "engine/scoring/scorer.h"
 #include "engine/scoring/whitespace.h"
@@ -18,7 +19,7 @@ using ::testing::HasSubstr;
 constexpr int64_t kVocabulary = 50304;
 
 Tokenizer neox_tokenizer() {
-  return Tokenizer::load(MUSTER_SOURCE_DIR "/build/models/random-neox").value();
+  return Tokenizer::load(source_path("build/models/random-neox")).value();
 }
 
 template <typename T>

@@ -9,16 +9,17 @@
 #include <map>
 
 #include "base/rng.h"
+#include "base/source_path_for_test.h"
 #include "engine/tokenizer/byte_alphabet.h"
 #include "engine/tokenizer/gpt2_pieces.h"
 
 namespace muster::engine {
 namespace {
 
-const Path kModels = MUSTER_SOURCE_DIR "/build/models";
+const Path kModels = source_path("build/models");
 
 TEST(Tokenizer, GivesTheIdsThatTransformersGives) {
-  std::ifstream file(MUSTER_SOURCE_DIR "/tests/data/tokens.jsonl");
+  std::ifstream file(source_path("tests/data/tokens.jsonl"));
   std::map<std::string, Tokenizer> tokenizers;
   int rows = 0;
   for (std::string line; std::getline(file, line); ++rows) {

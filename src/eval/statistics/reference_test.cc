@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "base/check.h"
+#include "base/source_path_for_test.h"
 #include "eval/statistics/coverage.h"
 #include "eval/statistics/reference_for_test.h"
 
@@ -12,7 +13,7 @@ namespace muster::eval {
 namespace {
 
 Json read_reference() {
-  std::ifstream file(MUSTER_SOURCE_DIR "/tests/data/statistics.json");
+  std::ifstream file(source_path("tests/data/statistics.json"));
   const std::string text{std::istreambuf_iterator<char>(file), {}};
   return *parse_json(text, 1 << 20);
 }

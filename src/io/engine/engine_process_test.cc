@@ -12,6 +12,7 @@
 #include <stdexcept>
 
 #include "base/cause.h"
+#include "base/source_path_for_test.h"
 #include "compat/pins.h"
 #include "io/collecting_inbox.h"
 #include "wire/model/capabilities.h"
@@ -110,7 +111,7 @@ class EngineProcessTest : public ::testing::Test {
 
   Path folder;
   pb::ModelPin pin;
-  EngineProcess::Options options{{Path(MUSTER_SOURCE_DIR) / "tests/support/stand_in_engine.py", 1}};
+  EngineProcess::Options options{{source_path("tests/support/stand_in_engine.py"), 1}};
   Source source;
   CollectingInbox answers;
   std::unique_ptr<EngineProcess> engine;

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "base/json.h"
+#include "base/source_path_for_test.h"
 #include "web/pages/tar.h"
 
 namespace muster::web {
@@ -69,7 +70,7 @@ TEST(PagesTest, WhatIsNowhereIsNotWhatSomebodyHasAlready) {
 
 // "route('/jobs/:job', ...": its own list is that of the pages themselves.
 TEST(PagesTest, AddressesAreThoseOfThePages) {
-  std::ifstream file(std::string(MUSTER_SOURCE_DIR) + "/site/src/routes.ts");
+  std::ifstream file(source_path("site/src/routes.ts"));
   std::vector<std::string> routes;
   for (std::string line; std::getline(file, line);) {
     const size_t begin = line.find("  route('");

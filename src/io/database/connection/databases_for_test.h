@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "base/source_path_for_test.h"
 #include "io/database/connection/connection.h"
 
 namespace muster::io {
@@ -30,7 +31,7 @@ class PostgresForTest {
 
   // Whether it did: start, kill, freeze, thaw.
   [[nodiscard]] bool run(const std::string& action) const {
-    const std::string script = std::string(MUSTER_SOURCE_DIR) + "/tests/support/postgres.sh ";
+    const std::string script = source_path("tests/support/postgres.sh ");
     return std::system((script + action + " " + folder_).c_str()) == 0;
   }
   [[nodiscard]] DatabaseAddress database(const std::string& name) const {
