@@ -163,7 +163,7 @@ std::vector<std::string> unused_option_notes(const eval::TaskData& task,
 }
 
 Status add_benchmark(const std::string& typed, const Json& overrides, eval::TaskOptions options,
-                     Benchmarks& all) {
+                     const files::ColumnUse& use, Benchmarks& all) {
   const Path path = expanded(typed);
   MUSTER_TRY(const Path task_file, find_task_file(path));
   MUSTER_TRY(files::Settings settings, read_benchmark_settings(task_file, overrides));
@@ -175,7 +175,17 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
                                         " too; rename one, or set 'name' in its task file");
   }
   options.num_fewshot = options.fewshot_of(options.task_fewshot.contains(name) ? name : typed);
+  settings.use = use;
   MUSTER_TRY(const auto file, read_document_file(path, settings, std::nullopt));
+  settings.use = {};  // It does not apply to the examples.
+  // The first line of a text may happen to be a word such as "Context".
+  if (file.lacks_targets && !use.needs_no_targets &&
+      kind_of_extension(unpacked_name(path)) == files::Extension::kText) {
+    return fail(Code::kDataLoss,
+                path.string() +
+                    ": it seems to have questions without targets; pass --predict_only to generate "
+                    "answers, or --task_type perplexity");
+  }
   if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, all);
   add_file_notes(path, file.notes, all);
   MUSTER_TRY(const auto examples, read_example_file(path, file, settings, all));
@@ -198,19 +208,15 @@ bool names_benchmark_file(const std::string& word) {
          std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
 }
 
-Result<files::Table> read_file_table(const std::string& path,
-                                     const std::vector<std::string>& columns) {
-  files::Settings settings;
-  settings.keep_spaces = true;
-  settings.wanted_columns = columns;
+Result<files::Table> read_file_table(const std::string& path, const files::Settings& settings) {
   return read_any_table(expanded(path), settings);
 }
 
 Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
-                                   const eval::TaskOptions& options) {
+                                   const eval::TaskOptions& options, const files::ColumnUse& use) {
   Benchmarks all;
   for (const std::string& path : paths) {
-    MUSTER_TRY_STATUS(add_benchmark(path, overrides, options, all));
+    MUSTER_TRY_STATUS(add_benchmark(path, overrides, options, use, all));
   }
   const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
     return task.scoring.output == eval::Output::kGenerate;

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/files/settings.h"
 #include "eval/files/table.h"
 #include "eval/task_data.h"
 #include "eval/tasks/task.h"
@@ -15,12 +16,9 @@ namespace muster::client {
 bool names_benchmark_file(const std::string& word);
 
 // The rows of a file in any format that a benchmark may have, before its columns have a meaning.
-// `columns` are the names that a CSV header must have. Errors name the file.
-//
-// The rows are in the file's order, and cells keep their spaces. Table::find_column() finds a
-// column however the file spells its name. The caller checks that the columns are there.
+// Errors name the file.
 Result<eval::files::Table> read_file_table(const std::string& path,
-                                           const std::vector<std::string>& columns);
+                                           const eval::files::Settings& settings);
 
 struct Benchmarks {
   std::vector<eval::TaskData> tasks;  // One per file, in the same order.
@@ -31,6 +29,7 @@ struct Benchmarks {
 // (docs/reference/benchmark-files.md). `overrides` is an object whose keys replace those of the
 // task files. Errors name the file.
 Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
-                                   const eval::TaskOptions& options);
+                                   const eval::TaskOptions& options,
+                                   const eval::files::ColumnUse& use = {});
 
 }  // namespace muster::client

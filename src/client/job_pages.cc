@@ -22,12 +22,32 @@ bool has_long_generation(const eval::TaskData& task) {
   return false;
 }
 
+// As in pb::JobRequest.
+Result<std::string> manifest_without_columns(std::vector<eval::TaskData> tasks) {
+  bool has_columns = false;
+  for (eval::TaskData& task : tasks) {
+    if (task.items.empty() || task.items.front().columns.empty()) continue;
+    has_columns = true;
+    const eval::ItemList items = task.items.unrepeated();
+    const auto read = [items](size_t index, eval::Detail detail) {
+      eval::Item item = items.read(index, detail);
+      item.columns = nullptr;
+      return item;
+    };
+    task.items = eval::ItemList::on_demand(items.size(), read).repeated(task.items.samples());
+  }
+  if (!has_columns) return std::string();
+  MUSTER_TRY(const wire::PackedJob job, wire::pack_pages(tasks));
+  return job.manifest;
+}
+
 // Packs the tasks and names them in the request.
 Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
                                      pb::JobRequest& request) {
   if (tasks.empty()) return wire::PackedJob();
   MUSTER_TRY(wire::PackedJob job, wire::pack_pages(tasks));
   request.set_manifest(job.manifest);
+  MUSTER_TRY(*request.mutable_manifest_without_columns(), manifest_without_columns(tasks));
   request.clear_tasks();
   request.set_keeps_token_limit(true);
   request.clear_kinds();
@@ -36,6 +56,8 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   request.clear_features();
   if (std::ranges::any_of(tasks, has_long_generation))
     request.add_features(pb::FEATURE_LONG_GENERATION);
+  if (std::ranges::any_of(tasks, &eval::Scoring::lacks_targets, &eval::TaskData::scoring))
+    request.add_features(pb::FEATURE_NO_TARGETS);
   if (job.has_sections) request.add_features(pb::FEATURE_MANIFEST_SECTIONS);
   return job;
 }

@@ -4,11 +4,9 @@
 #include <filesystem>
 #include <utility>
 
-#include "base/printable.h"
 #include "client/benchmark_file.h"
-#include "eval/files/list_literal.h"
+#include "eval/files/responses.h"
 #include "eval/files/table.h"
-#include "eval/files/targets.h"
 #include "eval/thinking.h"
 #include "host/scores/problems.h"
 #include "wire/results/grades.h"
@@ -25,8 +23,6 @@ class NamedColumn {
   NamedColumn(const Table& table, const char* name)
       : table_(table), index_(table.find_column(name)) {}
 
-  explicit operator bool() const { return index_.has_value(); }
-
   const Json& operator[](const Row& row) const {
     static const Json kEmpty;
     return index_ ? row.at(*index_) : kEmpty;
@@ -36,67 +32,23 @@ class NamedColumn {
     return {Code::kDataLoss, table_.place(row, index_.value_or(0)) + ": " + what};
   }
 
-  [[nodiscard]] Result<std::string> text(const Row& row) const {
-    auto text = eval::files::cell_text((*this)[row]);
-    return text ? text : fail(error(row, text.error().message));
-  }
-
-  // `in_text` reads a cell that is no list.
-  template <typename InText>
-  Result<std::vector<std::string>> list(const Row& row, const InText& in_text) const {
-    const Json& cell = (*this)[row];
-    auto texts = cell.is_array() ? eval::files::texts_of(cell)
-                                 : eval::files::cell_text(cell).and_then(in_text);
-    return texts ? texts : fail(error(row, texts.error().message));
-  }
-
  private:
   const Table& table_;
   std::optional<size_t> index_;
 };
 
-Result<std::vector<std::string>> targets_in_cell(const std::string& text) {
-  return host::targets_in(text);
-}
-
-Result<std::vector<std::string>> choices_in_cell(const std::string& text) {
-  if (eval::files::is_blank(text)) return std::vector<std::string>();
-  const auto list = eval::files::parse_list_literal(text);
-  if (list && list->is_array()) return eval::files::texts_of(*list);
-  return fail(Code::kDataLoss, R"(write the choices as a list, such as ["red", "green"])");
-}
-
-bool looks_like_number_list(const std::vector<std::string>& targets) {
-  const std::string& text = targets.front();
-  return text.starts_with('[') && text.ends_with(']') &&
-         text.find_first_not_of("[]0123456789.,- ") == std::string::npos;
-}
-
-Status read_response_rows(const Table& table, ResponseFile& file) {
-  const NamedColumn response(table, "response"), target(table, "target");
-  const NamedColumn question(table, "question"), choices(table, "choices");
+Status read_response_rows(const Table& table, const eval::files::Settings& settings,
+                          ResponseFile& file) {
+  MUSTER_TRY(auto read, eval::files::read_response_table(table, settings));
   host::ResponseSet& set = file.set;
   set.unit = table.unit();
-  eval::files::RowCount lists;
-  for (const Row& row : table.rows()) {
-    eval::answers::Problem& problem = set.problems.emplace_back();
-    MUSTER_TRY(problem.question, question.text(row));
-    MUSTER_TRY(problem.choices, choices.list(row, choices_in_cell));
-    MUSTER_TRY(problem.targets, target.list(row, targets_in_cell));
-    std::erase_if(problem.targets, eval::files::is_blank);
-    if (problem.targets.empty()) return fail(target.error(row, "the target is empty"));
-    if (target[row].is_string() && looks_like_number_list(problem.targets)) lists.add(row.number);
-    auto read = eval::files::read_target(problem.targets, {});
-    if (!read) return fail(target.error(row, read.error().message));
-    problem.targets = std::move(read->accepted);
-    MUSTER_TRY(std::string text, response.text(row));
-    set.texts.push_back({.problem = set.numbers.size(), .text = std::move(text)});
+  for (eval::files::ResponseRow& row : read.rows) {
+    set.texts.push_back({.problem = set.problems.size(), .text = std::move(row.response)});
+    set.problems.push_back(std::move(row.problem));
     set.numbers.push_back(static_cast<int64_t>(row.number));
   }
-  table.report(
-      lists,
-      R"(the target counts as one answer, such as an interval; write alternatives as ["70", "71"])",
-      file.notes);
+  file.columns = std::move(read.columns);
+  file.notes.insert(file.notes.end(), read.notes.begin(), read.notes.end());
   return {};
 }
 
@@ -176,8 +128,11 @@ class SampleReader {
     set.problems.push_back(host::problem_of(doc_[row], eval::files::cell_text(target).value_or(""),
                                             prompt_in(arguments)));
     if (target.is_array()) {
-      MUSTER_TRY(set.problems.back().targets, target_.list(row, targets_in_cell));
+      auto targets = eval::files::texts_of(target);
+      if (!targets) return fail(target_.error(row, targets.error().message));
+      set.problems.back().targets = *std::move(targets);
     }
+    file_.columns.push_back(columns_[row]);
     const Json& grades = get_or_null(muster_[row], "grades");
     for (size_t i = 0; const Json& text : requests.front()) {
       set.texts.push_back({.problem = set.numbers.size(), .text = text.get<std::string>()});
@@ -196,36 +151,34 @@ class SampleReader {
   NamedColumn id_{table_, "doc_id"}, doc_{table_, "doc"}, target_{table_, "target"};
   NamedColumn arguments_{table_, "arguments"}, responses_{table_, "resps"};
   NamedColumn muster_{table_, "muster"}, exact_match_{table_, "exact_match"};
+  NamedColumn columns_{table_, "columns"};
   eval::files::RowCount unanswered_;
 };
 
-Error missing_columns(const Table& table) {
-  std::string found;
-  for (const std::string& name : table.columns())
-    found.append(found.empty() ? "" : ", ").append(name);
-  return {Code::kDataLoss,
-          "expected the columns response and target, or a samples file of muster or lm-eval; its "
-          "columns are: " +
-              printable(found, 200)};
-}
-
-Status read_responses(const Table& table, ResponseFile& file) {
-  if (table.rows().empty()) return fail(Code::kDataLoss, "it has no rows");
-  const bool is_samples_file = table.find_column("resps") && !table.find_column("response");
-  if (!is_samples_file && !(table.find_column("response") && table.find_column("target")))
-    return fail(missing_columns(table));
+Status read_responses(const Table& table, const eval::files::Settings& settings,
+                      ResponseFile& file) {
+  const bool is_samples_file = table.find_column("resps") && !table.find_column("response") &&
+                               settings.response_column.empty() && !table.rows().empty();
+  if (is_samples_file && !settings.given.empty())
+    return fail(Code::kInvalidArgument,
+                "--" + settings.given.front() + " does not apply to a samples file; remove it");
   MUSTER_TRY_STATUS(is_samples_file ? SampleReader(table, file).read()
-                                    : read_response_rows(table, file));
+                                    : read_response_rows(table, settings, file));
   return file.set.texts.empty() ? fail(Code::kDataLoss, "it has no answers") : Status();
 }
 
 }  // namespace
 
-Result<ResponseFile> read_response_file(const std::string& path) {
-  MUSTER_TRY(const Table table, read_file_table(path, {"response", "target"}));
+Result<ResponseFile> read_response_file(const std::string& path, const ResponseFormat& format) {
+  MUSTER_TRY(eval::files::Settings settings, eval::files::to_settings(format.settings));
+  settings.keep_spaces = settings.has_responses = true;
+  settings.response_column = format.response_column;
+  settings.use = format.use;
+  MUSTER_TRY(const Table table, read_file_table(path, settings));
   ResponseFile file{.set = {.name = std::filesystem::path(path).filename().string()},
                     .notes = table.notes};
-  if (const Status read = read_responses(table, file); !read) return fail(read.error().in(path));
+  if (const Status read = read_responses(table, settings, file); !read)
+    return fail(read.error().in(path));
   return file;
 }
 

@@ -4,8 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
 #include "eval/answers/reading.h"
+#include "eval/files/column_use.h"
 #include "host/scores/response_set.h"
 #include "wire/pb.h"
 
@@ -14,6 +16,7 @@ namespace muster::client {
 struct ResponseFile {
   host::ResponseSet set;           // It has at least one text.
   std::vector<std::string> notes;  // What the reader assumed or left out.
+  std::vector<Json> columns;       // As in eval::Item: none, or one per problem.
   // The members below come only from a samples file.
   std::vector<std::string> metrics;             // Of its task.
   std::optional<eval::answers::Scorer> scorer;  // That muster applied.
@@ -22,9 +25,14 @@ struct ResponseFile {
       is_exact_match;  // By problem: whether it has one text, which is right by that metric.
 };
 
-// Reads a table with the columns response and target, and optionally question and choices. A
-// samples file of muster or lm-eval gives each document once, whatever filters it has. Errors name
-// the file and the row.
-Result<ResponseFile> read_response_file(const std::string& path);
+struct ResponseFormat {
+  Json settings = Json::object();  // Keys of a task file, such as gold_column.
+  std::string response_column{};   // Empty: it is found by its name.
+  eval::files::ColumnUse use{};
+};
+
+// Reads a benchmark file with a further column of responses. A samples file of muster or lm-eval
+// gives each document once, whatever filters it has. Errors name the file and the row.
+Result<ResponseFile> read_response_file(const std::string& path, const ResponseFormat& format = {});
 
 }  // namespace muster::client

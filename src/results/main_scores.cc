@@ -29,7 +29,9 @@ void hash_questions(const pb::JobRow& run, const pb::TaskResult& task, Hasher& h
   const bool has_definition =
       wire::route_of(request).is_upload() && !task.definition_digest().empty();
   if (has_definition) hasher.add_field(task.definition_digest());
-  if (!has_definition || !has_template) hasher.add_field(request.manifest());
+  const std::string& plain = request.manifest_without_columns();
+  if (!has_definition || !has_template)
+    hasher.add_field(plain.empty() ? request.manifest() : plain);
   Json settings = score_settings(run, task);
   settings.erase("gen_kwargs");
   if (!settings.empty()) hasher.add_field(settings_id(settings));

@@ -103,6 +103,7 @@ class SampleLine {
     const Json hashes = sample_hashes(first);
     for (const Json& hash : hashes) task_hash.add(hash.get<std::string>());
     line_.update(hashes);
+    if (!first.columns.empty()) line_["columns"] = first.columns;
   }
 
   // `answered` is as wire::ItemCursor gives it.

@@ -238,8 +238,16 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
   options.num_fewshot = given.num_fewshot.value_or(settings.num_fewshot);
   const std::vector<Document>& pool = (examples != nullptr ? *examples : file).documents;
   const size_t available = pool.size() - (examples != nullptr ? 0 : 1);
-  MUSTER_TRY(const Task task,
+  if (examples != nullptr && examples->lacks_targets)
+    return bad_file("the fewshot_file has no targets");
+  if (examples == nullptr && file.lacks_targets && options.num_fewshot > 0) {
+    return bad_file(
+        "few-shot examples need targets; name a fewshot_file in the task file, or remove "
+        "--num_fewshot");
+  }
+  MUSTER_TRY(Task task,
              as_task(name, file.type, available, examples != nullptr, settings, options));
+  if (file.lacks_targets) task.scoring = {.output = Output::kGenerate};
   MUSTER_TRY(const Prompting prompting, prompting_for(task, options));
   MUSTER_TRY_STATUS(check_conversations(file, prompting));
   if (examples != nullptr) MUSTER_TRY_STATUS(check_conversations(*examples, prompting));
@@ -254,9 +262,11 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                 .note = file.dropped,
                 .scoring = task.scoring};
   MUSTER_TRY(data.items, assemble_items(documents, view_of(pool), prompting));
-  if (file.type == Output::kGenerate) set_accepted_answers(data);
+  if (file.type == Output::kGenerate && !file.lacks_targets) set_accepted_answers(data);
+  for (size_t i = 0; i < std::min(file.columns.size(), documents.size); ++i)
+    data.items.edit()[i].columns = file.columns[i];
   MUSTER_TRY(data.config, task_config(task, options));
-  if (!settings.scorer.empty()) data.config[kScorerKey] = settings.scorer;
+  if (!settings.scorer.empty() && !file.lacks_targets) data.config[kScorerKey] = settings.scorer;
   return data;
 }
 

@@ -68,7 +68,7 @@ TEST(Workbook, ACellWithoutAValueMattersOnlyIfItIsUsed) {
 }
 
 TEST(ResponseTable, KeepsEveryRowAsItIs) {
-  const Settings settings{.keep_spaces = true, .wanted_columns = {"response", "target"}};
+  const Settings settings{.keep_spaces = true, .has_responses = true};
   const Table table =
       read_table("Run 7\nTarget;Response\n1; a \n2;\n", Extension::kOther, settings).value();
   ASSERT_EQ(table.find_column("response"), 1U);

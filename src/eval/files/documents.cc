@@ -7,6 +7,7 @@
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
+#include "eval/files/own_columns.h"
 #include "eval/files/side_columns.h"
 #include "eval/files/targets.h"
 #include "eval/text.h"
@@ -48,20 +49,6 @@ Result<std::string> render_prompt(const Table& table, const Layout& layout, cons
   return prompt;
 }
 
-// The answer's cell, or the part of it that is the answer.
-Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row) {
-  Json cell = row.at(layout.answer);
-  for (const std::string& key : layout.answer_keys) {
-    const Json object = structure_in(cell);
-    if (!object.contains(key)) return bad_file("expected an object with the key " + quote(key));
-    cell = get_or_null(object, key);
-  }
-  const bool is_literal = cell.is_string() && settings.target_format == TargetFormat::kText;
-  if (is_literal || !holds_messages(cell)) return cell;
-  MUSTER_TRY(std::string reply, read_reply(cell));
-  return Json(std::move(reply));
-}
-
 // Text with no trace of a list of messages.
 bool is_plain_prompt(const Json& cell) {
   const std::string text = cell.is_string() ? strip(cell.get_ref<const std::string&>()) : "";
@@ -84,7 +71,7 @@ Result<Conversation> conversation_at(const Table& table, const Layout& layout,
                           ? Result<Conversation>(Conversation::of_prompt(cell.get<std::string>()))
                           : read_conversation(cell);
   if (!conversation) return fail(conversation.error().in(place));
-  const bool needs_reply = layout.answer == layout.messages;
+  const bool needs_reply = layout.has_answer && layout.answer == layout.messages;
   const bool is_column_chosen = !settings.gold_column.empty() || layout.replaced_prompt;
   if (!needs_reply && is_column_chosen) conversation->reply = nullptr;
   if (conversation->reply.is_null() != needs_reply) return conversation;
@@ -134,6 +121,10 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
   MUSTER_TRY(const Json reply, read_prompt(table, layout, settings, row, document));
   if (layout.messages && is_blank(get_string(document.messages.back(), "content").value_or(""))) {
     findings.with_empty_turn.add(row.number);
+  }
+  if (!layout.has_answer) {
+    document.doc["context"] = document.context;
+    return document;
   }
   const auto in_answer = [&](const Error& error) {
     return fail(error.in(table.place(row, layout.answer)));
@@ -240,7 +231,8 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
   FileDocuments file{.type = layout.type,
                      .notes = table.notes,
                      .has_conversations = layout.messages.has_value(),
-                     .dropped = note_on_dropped_columns(table, layout, settings)};
+                     .dropped = note_on_dropped_columns(table, layout, settings),
+                     .lacks_targets = layout.type == Output::kGenerate && !layout.has_answer};
   table.report(skipped,
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",
@@ -251,7 +243,7 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
   table.report(findings.with_empty_turn, "warning: the user's last message is empty", file.notes);
   table.report(findings.with_thinking,
                "removed the thinking from the answer; --target_format text keeps it", file.notes);
-  if (layout.type == Output::kGenerate && !settings.target_format &&
+  if (layout.type == Output::kGenerate && layout.has_answer && !settings.target_format &&
       layout.answer != layout.messages) {
     const auto answer = [&](const Row& row) {
       return answer_in(layout, settings, row).value_or(Json());
@@ -259,9 +251,11 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
     MUSTER_TRY_STATUS(check_lists_in_text(table, rows, layout.answer, answer, file.notes));
   }
   report_lost_backslashes(table, rows, file);
+  MUSTER_TRY(file.columns,
+             read_own_columns(table, rows, layout, settings.use.keeps_all, file.notes));
   std::string summary = std::to_string(file.documents.size()) +
                         (file.documents.size() == 1 ? " item, " : " items, ") +
-                        task_type_name(layout.type);
+                        (file.lacks_targets ? "no targets" : task_type_name(layout.type));
   if (layout.type == Output::kMultipleChoice) {
     const auto place = [&](size_t row) { return table.place(*rows[row], layout.answer); };
     MUSTER_TRY(const Golds golds,
@@ -278,6 +272,19 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
   file.notes.push_back(summary + "; " + describe(layout, table));
   for (const Row* row : rows) file.places.push_back(table.place(row->number));
   return file;
+}
+
+Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row) {
+  Json cell = row.at(layout.answer);
+  for (const std::string& key : layout.answer_keys) {
+    const Json object = structure_in(cell);
+    if (!object.contains(key)) return bad_file("expected an object with the key " + quote(key));
+    cell = get_or_null(object, key);
+  }
+  const bool is_literal = cell.is_string() && settings.target_format == TargetFormat::kText;
+  if (is_literal || !holds_messages(cell)) return cell;
+  MUSTER_TRY(std::string reply, read_reply(cell));
+  return Json(std::move(reply));
 }
 
 size_t document_bytes(const Document& document) {

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "eval/few_shot.h"
 #include "eval/files/gold.h"
+#include "eval/files/layout.h"
 #include "eval/files/settings.h"
 #include "eval/files/table.h"
 
@@ -23,12 +24,17 @@ struct FileDocuments {
   std::vector<std::string> places;  // Of each document, such as "line 7".
   bool has_conversations = false;   // Otherwise Document::messages only adds a system message.
   std::string dropped;              // A note for the result, on columns that the prompts lack.
+  bool lacks_targets = false;       // Document::doc then has only `context`.
+  std::vector<Json> columns;        // As read_own_columns() gives them.
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.
 // kDataLoss names the first bad cell by its line and column, or a limit that is exceeded.
 Result<FileDocuments> read_documents(const Table& table, const Settings& settings,
                                      std::optional<GoldFormat> preferred = std::nullopt);
+
+// The answer's cell, or the part of it that is the answer.
+Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row);
 
 // The bytes of the document's system message, context, choices and target.
 size_t document_bytes(const Document& document);

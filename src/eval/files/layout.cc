@@ -34,6 +34,14 @@ constexpr std::string_view kAnswerNames[] = {
 // Those of TRL, OpenAI's evals and verl. They count only if nothing else is the answer.
 constexpr std::string_view kLastAnswerNames[] = {"completion", "ideal", "rewardmodel",
                                                  "rewardmodelgroundtruth"};
+// In a table of responses.
+constexpr std::string_view kResponseNames[] = {
+    "response",     "responses",     "modelresponse",   "prediction",  "predictions",
+    "pred",         "predicted",     "predictedanswer", "generation",  "generations",
+    "generated",    "generatedtext", "generatedanswer", "modeloutput", "modelanswer",
+    "actualoutput", "reply"};
+// These hold the response only if another column holds the answer.
+constexpr std::string_view kOutputNames[] = {"output", "completion"};
 // Followed by a letter or a number, these name the column of one choice.
 constexpr std::string_view kChoicePrefixes[] = {"",    "choice", "choices", "option",
                                                 "opt", "answer", "ending",  "sol"};
@@ -88,10 +96,8 @@ Columns prompt_columns(const Layout& layout) {
 // The columns without a meaning: either those that number the rows, or all others.
 Columns spare_columns(const Layout& layout, const Table& table, bool wants_index) {
   constexpr std::string_view kIndexNames[] = {"", "id", "idx", "index", "unnamed0", "no", "nr"};
-  Columns used = prompt_columns(layout), spare;
-  used.insert(used.end(), layout.choices.begin(), layout.choices.end());
-  if (layout.type != Output::kRolling) used.push_back(layout.answer);
-  if (layout.system) used.push_back(*layout.system);
+  const Columns used = used_columns(layout);
+  Columns spare;
   for (size_t column = 0; column < table.columns().size(); ++column) {
     const bool is_index = is_among(kIndexNames, column_key(table.columns()[column]));
     if (is_index == wants_index && std::ranges::count(used, column) == 0) spare.push_back(column);
@@ -99,12 +105,31 @@ Columns spare_columns(const Layout& layout, const Table& table, bool wants_index
   return spare;
 }
 
-HeaderScore score_by_names(const std::vector<std::string>& wanted) {
-  return [wanted](const std::vector<std::string>& cells) {
-    const auto found = std::ranges::count_if(wanted, [&](const std::string& name) {
-      return std::ranges::count(cells, column_key(name), column_key) > 0;
-    });
-    return HeaderFit{static_cast<int>(found), found == std::ssize(wanted)};
+// The unused columns that the user has not named either.
+Columns unexplained_columns(const Layout& layout, const Table& table) {
+  Columns columns = unused_columns(layout, table);
+  std::erase_if(columns,
+                [&](size_t column) { return std::ranges::count(layout.named, column) > 0; });
+  return columns;
+}
+
+HeaderScore response_header_score(const Settings& settings) {
+  return [response = column_key(settings.response_column),
+          answer = column_key(settings.gold_column)](const std::vector<std::string>& cells) {
+    bool has_response = false, has_answer = false, has_prompt = false;
+    for (const std::string& cell : cells) {
+      const std::string key = column_key(cell);
+      if (key.empty()) continue;
+      const bool is_response =
+          key == response || is_among(kResponseNames, key) || is_among(kOutputNames, key);
+      has_answer |=
+          (has_response || !is_response) &&
+          (key == answer || is_among(kAnswerNames, key) || is_among(kLastAnswerNames, key));
+      has_response |= is_response;
+      has_prompt |= is_among(kContextNames, key);
+    }
+    return HeaderFit{int{has_response} + int{has_answer},
+                     has_response && (has_answer || has_prompt)};
   };
 }
 
@@ -116,6 +141,7 @@ class LayoutFinder {
 
   Result<Layout> find() const {
     Layout layout;
+    MUSTER_TRY(layout.named, named_columns());
     const bool may_have_choices =
         settings_.task_type.value_or(Output::kMultipleChoice) == Output::kMultipleChoice;
     if (may_have_choices) {
@@ -133,9 +159,11 @@ class LayoutFinder {
     if (layout.type == Output::kMultipleChoice && !has_choices) {
       return missing("choices", "--choice_columns");
     }
-    MUSTER_TRY_STATUS(find_answer(layout));
+    if (!lacks_targets(layout)) MUSTER_TRY_STATUS(find_answer(layout));
     MUSTER_TRY(layout.system, system_column(layout));
-    if (layout.type == Output::kGenerate && !settings_.task_type) {
+    if (!layout.has_answer) {
+      MUSTER_TRY_STATUS(check_no_targets_is_meant(layout));
+    } else if (layout.type == Output::kGenerate && !settings_.task_type) {
       MUSTER_TRY_STATUS(check_no_distractors(layout));
       MUSTER_TRY_STATUS(check_exact_match_is_meant(layout));
     }
@@ -143,7 +171,106 @@ class LayoutFinder {
     return layout;
   }
 
+  // Each column that gets a meaning loses its key, so that it gets no second one.
+  Result<Layout> find_for_responses() && {
+    Layout layout{.type = Output::kGenerate};
+    MUSTER_TRY(layout.named, named_columns());
+    hide_verdict_columns(layout.named);
+    MUSTER_TRY(layout.response, response_column());
+    keys_[*layout.response].clear();
+    if (settings_.task_type != Output::kGenerate) {
+      auto choices = choice_columns();
+      if (!choices && !settings_.choice_columns.empty()) return fail(choices.error());
+      layout.choices = choices.value_or(columns_like("choices"));
+    }
+    if (settings_.prompt) {
+      MUSTER_TRY(layout.prompt, template_prompt(*settings_.prompt));
+    } else if (const auto question = table_.find_column("question")) {
+      layout.prompt = {{"", question}};
+    } else {
+      layout.prompt = prompt(layout.type).value_or(layout.prompt);
+    }
+    if (has_answer_column() || !columns_among(kLastAnswerNames).empty()) {
+      MUSTER_TRY_STATUS(find_answer(layout));
+    } else if (!settings_.use.needs_no_targets) {
+      return bad_file("no column is called 'target'; " + found_columns() +
+                      ". Rename a column or pass --gold_column. Only a judge or your own function "
+                      "can grade responses without targets");
+    }
+    return layout;
+  }
+
  private:
+  Result<Columns> named_columns() const {
+    Columns columns;
+    for (const std::string& name : settings_.use.named) {
+      MUSTER_TRY(columns.emplace_back(), named_column(name, "the command"));
+    }
+    return columns;
+  }
+
+  // Beside a response, "label" and "correct" often say whether it is right, and are no target.
+  void hide_verdict_columns(const Columns& named) {
+    static constexpr std::string_view kNames[] = {"label", "correct"};
+    static constexpr std::string_view kValues[] = {"", "true", "false", "yes", "no", "0", "1"};
+    if (!settings_.gold_column.empty()) return;
+    const Columns columns = columns_among(kNames);
+    const bool has_other =
+        columns_among(kAnswerNames).size() > columns.size() + columns_like("output").size();
+    for (const size_t column : columns) {
+      const auto is_verdict = [&](const Row& row) {
+        return is_among(kValues, column_key(cell_text(row.at(column)).value_or("other")));
+      };
+      const bool is_suspect = keys_[column] == "correct" || std::ranges::count(named, column) > 0;
+      if (has_other || (is_suspect && std::ranges::all_of(table_.rows(), is_verdict)))
+        keys_[column].clear();
+    }
+  }
+
+  Result<size_t> response_column() const {
+    if (!settings_.response_column.empty())
+      return named_column(settings_.response_column, "--response_column");
+    if (const auto column = table_.find_column("response")) return *column;
+    Columns columns = columns_among(kResponseNames);
+    const size_t answers =
+        columns_among(kAnswerNames).size() + columns_among(kLastAnswerNames).size();
+    if (columns.empty() && (answers > 1 || !settings_.gold_column.empty()))
+      columns = columns_among(kOutputNames);
+    std::erase(columns, table_.find_column(settings_.gold_column));
+    if (!columns.empty())
+      return only_one(columns, "the response", "choose one with --response_column");
+    return bad_file(
+        "no column is called 'response'; " + found_columns() +
+        ". Rename a column or pass --response_column, or give a samples file of muster or lm-eval");
+  }
+
+  [[nodiscard]] bool lacks_targets(const Layout& layout) const {
+    if (layout.type != Output::kGenerate || !settings_.gold_column.empty()) return false;
+    Columns answers = columns_among(kAnswerNames);
+    for (const size_t column : columns_among(kLastAnswerNames)) answers.push_back(column);
+    const bool expects_targets = !answers.empty() || settings_.task_type ||
+                                 settings_.target_format || !settings_.pattern.empty() ||
+                                 !settings_.scorer.empty();
+    if (expects_targets && !settings_.use.needs_no_targets) return false;
+    return std::ranges::all_of(table_.rows(), [&](const Row& row) {
+      const auto is_empty = [&](size_t column) { return row.at(column).is_null(); };
+      if (!std::ranges::all_of(answers, is_empty)) return false;
+      if (!layout.messages) return true;
+      const auto chat = read_conversation(row.at(*layout.messages));
+      return !chat || chat->reply.is_null();
+    });
+  }
+
+  // Otherwise a misspelled header would silently turn a benchmark into a run without a score.
+  Status check_no_targets_is_meant(const Layout& layout) const {
+    Columns spare = unexplained_columns(layout, table_);
+    std::erase(spare, layout.replaced_prompt);
+    if (spare.empty() || settings_.use.needs_no_targets) return {};
+    return bad_file("no column is called 'target'; " + found_columns() +
+                    ". Rename a column or pass --gold_column, and for multiple choice "
+                    "--choice_columns. If the questions have no targets, pass --predict_only");
+  }
+
   [[nodiscard]] Columns columns_among(Names names) const {
     Columns columns;
     for (size_t i = 0; i < keys_.size(); ++i) {
@@ -342,6 +469,7 @@ class LayoutFinder {
     }
     MUSTER_TRY(layout.answer,
                name.empty() ? answer_column(layout) : named_column(name, "gold_column"));
+    layout.has_answer = true;
     if (settings_.gold_column.empty() && keys_[layout.answer] == "rewardmodel") {
       layout.answer_keys = {"ground_truth"};
     }
@@ -394,7 +522,7 @@ class LayoutFinder {
   // unknown name would silently turn multiple choice into exact match.
   Status check_exact_match_is_meant(const Layout& layout) const {
     const std::string& key = keys_[layout.answer];
-    Columns unused = unused_columns(layout, table_);
+    Columns unused = unexplained_columns(layout, table_);
     std::erase(unused, layout.replaced_prompt);
     const auto names_a_choice = [&](const Row& row) {
       const Json& answer = row.at(layout.answer);
@@ -431,6 +559,11 @@ Result<Layout> find_layout(const Table& table, const Settings& settings) {
   return LayoutFinder(table, settings).find();
 }
 
+Result<Layout> find_response_layout(const Table& table, const Settings& settings) {
+  if (table.columns().empty()) return bad_file("the file is empty");
+  return LayoutFinder(table, settings).find_for_responses();
+}
+
 std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowCount& skipped) {
   const Columns indexes = spare_columns(layout, table, /*wants_index=*/true);
   const auto is_index = [&](const auto& cell) {
@@ -451,6 +584,15 @@ std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowC
   return rows;
 }
 
+std::vector<size_t> used_columns(const Layout& layout) {
+  Columns used = prompt_columns(layout);
+  used.insert(used.end(), layout.choices.begin(), layout.choices.end());
+  if (layout.has_answer) used.push_back(layout.answer);
+  if (layout.system) used.push_back(*layout.system);
+  if (layout.response) used.push_back(*layout.response);
+  return used;
+}
+
 std::vector<size_t> unused_columns(const Layout& layout, const Table& table) {
   return spare_columns(layout, table, /*wants_index=*/false);
 }
@@ -464,14 +606,15 @@ std::string describe(const Layout& layout, const Table& table) {
   add(layout.type == Output::kRolling ? "text from " : "prompt from ", prompt_columns(layout));
   if (layout.system) add("system message from ", {*layout.system});
   add("choices from ", layout.choices);
-  if (layout.type != Output::kRolling) add("answer from ", {layout.answer});
+  if (layout.has_answer) add("answer from ", {layout.answer});
   for (const std::string& key : layout.answer_keys) text.append(", key ").append(quote(key));
-  add("not used: ", unused_columns(layout, table));
+  if (layout.response) add("response from ", {*layout.response});
+  add("not used: ", unexplained_columns(layout, table));
   return text;
 }
 
 HeaderScore header_score(const Settings& settings) {
-  if (!settings.wanted_columns.empty()) return score_by_names(settings.wanted_columns);
+  if (settings.has_responses) return response_header_score(settings);
   std::set<std::string> prompts, choices;
   if (const auto parts = parse_prompt(settings.prompt.value_or(""))) {
     for (const PromptPart& part : *parts) prompts.insert(column_key(part.column));

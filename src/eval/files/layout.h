@@ -23,13 +23,16 @@ struct Layout {
   std::vector<Part> prompt;  // For perplexity, the text.
   // One column with a list, or one column per choice. Empty if the settings list the choices.
   std::vector<size_t> choices;
-  size_t answer = 0;                     // Not for perplexity.
+  bool has_answer = false;  // Perplexity and questions without targets have none.
+  size_t answer = 0;
   std::vector<std::string> answer_keys;  // Lead to the answer, if its cell is an object.
   // The prompt's only column, if it holds conversations. If it is also `answer`, they end with it.
   std::optional<size_t> messages;
   // The column that would be the prompt if the file had no conversations.
   std::optional<size_t> replaced_prompt;
-  std::optional<size_t> system;  // Only with a chat template.
+  std::optional<size_t> system;    // Only with a chat template.
+  std::optional<size_t> response;  // Only in a table of responses.
+  std::vector<size_t> named;       // Those of ColumnUse::named.
 };
 
 // Finds the columns by the settings, and otherwise by their names. Letter case, spaces and
@@ -38,10 +41,17 @@ struct Layout {
 // kDataLoss: a column is missing, or several could be meant. The message names the option to give.
 Result<Layout> find_layout(const Table& table, const Settings& settings);
 
+// The same for a table of responses, whose prompt may be missing. Its type is kGenerate, even if it
+// has choices.
+Result<Layout> find_response_layout(const Table& table, const Settings& settings);
+
 // The table's rows, without those that have nothing but an index or, for perplexity, no text.
 std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowCount& skipped);
 
-// The columns that have no meaning and do not number the rows.
+// The columns with the prompt, the choices, the answer and the response.
+std::vector<size_t> used_columns(const Layout& layout);
+
+// The other columns, unless they number the rows.
 std::vector<size_t> unused_columns(const Layout& layout, const Table& table);
 
 // For the user: "prompt from 'question', answer from 'answer'; not used: 'id'".

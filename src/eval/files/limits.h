@@ -17,6 +17,8 @@ constexpr size_t kMaxItemBytes = size_t{8} << 20;     // The context once, and e
 constexpr size_t kMaxTextBytes = size_t{256} << 20;   // Of all items.
 constexpr size_t kMaxRequestBytes = size_t{1} << 30;  // With the context once per choice.
 constexpr int64_t kMaxExamples = 100;
+// Of the user's own columns that are kept with the items.
+constexpr size_t kMaxOwnColumnRowBytes = size_t{256} << 10, kMaxOwnColumnBytes = size_t{64} << 20;
 
 // Stored responses repeat each prompt, and become no job, so their tables may be larger.
 constexpr size_t kMaxResponseFileBytes = size_t{1} << 30;

@@ -8,6 +8,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/files/column_use.h"
 #include "eval/files/gold.h"
 #include "eval/files/limits.h"
 #include "eval/scoring.h"
@@ -51,14 +52,15 @@ struct Settings {
   // The rest are not keys.
   std::vector<std::string> given;  // The keys that were set.
   bool has_chat_template = false;  // The run applies one.
-  // For a table of stored responses, which is no benchmark: the names that identify its header.
-  std::vector<std::string> wanted_columns;
+  ColumnUse use;
+  bool has_responses = false;  // It is a table of stored responses, and becomes no job.
+  std::string response_column;
 
   [[nodiscard]] size_t max_file_bytes() const {
-    return wanted_columns.empty() ? kMaxFileBytes : kMaxResponseFileBytes;
+    return has_responses ? kMaxResponseFileBytes : kMaxFileBytes;
   }
   [[nodiscard]] size_t max_values() const {
-    return wanted_columns.empty() ? kMaxValues : kMaxResponseValues;
+    return has_responses ? kMaxResponseValues : kMaxValues;
   }
 };
 

@@ -19,14 +19,6 @@ Json answer_list_in(const Json& value) {
   return list.is_array() ? list : Json();
 }
 
-// Null unless the cell is text that holds a list. "(1, 2)" is more often a point than a tuple.
-Json list_in_text(const Json& cell) {
-  const auto* text = cell.get_ptr<const std::string*>();
-  if (text == nullptr || (text->starts_with('(') && !text->starts_with("('"))) return nullptr;
-  const auto value = parse_list_literal(*text);
-  return value ? answer_list_in(*value) : Json();
-}
-
 Result<std::vector<std::string>> answers_in_cell(const Json& cell, bool parses_text) {
   if (const Json list = answer_list_in(cell); list.is_array()) return texts_of(list);
   MUSTER_TRY(const std::string text, cell_text(cell));
@@ -80,6 +72,13 @@ Result<std::string> extracted_answer(const std::string& solution, const Settings
 
 }  // namespace
 
+Json list_in_text(const Json& cell) {
+  const auto* text = cell.get_ptr<const std::string*>();
+  if (text == nullptr || (text->starts_with('(') && !text->starts_with("('"))) return nullptr;
+  const auto value = parse_list_literal(*text);
+  return value ? answer_list_in(*value) : Json();
+}
+
 Result<Target> read_target(const Json& cell, const Settings& settings) {
   const auto format = settings.target_format;
   MUSTER_TRY(auto answers, answers_in_cell(cell, format == TargetFormat::kList));
@@ -118,9 +117,7 @@ Status check_lists_in_text(const Table& table, const std::vector<const Row*>& ro
     has_number_sequence |= list.size() > 1 && cell.get_ref<const std::string&>().find_first_of(
                                                   "'\"") == std::string::npos;
   }
-  const std::string advice =
-      " is a list written as text; pass --target_format list to accept any of its elements, or "
-      "--target_format text if the model must write the list";
+  const std::string advice = kListInTextAdvice;
   if (lists.count == rows.size() && !has_number_sequence) {
     return bad_file(table.place(*rows.front(), column) + ": this answer, like every other," +
                     advice);

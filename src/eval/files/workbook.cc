@@ -43,9 +43,8 @@ Result<const Sheet*> fitting_sheet(const SheetList& sheets, const HeaderScore& s
   }
   if (closest == nullptr) return bad_file("the workbook has no visible sheet with values");
   if (complete.size() < 2) return complete.empty() ? closest : complete.front();
-  return bad_file("each of the sheets " + quote_sheets(complete) + " could be the table; " +
-                  (settings.wanted_columns.empty() ? "choose one with --sheet"
-                                                   : "save one as a file of its own"));
+  return bad_file("each of the sheets " + quote_sheets(complete) +
+                  " could be the table; choose one with --sheet");
 }
 
 }  // namespace

@@ -66,7 +66,7 @@ Result<TaskScores> score_built_in_task(const AnsweredTask& answered) {
     const Json definition = Json::array({task.config, eval::to_json(task.scoring)});
     scores.result.set_definition_digest(std::string(eval::document_hash(definition).view()));
   }
-  if (task.scoring.metrics.empty()) return scores;
+  if (task.scoring.output == eval::Output::kUnscored) return scores;
   if (task.scoring.output == eval::Output::kGenerate)
     scores.result.set_metrics_edition(wire::kMetricsEdition);
   for (const std::string& name : eval::extracting_filters(task.scoring))

@@ -87,7 +87,7 @@ void fit_program(const eval::Item& item, pb::Grade& grade) {
   grade.set_program(wire::fit_text(grade.program(), std::min(room, wire::kMaxProgramBytes)));
 }
 
-// Empty unless the task is a file whose targets are texts.
+// Empty unless the task is a file of questions that are answered in text.
 std::string questions_digest(const eval::TaskData& task) {
   if (task.scoring.external || task.scoring.output != eval::Output::kGenerate ||
       get_or_null(task.config, "doc_to_target") != "target")
@@ -96,7 +96,9 @@ std::string questions_digest(const eval::TaskData& task) {
   for (size_t i = 0; i < task.items.size(); ++i) {
     if (i > 0 && doc_id_at(task, i - 1) == doc_id_at(task, i)) continue;
     Json document = task.items[i].doc;
-    if (!document.is_object() || document.erase("target") == 0 || document.empty()) return "";
+    if (!document.is_object()) return "";
+    const bool has_target = document.erase("target") > 0;
+    if (has_target == task.scoring.lacks_targets() || document.empty()) return "";
     questions.push_back(eval::document_hash(document));
   }
   return std::string(eval::frozen_digest(questions).view());

@@ -161,6 +161,7 @@ pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   if (wire::needs_long_generation(request)) features.insert(pb::FEATURE_LONG_GENERATION);
   features.insert(request.features().begin(), request.features().end());
   features.erase(pb::FEATURE_MANIFEST_SECTIONS);  // Engines do not read pages.
+  features.erase(pb::FEATURE_NO_TARGETS);
   pin.mutable_features()->Assign(features.begin(), features.end());
   compat::mark_for_release_2(pin);
   return pin;

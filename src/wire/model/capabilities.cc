@@ -31,6 +31,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_PAGES, needs_pages(request), needs);
   for (const int feature : request.features()) {
     require(pb::FEATURE_MANIFEST_SECTIONS, feature == pb::FEATURE_MANIFEST_SECTIONS, needs);
+    require(pb::FEATURE_NO_TARGETS, feature == pb::FEATURE_NO_TARGETS, needs);
   }
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace muster::eval::files {
+
+// What a command wants of a file's columns. A task file cannot set any of it, because it decides
+// what leaves the user's machine.
+struct ColumnUse {
+  std::vector<std::string> named{};  // These must exist, and are kept with the items.
+  bool keeps_all = false;            // So is every column without a meaning.
+  // The file may lack targets although an unused column could be a misnamed one.
+  bool needs_no_targets = false;
+};
+
+}  // namespace muster::eval::files

@@ -1,0 +1,204 @@
+#include "eval/files/responses.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "eval/files/choices.h"
+#include "eval/files/conversation.h"
+#include "eval/files/documents.h"
+#include "eval/files/gold.h"
+#include "eval/files/layout.h"
+#include "eval/files/messages.h"
+#include "eval/files/own_columns.h"
+#include "eval/files/targets.h"
+#include "eval/text.h"
+
+namespace muster::eval::files {
+namespace {
+
+Result<std::string> response_in_cell(const Json& cell) {
+  if (!cell.is_array()) return cell_text(cell);
+  if (holds_messages(cell)) return read_reply(cell);
+  if (cell.size() == 1) return response_in_cell(cell.front());
+  return bad_file("expected one response, but found a list of " + std::to_string(cell.size()) +
+                  "; give each its own row");
+}
+
+// Of a conversation, the last message is the question.
+std::string question_in_cell(const Json& cell) {
+  if (holds_messages(cell)) {
+    if (const auto chat = read_conversation(cell))
+      return get_string(chat->messages.back(), "content").value_or("");
+  }
+  if (cell.is_structured()) return cell.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return cell_text(cell).value_or("");
+}
+
+bool has_quoted_list(std::string_view text) {
+  for (size_t at = text.find('['); at != std::string_view::npos; at = text.find('[', at)) {
+    at = text.find_first_not_of(" \t\n", at + 1);
+    if (at != std::string_view::npos && (text[at] == '\'' || text[at] == '"')) return true;
+  }
+  return false;
+}
+
+bool may_be_index(const Question& question) {
+  return question.answer.find_first_not_of("0123456789.") == std::string::npos ||
+         question.answer.ends_with(",0") || question.answer.ends_with(",00");
+}
+
+// The rules know an option by its letter or its text, but would take a text such as "C" for a
+// letter.
+std::string target_of_choice(const Question& question, int64_t index, GoldFormat format) {
+  constexpr int64_t kLetters = 26;
+  const bool is_plain_text =
+      format == GoldFormat::kText && (question.answer.size() > 1 || may_be_index(question));
+  if (is_plain_text || index >= kLetters) return question.choices[static_cast<size_t>(index)];
+  return {static_cast<char>('A' + index)};
+}
+
+class ResponseTableReader {
+ public:
+  ResponseTableReader(const Table& table, const Settings& settings, Layout layout)
+      : table_(table), settings_(settings), layout_(std::move(layout)) {}
+
+  Result<ResponseTable> read() && {
+    RowCount skipped;
+    rows_ = item_rows(layout_, table_, skipped);
+    for (const Row* row : rows_) MUSTER_TRY_STATUS(add_row(*row));
+    MUSTER_TRY_STATUS(add_choices());
+    table_.report(skipped, "skipped a row that has only an index", out_.notes);
+    const std::string warning = std::string("warning: the answer") + kListInTextAdvice;
+    table_.report(alternatives_, warning + "; any element is accepted here", out_.notes);
+    table_.report(literal_lists_, warning + "; it counts as one answer here", out_.notes);
+    if (!is_self_evident()) out_.notes.push_back(gold_note_ + describe(layout_, table_));
+    MUSTER_TRY(out_.columns,
+               read_own_columns(table_, rows_, layout_, settings_.use.keeps_all, out_.notes));
+    return std::move(out_);
+  }
+
+ private:
+  [[nodiscard]] bool is_self_evident() const {
+    return gold_note_.empty() && std::ranges::all_of(table_.columns(), [](const std::string& name) {
+             const std::string key = column_key(name);
+             return key == "response" || key == "target" || key == "question" || key == "choices";
+           });
+  }
+
+  Status add_row(const Row& row) {
+    ResponseRow& added = out_.rows.emplace_back(ResponseRow{.number = row.number});
+    auto response = response_in_cell(row.at(*layout_.response));
+    if (!response) return fail(response.error().in(table_.place(row, *layout_.response)));
+    added.response = *std::move(response);
+    for (const Layout::Part& part : layout_.prompt) {
+      added.problem.question += part.text;
+      if (part.column) added.problem.question += question_in_cell(row.at(*part.column));
+    }
+    if (!layout_.has_answer) return {};
+    auto target = target_of(row, added.response);
+    if (!target) return fail(target.error().in(table_.place(row, layout_.answer)));
+    added.problem.targets = std::move(target->accepted);
+    return {};
+  }
+
+  // lm-eval and pandas write alternatives as "['a', 'b']". The same text is the answer itself where
+  // the model writes a list too, and "[1, 2]" is more often an interval than two answers.
+  Result<Target> target_of(const Row& row, const std::string& response) {
+    MUSTER_TRY(Json cell, answer_in(layout_, settings_, row));
+    if (cell.is_string()) cell = strip(cell.get<std::string>());
+    if (Json list = settings_.target_format ? Json() : list_in_text(cell); list.is_array()) {
+      const bool has_alternatives = has_quoted_list(cell.get<std::string>()) &&
+                                    !has_quoted_list(response) && texts_of(list).has_value();
+      (has_alternatives ? alternatives_ : literal_lists_).add(row.number);
+      if (has_alternatives) cell = std::move(list);
+    }
+    const auto is_empty = [](const Json& one) {
+      return cell_text(one).map(is_blank).value_or(false);
+    };
+    if (cell.is_array()) std::erase_if(cell.get_ref<Json::array_t&>(), is_empty);
+    if (cell.empty() || is_empty(cell)) return bad_file("the target is empty");
+    return read_target(cell, settings_);
+  }
+
+  // No model is asked here, so a list may also have an empty choice, or only one.
+  [[nodiscard]] Result<Question> choices_of(const Row& row) const {
+    if (std::ranges::all_of(layout_.choices, [&](size_t column) { return row.at(column).empty(); }))
+      return Question();
+    auto question = read_choices(table_, row, layout_.choices, settings_);
+    if (question || layout_.choices.size() > 1) return question;
+    const Json& cell = row.at(layout_.choices.front());
+    const Json list = cell.is_array() ? cell : list_in_text(cell);
+    auto texts = texts_of(list);
+    if (!list.is_array() || !texts) return question;
+    return Question{.choices = *std::move(texts)};
+  }
+
+  // Columns such as "a" and "b" may hold something else than choices.
+  Status drop_guessed_choices(const Error& error) {
+    if (!settings_.choice_columns.empty() || settings_.gold_format ||
+        layout_.choices.front() == table_.find_column("choices"))
+      return fail(error);
+    out_.notes.push_back("warning: the choices are not used: " + error.message);
+    for (ResponseRow& row : out_.rows) row.problem.choices.clear();
+    layout_.choices.clear();
+    return {};
+  }
+
+  Status add_choices() {
+    std::vector<Question> questions;
+    std::vector<size_t> positions;
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      auto question = choices_of(*rows_[i]);
+      if (!question) return drop_guessed_choices(question.error());
+      for (std::string& choice : question->choices) choice = strip(choice);
+      answers::Problem& problem = out_.rows[i].problem;
+      problem.choices = question->choices;
+      if (problem.choices.empty() || problem.targets.size() != 1) continue;
+      question->answer = problem.targets.front();
+      questions.push_back(*std::move(question));
+      positions.push_back(i);
+    }
+    return questions.empty() ? Status() : resolve_targets(questions, positions);
+  }
+
+  Status resolve_targets(const std::vector<Question>& questions,
+                         const std::vector<size_t>& positions) {
+    const auto place = [&](size_t i) { return table_.place(*rows_[positions[i]], layout_.answer); };
+    const auto fits = [&](GoldFormat format) {
+      return resolve_golds(questions, {.format = format, .place = place}).has_value();
+    };
+    const auto golds = resolve_golds(questions, {.format = settings_.gold_format, .place = place});
+    if (!golds) {
+      // The rules read other targets themselves, such as "A, C".
+      if (!settings_.gold_format && std::ranges::none_of(questions, may_be_index)) return {};
+      const bool is_ambiguous = fits(GoldFormat::kIndex0) || fits(GoldFormat::kIndex1);
+      return is_ambiguous ? fail(golds.error()) : drop_guessed_choices(golds.error());
+    }
+    for (size_t i = 0; i < questions.size(); ++i) {
+      out_.rows[positions[i]].problem.targets = {
+          target_of_choice(questions[i], golds->indexes[i], golds->format)};
+    }
+    if (golds->format != GoldFormat::kLetter)
+      gold_note_ = "the answers are " + describe(golds->format) + "; ";
+    return {};
+  }
+
+  const Table& table_;
+  const Settings& settings_;
+  Layout layout_;
+  std::vector<const Row*> rows_;
+  RowCount alternatives_, literal_lists_;
+  std::string gold_note_;
+  ResponseTable out_;
+};
+
+}  // namespace
+
+Result<ResponseTable> read_response_table(const Table& table, const Settings& settings) {
+  MUSTER_TRY(Layout layout, find_response_layout(table, settings));
+  return ResponseTableReader(table, settings, std::move(layout)).read();
+}
+
+}  // namespace muster::eval::files

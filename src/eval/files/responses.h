@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/answers/reading.h"
+#include "eval/files/settings.h"
+#include "eval/files/table.h"
+
+// Reads a benchmark file that also has a model's responses (docs/reference/answers.md).
+namespace muster::eval::files {
+
+struct ResponseRow {
+  size_t number = 0;           // As in Row.
+  answers::Problem problem{};  // An answer that is the index of a choice becomes its letter.
+  std::string response{};
+};
+
+struct ResponseTable {
+  std::vector<ResponseRow> rows;
+  std::vector<Json> columns;       // As read_own_columns() gives them.
+  std::vector<std::string> notes;  // How the table was read, beyond Table::notes.
+};
+
+// The prompt is optional, and so are each row's choices.
+// kDataLoss names a missing column, or the first bad cell.
+Result<ResponseTable> read_response_table(const Table& table, const Settings& settings);
+
+}  // namespace muster::eval::files
