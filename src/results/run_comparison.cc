@@ -13,6 +13,7 @@
 #include "wire/pages/run_items.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
+#include "wire/results/gradings.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
@@ -98,16 +99,17 @@ Status check_same_scorer(const pb::TaskResult& a, const pb::TaskResult& b,
   }
   const std::string scorer_a = wire::split_metric_name(of_a->name()).filter,
                     scorer_b = wire::split_metric_name(of_b->name()).filter;
-  const uint32_t rules_a = of_a->traits().rules_edition(), rules_b = of_b->traits().rules_edition();
-  if (scorer_a == scorer_b && rules_a == rules_b) return {};
-  if (scorer_a == scorer_b) {
-    return fail(
-        Code::kFailed,
-        std::string("run ") + (rules_a < rules_b ? "A" : "B") +
-            " was scored by earlier rules; repeat its command to score the stored answers again");
+  if (scorer_a != scorer_b) {
+    return fail(Code::kFailed, "run A used the scorer " + scorer_a + " and run B used " + scorer_b +
+                                   "; repeat one command with the other's --scorer");
   }
-  return fail(Code::kFailed, "run A used the scorer " + scorer_a + " and run B used " + scorer_b +
-                                 "; repeat one command with the other's --scorer");
+  if (!wire::is_same_grading(a, b)) {
+    return fail(Code::kFailed, "the runs were graded by different versions of " + scorer_a +
+                                   "; repeat the older command to score its stored answers again");
+  }
+  if (wire::count_of(pb::MISS_NOT_GRADED, a) + wire::count_of(pb::MISS_NOT_GRADED, b) == 0)
+    return {};
+  return fail(Code::kFailed, scorer_a + " has left some answers ungraded");
 }
 
 // B's main metric if it is `name` with another filter, as when one run of a file has a `pattern`.
@@ -119,6 +121,10 @@ std::string main_with_other_filter(const pb::TaskResult& b, const std::string& n
     return wire::split_metric_name(without_average(metric)).metric;
   };
   return measure(main->name()) == measure(name) ? main->name() : "";
+}
+
+bool has_no_targets(const pb::TaskResult& task) {
+  return !task.questions_digest().empty() && task.questions_digest() == task.documents_digest();
 }
 
 bool has_same_questions(const pb::TaskResult& a, const pb::TaskResult& b) {
@@ -155,6 +161,7 @@ class RunComparer {
     }
     if (!out.same_items && !begin_alike(a, b)) return out;
     out.common = std::min(out.items_a, out.items_b);
+    out.lacks_targets = has_no_targets(a.result) || has_no_targets(b.result);
     out.prompts_differ = out.same_items && a.result.repeats() == b.result.repeats()
                              ? !same_prompts
                              : a.result.num_fewshot() != b.result.num_fewshot();
@@ -237,7 +244,7 @@ class RunComparer {
     const bool in_a = wire::leading_metric(a, sources_.lead) != wire::main_metric(a),
                in_b = wire::leading_metric(b, sources_.lead) != wire::main_metric(b);
     if (!in_a && !in_b) return "";
-    if (in_a == in_b || wire::main_metric(a) == nullptr) return wire::kScorerMetric;
+    if (in_a == in_b || out.lacks_targets) return wire::kScorerMetric;
     add_sentence(std::string("Only run ") + (in_a ? "A" : "B") +
                      " has muster_acc, so this is lm-eval's metric.",
                  out.settings_difference);
@@ -272,7 +279,7 @@ class RunComparer {
     // The marks of release 1 are always those of a proportion.
     if (name.empty() && task.output_type().empty()) return values_of(side.marks.marks(), count);
     if (wire::is_unscored(task)) return fail(Code::kFailed, "the pool computed no metrics");
-    if (name.empty() && !task.questions_digest().empty())
+    if (has_no_targets(task) && !name.starts_with(wire::kScorerMetric))
       return fail(Code::kFailed, "the questions have no targets");
     const pb::Metric* metric = counterpart_in(task, name);
     if (metric == nullptr) {
@@ -437,6 +444,11 @@ std::string sentence_of(const TaskComparison& comparison) {
     return in_thousands(count) + (comparison.has_samples ? " document" : " item") +
            (count == 1 ? "" : "s");
   };
+  if (comparison.changed_texts) {
+    return "The answers differ on " + in_thousands(*comparison.changed_texts) + " of " +
+           counted(comparison.common) + ". There are no scores to compare: " + comparison.obstacle +
+           ".";
+  }
   if (comparison.common > 0 && !comparison.result) {
     return "The " + counted(comparison.common) +
            " that both answered cannot be compared: " + comparison.obstacle + ".";

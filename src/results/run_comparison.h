@@ -46,6 +46,9 @@ struct TaskComparison {
   std::vector<double> values_a, values_b;  // Of a task with a result: one per common document.
   // B's main metric, if that was compared because B has `metric` only with another filter.
   std::string metric_of_b;
+  bool lacks_targets = false;  // The runs have common questions, which one asked without targets.
+  // The documents whose answers differ. A caller that has read the texts sets it for sentence_of().
+  std::optional<int64_t> changed_texts;
 };
 
 struct CompareSources {

@@ -273,6 +273,7 @@ Json Summary::json() const {
       if (!score->task.misses().empty()) entry["misses"] = wire::misses_json(score->task);
     }
     if (rows_[i].run.has_partial()) row["incomplete"] = incomplete_json(rows_[i].run.partial());
+    if (!rows_[i].grouped.is_null()) row["group_by"] = rows_[i].grouped;
     out["models"].push_back(std::move(row));
   }
   return out;

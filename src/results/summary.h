@@ -18,6 +18,7 @@ struct SummaryRow {
   std::string reason;        // Why it has no scores.
   std::string results_file;  // Empty: none was written.
   pb::JobRow run;            // Empty: no job was accepted.
+  Json grouped{};            // The results file's `muster.group_by`, or null.
 };
 
 // The main scores of several runs, with a row per model and a column per task or group, followed
@@ -28,6 +29,7 @@ class Summary {
  public:
   explicit Summary(std::vector<SummaryRow> rows);
 
+  [[nodiscard]] const std::vector<SummaryRow>& rows() const { return rows_; }
   // The cells for a terminal, beginning with the header. Beyond 256 columns, the table has a column
   // per model instead.
   [[nodiscard]] std::vector<std::vector<std::string>> table() const;

@@ -1,6 +1,7 @@
 // Which of two runs is better, by the items that both answered.
 #include <algorithm>
 #include <cstdio>
+#include <functional>
 #include <optional>
 #include <set>
 
@@ -8,11 +9,16 @@
 #include "cli/commands/command.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
+#include "cli/flags/verdict_flags.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
+#include "cli/output/answer_pair_text.h"
+#include "client/ended_run.h"
+#include "client/gradings.h"
 #include "client/job_pages.h"
 #include "client/pool_client.h"
+#include "results/answer_pairs.h"
 #include "results/item_scores.h"
 #include "results/results_file.h"
 #include "results/run_comparison.h"
@@ -28,8 +34,17 @@ using results::TaskComparison;
 
 struct CompareOptions {
   ServerAddress server;
-  std::string a, b, task, metric;
+  std::string a, b, task, metric, grading, show;
+  std::optional<wire::Lead> verdict;
   bool json = false;
+
+  // Programs that read plain --json expect lm-eval's metric and the job's own muster_acc.
+  [[nodiscard]] bool is_plain_json() const {
+    return json && !verdict && grading.empty() && show.empty();
+  }
+  [[nodiscard]] wire::Lead lead() const {
+    return verdict.value_or(is_plain_json() ? wire::Lead::kLmEval : wire::Lead::kScorer);
+  }
 };
 
 std::string name_of(const RunItems& run) {
@@ -96,12 +111,12 @@ Result<RunItems> fetch(client::PoolClient& pool, const ComparedSide& side, const
 
 // `failure` receives the first error of the server, which compare_runs() would only describe.
 results::CompareSources pool_sources(client::PoolClient& pool, const std::string& metric,
-                                     Status& failure) {
+                                     wire::Lead lead, Status& failure) {
   return {.metric = metric,
           .values =
               [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
                 const auto read = [&](uint32_t item) {
-                  return pool.answers(run.row.job(), run.row.run(), task.task(), item);
+                  return client::graded_answers(pool, run.row, task, item);
                 };
                 auto values = results::read_document_values(read, task, index, count);
                 if (!values && failure) failure = fail(values.error());
@@ -114,7 +129,8 @@ results::CompareSources pool_sources(client::PoolClient& pool, const std::string
                 data->items = data->items.slice(0, count);
                 return std::string(results::first_documents_digest(task, data->items).view());
               },
-          .with_groups = true};
+          .with_groups = true,
+          .lead = lead};
 }
 
 bool has_metric(const RunItems& run, const std::string& metric) {
@@ -154,6 +170,7 @@ Json result_json(const TaskComparison& one) {
   json["prompts_differ"] = one.prompts_differ;
   json["settings_difference"] = one.settings_difference;
   json["reported"] = one.reported;
+  if (one.changed_texts) json["changed_texts"] = *one.changed_texts;
   if (!one.result) return json;
   json["by_loglikelihood"] = one.by_loglikelihood;
   const eval::Comparison& result = *one.result;
@@ -205,55 +222,157 @@ void print_result(const TaskComparison& one, bool are_many, const char* label = 
               one.prompts_differ ? "; the runs have the same documents but different prompts" : "");
 }
 
+bool is_listed(const std::string& show, const TaskComparison& task,
+               const results::AnswerPair& pair) {
+  if (show == "all" || show == "changed") return show == "all" || pair.has_changed();
+  const bool is_reversed = task.lower_is_better && !task.by_loglikelihood;
+  return (show == "better") != is_reversed ? pair.b.score > pair.a.score
+                                           : pair.b.score < pair.a.score;
+}
+
+// The comparisons by one metric, which are a family of tests of their own.
+struct TestFamily {
+  std::vector<TaskComparison> tasks;
+  bool are_many = false;  // Before --task has selected one.
+};
+
+bool is_compared(const TaskComparison& one) { return one.result || one.changed_texts; }
+
+// Compares two runs and prints the outcome.
+class ComparisonReport {
+ public:
+  ComparisonReport(client::PoolClient& pool, const CompareOptions& options, const RunItems& a,
+                   const RunItems& b)
+      : pool_(pool), options_(options), a_(a), b_(b) {}
+
+  Status print() {
+    MUSTER_TRY(leading_, compare_by(options_.metric, options_.lead()));
+    // A group has no muster_acc if one of its tasks has none.
+    if (leading_.tasks.empty()) {
+      MUSTER_TRY(leading_, compare_by(options_.metric, wire::Lead::kLmEval));
+    }
+    if (leading_.tasks.empty()) return fail(no_common_task());
+    for (TaskComparison& one : leading_.tasks) MUSTER_TRY_STATUS(count_changed_texts(one));
+    if (options_.metric.empty() && has_metric(a_, wire::kScorerMetric) &&
+        has_metric(b_, wire::kScorerMetric)) {
+      MUSTER_TRY(other_, compare_by(options_.json ? wire::kScorerMetric : "", wire::Lead::kLmEval));
+    }
+    MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
+    if (std::ranges::any_of(leading_.tasks, is_compared) ||
+        std::ranges::any_of(other_.tasks, is_compared))
+      return {};
+    std::fflush(stdout);
+    return fail(Code::kFailed, "nothing was compared; run both models on the same items");
+  }
+
+ private:
+  using TakePair = std::function<void(const results::AnswerPair&)>;
+
+  Result<TestFamily> compare_by(const std::string& metric, wire::Lead lead) {
+    Status failure;
+    TestFamily family{results::compare_runs(a_, b_, pool_sources(pool_, metric, lead, failure))};
+    MUSTER_TRY_STATUS(failure);
+    family.are_many = family.tasks.size() > 1;
+    std::erase_if(family.tasks, [&](const TaskComparison& one) {
+      return !options_.task.empty() && one.task != options_.task;
+    });
+    return family;
+  }
+
+  [[nodiscard]] Error no_common_task() const {
+    const std::string what =
+        options_.task.empty() ? "have no task in common" : "did not both run " + options_.task;
+    return {Code::kFailed,
+            "runs " + name_of(a_) + " and " + name_of(b_) + " " + what +
+                (options_.metric.empty() ? "" : " with the metric " + options_.metric)};
+  }
+
+  Result<results::AnswerSource> answers_of(const RunItems& run, const std::string& name) {
+    MUSTER_TRY(const auto ended, client::EndedRun::open(pool_, run.row));
+    const auto result = std::ranges::find(ended.tasks(), name, &pb::TaskResult::task);
+    MUSTER_TRY(eval::TaskData task, client::read_run_task(pool_, run.row, *result));
+    return results::AnswerSource{std::move(task), ended.answers(name)};
+  }
+
+  Status read_pairs(const TaskComparison& one, const std::string& show, const TakePair& take) {
+    if (show.empty() || one.common == 0) return {};
+    if (one.is_group) {
+      return options_.task.empty()
+                 ? Status()
+                 : fail(Code::kInvalidArgument,
+                        "--show lists no group; name one of its tasks with --task");
+    }
+    MUSTER_TRY(auto of_a, answers_of(a_, one.task));
+    MUSTER_TRY(auto of_b, answers_of(b_, one.task));
+    return results::read_answer_pairs(one, std::move(of_a), std::move(of_b),
+                                      [&](const results::AnswerPair& pair) {
+                                        if (is_listed(show, one, pair)) take(pair);
+                                      });
+  }
+
+  Status count_changed_texts(TaskComparison& one) {
+    if (one.result || !one.lacks_targets) return {};
+    one.changed_texts = 0;
+    return read_pairs(one, "changed", [&](const results::AnswerPair&) { ++*one.changed_texts; });
+  }
+
+  Status print_json() {
+    Json out{{"a", side_json(a_)}, {"b", side_json(b_)}};
+    for (const TaskComparison& one : leading_.tasks) {
+      Json task = result_json(one);
+      if (!options_.show.empty()) task["answers"] = Json::array();
+      MUSTER_TRY_STATUS(read_pairs(one, options_.show, [&](const results::AnswerPair& pair) {
+        task["answers"].push_back(results::answer_pair_json(pair));
+      }));
+      out["tasks"].push_back(std::move(task));
+    }
+    for (const TaskComparison& one : other_.tasks)
+      out[wire::kScorerMetric].push_back(result_json(one));
+    std::printf("%s\n", out.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
+    return {};
+  }
+
+  Status print_text() {
+    print_side("A", a_);
+    print_side("B", b_);
+    std::set<std::string> tested;
+    for (const TaskComparison& one : leading_.tasks) {
+      print_result(one, leading_.are_many);
+      if (one.result) tested.insert(one.task);
+      if (one.changed_texts > 0 && options_.show.empty())
+        std::printf("  Add --show changed to read them side by side.\n");
+      MUSTER_TRY_STATUS(read_pairs(one, options_.show, [&](const results::AnswerPair& pair) {
+        std::printf("\n%s", answer_pair_paragraph(one, pair).c_str());
+      }));
+    }
+    for (const TaskComparison& one : other_.tasks) {
+      if (one.result && !tested.contains(one.task))
+        print_result(one, other_.are_many, " by lm-eval's metric");
+    }
+    return {};
+  }
+
+  client::PoolClient& pool_;
+  const CompareOptions& options_;
+  const RunItems &a_, &b_;
+  // `other_` is by muster_acc for JSON. For text it is by lm-eval's metric, and fills gaps.
+  TestFamily leading_, other_;
+};
+
 Status compare(const CompareOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
   MUSTER_TRY(const ComparedSide side_a, find_side(pool, options.a));
   MUSTER_TRY(const ComparedSide side_b, find_side(pool, options.b));
   const RunPair pair = best_pair(side_a.candidates, side_b.candidates, options.task);
-  MUSTER_TRY(const RunItems a, fetch(pool, side_a, *pair.a));
-  MUSTER_TRY(const RunItems b, fetch(pool, side_b, *pair.b));
+  MUSTER_TRY(RunItems a, fetch(pool, side_a, *pair.a));
+  MUSTER_TRY(RunItems b, fetch(pool, side_b, *pair.b));
+  if (!options.is_plain_json()) {
+    MUSTER_TRY_STATUS(client::show_grading(pool, a.row, options.grading));
+    MUSTER_TRY_STATUS(client::show_grading(pool, b.row, options.grading));
+  }
   MUSTER_TRY_STATUS(check_metric(a, options.metric));
-  Status failure;
-  auto all = results::compare_runs(a, b, pool_sources(pool, options.metric, failure));
-  // Each metric is a family of tests of its own.
-  std::vector<TaskComparison> by_scorer;
-  if (options.metric.empty() && has_metric(a, wire::kScorerMetric) &&
-      has_metric(b, wire::kScorerMetric))
-    by_scorer = results::compare_runs(a, b, pool_sources(pool, wire::kScorerMetric, failure));
-  MUSTER_TRY_STATUS(failure);
-  const bool are_many = all.size() > 1, are_many_by_scorer = by_scorer.size() > 1;
-  const auto is_other_task = [&](const TaskComparison& one) {
-    return !options.task.empty() && one.task != options.task;
-  };
-  std::erase_if(all, is_other_task);
-  std::erase_if(by_scorer, is_other_task);
-  if (all.empty()) {
-    const std::string task =
-        options.task.empty() ? "have no task" : "did not both run " + options.task;
-    return fail(Code::kFailed,
-                "runs " + name_of(a) + " and " + name_of(b) + " " + task +
-                    (options.task.empty() ? " in common" : "") +
-                    (options.metric.empty() ? "" : " with the metric " + options.metric));
-  }
-  if (options.json) {
-    Json tasks = Json::array();
-    for (const TaskComparison& one : all) tasks.push_back(result_json(one));
-    Json out{{"a", side_json(a)}, {"b", side_json(b)}, {"tasks", std::move(tasks)}};
-    for (const TaskComparison& one : by_scorer)
-      out[wire::kScorerMetric].push_back(result_json(one));
-    std::printf("%s\n", out.dump(-1, ' ', true).c_str());
-  } else {
-    print_side("A", a);
-    print_side("B", b);
-    for (const TaskComparison& one : all) print_result(one, are_many);
-    for (const TaskComparison& one : by_scorer)
-      print_result(one, are_many_by_scorer, " by muster_acc");
-  }
-  if (std::ranges::any_of(all, [](const TaskComparison& one) { return one.result.has_value(); }))
-    return {};
-  std::fflush(stdout);
-  return fail(Code::kFailed, "nothing was compared; run both models on the same items");
+  return ComparisonReport(pool, options, a, b).print();
 }
 
 }  // namespace
@@ -275,12 +394,24 @@ void add_compare_command(CLI::App& app, Commands& commands) {
       ->check(line_of_text(kMostNameBytes));
   command
       ->add_option("--metric", options->metric,
-                   "Compare by this metric instead of each task's main one, such as acc, "
+                   "Compare by this metric instead of each task's leading one, such as acc, "
                    "muster_acc or exact_match,flexible-extract")
       ->check(line_of_text(2 * kMostNameBytes));
+  add_verdict_flag(*command, options->verdict)->excludes("--metric");
+  command
+      ->add_option("--grading", options->grading,
+                   "Compare by this kept grading of both runs: a scorer's name, or default")
+      ->type_name("NAME");
+  command
+      ->add_option("--show", options->show,
+                   "List these answers side by side: changed, better or worse in run B, or all")
+      ->type_name("WHICH")
+      ->check(CLI::IsMember({"changed", "better", "worse", "all"}));
   command->add_flag("--json", options->json, "Print JSON instead of text");
   add_run_source_flags(*command, options->server);
-  command->footer("Example:\n  muster compare 3fa9c2d1 8ca2d714.2 --task tinyMMLU");
+  command->footer(
+      "Examples:\n  muster compare --local first second --show changed\n  muster compare 3fa9c2d1 "
+      "8ca2d714.2 --task tinyMMLU");
   commands["compare"] = [options] { return compare(*options); };
 }
 

@@ -183,6 +183,8 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
   add_data_dir_flag(*command, options->data);
   add_model_flags(*command, options->lm_eval);
   add_prompt_flags(*command, options->lm_eval.chat);
+  command->add_flag("--predict_only", options->benchmark.use.needs_no_targets,
+                    "Accept a file without targets");
   add_benchmark_flags(*command, options->benchmark);
   command->footer(
       "The lines are the input of 'muster-engine score' and 'muster-engine generate'.\n"

@@ -9,6 +9,7 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
+#include "cli/flags/verdict_flags.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
@@ -115,6 +116,8 @@ void add_results_command(CLI::App& app, Commands& commands) {
   command->add_flag("--json", options->output.json,
                     "Print JSON lines, as 'muster run --json' does, instead of the table");
   add_scorer_flag(*command, options->answer_scorer);
+  add_group_by_flag(*command, options->output.group_by);
+  add_verdict_flag(*command, options->output.lead);
   auto* score = command->add_flag(
       "--score_locally", options->score_locally,
       "Compute the metrics of a job whose tasks this machine's lm-eval has built");

@@ -7,6 +7,7 @@
 
 #include "cli/flags/job_flags.h"
 #include "cli/flags/scorer_flag.h"
+#include "cli/flags/verdict_flags.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/run_sweep.h"
@@ -18,6 +19,7 @@ namespace {
 
 struct RunCommandOptions : RunFlags {
   bool json = false, detach = false;
+  wire::Lead lead = wire::Lead::kScorer;
   SlurmRunFlags slurm;
 };
 
@@ -25,6 +27,8 @@ JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
   return {.json = options.json,
           .output_path = options.lm_eval.output_path,
           .log_samples = options.lm_eval.log_samples,
+          .group_by = options.group_by,
+          .lead = options.lead,
           .is_local = runs_locally(),
           .scorer = plan.chat.local,
           .grading = plan.grading.scorer ? host::Grading() : plan.grading};
@@ -79,6 +83,8 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
           "Print JSON lines of the types accepted, progress, done and summary instead of the table")
       ->group("Output");
   add_scorer_flag(*command, options->scorer)->group("Model and tasks");
+  add_group_by_flag(*command, options->group_by)->group("Output");
+  add_verdict_flag(*command, options->lead)->group("Output");
   add_benchmark_flags(*command, options->benchmark);
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);

@@ -11,18 +11,18 @@ namespace {
 
 constexpr const char* kBenchmarkGroup = "Benchmark files";
 
-CLI::Option* add_text_setting(CLI::App& command, BenchmarkFlags& flags, const std::string& key,
+CLI::Option* add_text_setting(CLI::App& command, Json& settings, const std::string& key,
                               const char* type, const char* help) {
-  const auto store = [&flags, key](const std::string& value) { flags.settings[key] = value; };
+  const auto store = [&settings, key](const std::string& value) { settings[key] = value; };
   return command.add_option_function<std::string>("--" + key, store, help)
       ->type_name(type)
       ->group(kBenchmarkGroup);
 }
 
-void add_columns_setting(CLI::App& command, BenchmarkFlags& flags, const std::string& key,
+void add_columns_setting(CLI::App& command, Json& settings, const std::string& key,
                          const char* help) {
-  const auto store = [&flags, key](const std::vector<std::string>& names) {
-    flags.settings[key] = names;
+  const auto store = [&settings, key](const std::vector<std::string>& names) {
+    settings[key] = names;
   };
   command.add_option_function<std::vector<std::string>>("--" + key, store, help)
       ->type_name("COLUMN")
@@ -42,47 +42,70 @@ std::string with_line_breaks(const std::string& text) {
   return result;
 }
 
-}  // namespace
-
-void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
-  add_text_setting(command, flags, "task_type", "TYPE",
+void add_table_flags(CLI::App& command, Json& settings) {
+  add_text_setting(command, settings, "task_type", "TYPE",
                    "What the file measures, if its columns leave that open: multiple_choice, "
                    "exact_match or perplexity")
       ->check(CLI::IsMember({"multiple_choice", "exact_match", "perplexity"}));
-  add_text_setting(command, flags, "prompt", "TEXT",
+  add_text_setting(command, settings, "prompt", "TEXT",
                    "The prompt, with {column} placeholders and \\n for a line break")
       ->transform(with_line_breaks);
-  add_text_setting(command, flags, "system_column", "COLUMN",
-                   "The column with each row's system message, or '' for none");
-  add_text_setting(command, flags, "sheet", "NAME", "The sheet of a workbook");
+  add_text_setting(command, settings, "sheet", "NAME", "The sheet of a workbook");
   add_columns_setting(
-      command, flags, "columns",
+      command, settings, "columns",
       "The column names of a CSV file without a header, such as question,A,B,C,D,answer");
-  add_columns_setting(command, flags, "choice_columns",
+  add_columns_setting(command, settings, "choice_columns",
                       "One column with a list of choices, or one column per choice");
-  add_text_setting(command, flags, "choice_separator", "TEXT",
+  add_text_setting(command, settings, "choice_separator", "TEXT",
                    "What separates the choices within one cell")
       ->transform(with_line_breaks);
-  add_text_setting(command, flags, "gold_column", "COLUMN", "The column with the right answer");
-  add_text_setting(command, flags, "gold_format", "FORMAT",
+  add_text_setting(command, settings, "gold_column", "COLUMN", "The column with the right answer");
+  add_text_setting(command, settings, "gold_format", "FORMAT",
                    "How an answer names its choice: index0 (counted from 0), index1 (counted from "
                    "1), letter or text")
       ->check(CLI::IsMember({"index0", "index1", "letter", "text"}));
-  add_text_setting(command, flags, "target_format", "FORMAT",
+  add_text_setting(command, settings, "target_format", "FORMAT",
                    "What an exact-match answer accepts: text (itself), list (any element), number "
                    "(also 70 for 70.0) or pattern (what the task file's pattern finds in it)")
       ->check(CLI::IsMember({"text", "list", "number", "pattern"}));
-  add_text_setting(command, flags, "encoding", "NAME", "The file's encoding, such as windows-1251");
+  add_text_setting(command, settings, "encoding", "NAME",
+                   "The file's encoding, such as windows-1251");
   command
       .add_flag_callback(
-          "--keep_spaces", [&flags] { flags.settings["keep_spaces"] = true; },
+          "--keep_quotes", [&settings] { settings["keep_quotes"] = true; },
+          "Read the double quotes of a CSV or TSV file as ordinary characters")
+      ->group(kBenchmarkGroup);
+}
+
+}  // namespace
+
+void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
+  Json& settings = flags.settings;
+  add_table_flags(command, settings);
+  add_text_setting(command, settings, "system_column", "COLUMN",
+                   "The column with each row's system message, or '' for none");
+  command
+      .add_flag_callback(
+          "--keep_spaces", [&settings] { settings["keep_spaces"] = true; },
           "Keep the spaces around the values of a CSV file")
       ->group(kBenchmarkGroup);
   command
-      .add_flag_callback(
-          "--keep_quotes", [&flags] { flags.settings["keep_quotes"] = true; },
-          "Read the double quotes of a CSV or TSV file as ordinary characters")
+      .add_option(
+          "--keep_columns", flags.use.named,
+          "Send these columns to the pool, for the samples and pages; a local run keeps all")
+      ->type_name("COLUMN")
+      ->delimiter(',')
+      ->allow_extra_args(false)
       ->group(kBenchmarkGroup);
+}
+
+void add_response_flags(CLI::App& command, client::ResponseFormat& format) {
+  command
+      .add_option("--response_column", format.response_column,
+                  "The column with the model's response")
+      ->type_name("COLUMN")
+      ->group(kBenchmarkGroup);
+  add_table_flags(command, format.settings);
 }
 
 Result<TaskWords> split_task_words(const std::vector<std::string>& words,
@@ -90,6 +113,10 @@ Result<TaskWords> split_task_words(const std::vector<std::string>& words,
   TaskWords split;
   for (const std::string& word : words) {
     (client::names_benchmark_file(word) ? split.files : split.built_in).push_back(word);
+  }
+  if (split.files.empty() && !flags.use.named.empty()) {
+    return fail(Code::kInvalidArgument,
+                "--group_by and --keep_columns apply only to a benchmark file; remove the flag");
   }
   if (!split.files.empty() || flags.settings.empty()) return split;
   return fail(Code::kInvalidArgument, "--" + flags.settings.begin().key() +
@@ -107,7 +134,7 @@ eval::TaskOptions task_options_of(const client::RunOptions& run) {
 Result<std::vector<eval::TaskData>> load_benchmarks(const std::vector<std::string>& files,
                                                     const BenchmarkFlags& flags,
                                                     const eval::TaskOptions& options) {
-  MUSTER_TRY(auto benchmarks, client::read_benchmarks(files, flags.settings, options));
+  MUSTER_TRY(auto benchmarks, client::read_benchmarks(files, flags.settings, options, flags.use));
   for (const std::string& note : benchmarks.notes) {
     std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
   }

@@ -7,6 +7,8 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "client/job_request.h"
+#include "client/response_file.h"
+#include "eval/files/column_use.h"
 #include "eval/task_data.h"
 #include "eval/tasks/task.h"
 
@@ -15,10 +17,14 @@ namespace muster::cli {
 
 struct BenchmarkFlags {
   Json settings = Json::object();  // The flags that were given, as keys of a task file.
+  eval::files::ColumnUse use;
 };
 
 // `flags` must outlive `command`.
 void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags);
+
+// Those of them that also apply to a table of responses, and --response_column.
+void add_response_flags(CLI::App& command, client::ResponseFormat& format);
 
 // The words of --tasks, by what they name.
 struct TaskWords {

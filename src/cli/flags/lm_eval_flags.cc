@@ -152,9 +152,13 @@ void add_output_flags(CLI::App& command, LmEvalFlags& flags) {
       ->group(kOutputGroup);
   command
       .add_flag_callback(
-          "-x,--predict_only", [&flags] { flags.log_samples = true; },
-          "The same as --log_samples; the metrics are still computed")
-      ->needs(output_path)
+          "-x,--predict_only",
+          [&flags, output_path] {
+            flags.predict_only = true;
+            flags.log_samples = output_path->count() > 0;
+          },
+          "Accept a file without targets, and with --output_path write the samples. Tasks with "
+          "targets are still scored")
       ->group(kOutputGroup);
 }
 

@@ -22,7 +22,7 @@ struct LmEvalFlags {
   std::string seed;
   std::vector<std::string> gen_kwargs, metadata;
   std::string output_path;
-  bool log_samples = false;
+  bool log_samples = false, predict_only = false;
   // The flags that are not applied, by long name, with their last value.
   std::map<std::string, std::string> others;
   ChatFlags chat;

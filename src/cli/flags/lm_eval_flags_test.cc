@@ -331,7 +331,7 @@ TEST(LmEvalFlags, MistakesAreUsageErrors) {
   }
   EXPECT_EQ(parse({"run"}).notes.error().code, Code::kInvalidArgument);
   EXPECT_THROW(parse_with_model("--mod hf"), CLI::ExtrasError);
-  EXPECT_THROW(parse_with_model("--predict_only"), CLI::RequiresError);
+  EXPECT_THROW(parse_with_model("--log_samples"), CLI::RequiresError);
 }
 
 TEST(LmEvalFlags, SeedsAndGenerationSettingsAreApplied) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/cause.h"
+#include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/local/local_run.h"
 #include "cli/output/result_files.h"
@@ -57,7 +58,7 @@ Status write_run_samples(client::PoolClient& pool, const pb::JobRow& row,
 
 // The results are written before the samples, which can fail, and again with their hashes.
 Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                             const std::vector<pb::ItemScores>& item_scores,
+                             const std::vector<pb::ItemScores>& item_scores, const Json& grouped,
                              const results::TypedNames& names, const JobOutput& output,
                              ProgressView& view) {
   const bool is_scored = has_scores(runs);
@@ -67,6 +68,7 @@ Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::Job
                              }));
   if (!is_scored && !has_samples) return Path();
   Json json = is_scored ? joined_results(pool, runs, names) : Json();
+  if (!grouped.is_null()) json["muster"]["group_by"] = grouped;
   MUSTER_TRY(const auto files,
              ResultFiles::begin(expanded(output.output_path), names.result_name()));
   if (const std::string note =
@@ -127,12 +129,16 @@ Json done_line(const pb::JobRow& row) {
 }
 
 Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                    const results::TypedNames& names, const std::string& example) {
+                    const results::TypedNames& names, const Json& grouped,
+                    const std::string& example) {
   const pb::JobRow joined = joined_run(runs);
   std::vector<std::string> notes = table_notes(joined);
   if (!example.empty()) notes.push_back(example);
-  return {{"results", joined_results(pool, runs, names)},
-          {"table", results_table(joined) + (example.empty() ? "" : example + "\n")},
+  Json json = joined_results(pool, runs, names);
+  if (!grouped.is_null()) json["muster"]["group_by"] = grouped;
+  return {{"results", std::move(json)},
+          {"table", results_table(joined) + (example.empty() ? "" : example + "\n") +
+                        grouped_scores_text(grouped)},
           {"notes", notes}};
 }
 

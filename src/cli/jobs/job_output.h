@@ -12,6 +12,7 @@
 #include "client/pool_client.h"
 #include "client/rescoring.h"
 #include "results/results_file.h"
+#include "wire/results/leading_metric.h"
 
 namespace muster::cli {
 
@@ -20,6 +21,8 @@ struct JobOutput {
   bool json = false;        // JSON lines on stdout instead of the table.
   std::string output_path;  // Empty: no files.
   bool log_samples = false;
+  std::vector<std::string> group_by{};
+  wire::Lead lead = wire::Lead::kScorer;
   bool prints_ids = false;         // For --detach: the ids go to stdout, and no job is followed.
   bool detaches_silently = false;  // The calling program tells its user.
   bool is_local = false;           // Other commands find the jobs with --local.
@@ -29,9 +32,9 @@ struct JobOutput {
 
 // Writes the files that `output` asks for, and returns the path of the results file. A run that is
 // not done has one only if a task was scored; otherwise the path is empty. `item_scores` are those
-// that this machine computed and the pool does not store.
+// that this machine computed and the pool does not store. `grouped` is from read_grouped_scores().
 Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                             const std::vector<pb::ItemScores>& item_scores,
+                             const std::vector<pb::ItemScores>& item_scores, const Json& grouped,
                              const results::TypedNames& names, const JobOutput& output,
                              ProgressView& view);
 
@@ -46,7 +49,8 @@ Json progress_line(const pb::JobRow& row);
 Json done_line(const pb::JobRow& row);
 // The keys `results`, `table` and `notes`. `example` is a further line for the last two, or empty.
 Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                    const results::TypedNames& names, const std::string& example = "");
+                    const results::TypedNames& names, const Json& grouped,
+                    const std::string& example = "");
 void print_json_line(const Json& line);
 
 }  // namespace muster::cli

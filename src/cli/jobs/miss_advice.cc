@@ -10,7 +10,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
-#include "wire/results/item_marks.h"
+#include "wire/results/leading_metric.h"
 
 namespace muster::cli {
 namespace {
@@ -27,7 +27,7 @@ std::string first_disagreement(wire::ItemCursor answers, const pb::TaskResult& t
     const pb::ItemResult& item = **found;
     const bool is_right = wire::is_right(item.grade());
     if (!item.has_grade() || item.responses().empty() || item.responses(0).text().empty() ||
-        is_right == ((item.marks() & wire::item_mark::kRight) != 0))
+        is_right == wire::is_right(item, wire::Lead::kLmEval))
       continue;
     const eval::Response response = wire::to_responses(item.responses()).front();
     const std::string text = eval::split_thinking(response).answer;
@@ -59,6 +59,12 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
 }
 
 std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output) {
+  if (std::ranges::any_of(run.result().tasks(), wire::is_ungraded) && !output.log_samples) {
+    const std::string start = "questions without targets get no score; to export their answers";
+    if (!runs_are_kept()) return start + ", add -o DIR --log_samples";
+    return start + ": muster results " + printable(run.job()) +
+           (output.is_local ? " --local" : "") + " -o answers --log_samples";
+  }
   pb::TaskResult all;
   for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
   const pb::Miss most = *std::ranges::max_element(

@@ -17,6 +17,7 @@
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "results/column_scores.h"
 #include "wire/model/model_label.h"
 #include "wire/task_options.h"
 
@@ -115,10 +116,31 @@ Result<RunPlan> plan_lm_eval_tasks(const RunFlags& flags, std::vector<std::strin
   return plan;
 }
 
+// Only the columns that the user has named leave this machine.
+eval::files::ColumnUse column_use_of(const RunFlags& flags) {
+  std::vector<std::string> named = flags.benchmark.use.named;
+  named.insert(named.end(), flags.group_by.begin(), flags.group_by.end());
+  return {.named = std::move(named),
+          .keeps_all = runs_locally(),
+          .needs_no_targets = flags.lm_eval.predict_only};
+}
+
+Status check_can_group(const std::vector<eval::TaskData>& files,
+                       const std::vector<std::string>& columns) {
+  for (const eval::TaskData& file : files) {
+    for (const std::string& name : columns) {
+      if (const auto column = results::read_column(file.items, name); !column)
+        return fail(column.error().in(file.task));
+    }
+  }
+  return {};
+}
+
 Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>& files,
                            RunPlan plan) {
   const eval::TaskOptions options = task_options_of(plan.run);
   MUSTER_TRY(plan.files, load_benchmarks(files, flags.benchmark, options));
+  MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
   MUSTER_TRY_STATUS(client::check_targets_fit(plan.grading, plan.files));
   if (options.chat.apply_chat_template) {
     MUSTER_TRY_STATUS(
@@ -196,6 +218,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   }
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
+  flags.benchmark.use = column_use_of(flags);
   MUSTER_TRY(TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
   const std::vector<std::string> others = take_lm_eval_words(plan.run, words.built_in);
   std::vector<RunPlan> plans;

@@ -25,7 +25,7 @@ struct RunFlags {
   BenchmarkFlags benchmark;
   ServerAddress server;
   client::ShareOptions share;
-  std::vector<std::string> revisions;
+  std::vector<std::string> revisions, group_by;
   std::string scorer;
   bool share_weights = false;
   bool fill_cache = false;  // The workers are offline, and read this user's Hub cache.

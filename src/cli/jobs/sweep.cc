@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
 #include "cli/local/local_run.h"
@@ -67,7 +68,8 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
          .state = std::string(is_accepted ? wire::to_word(job.row.state()) : "not submitted"),
          .reason = job.error ? printable(job.error->message, 4000) : "",
          .results_file = job.results_file.string(),
-         .run = std::move(run)});
+         .run = std::move(run),
+         .grouped = (deciding - job.part)->grouped});
   }
   return results::Summary(std::move(rows));
 }
@@ -218,7 +220,7 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
 }
 
 void Sweep::show_early_scores(SweepJob& job) {
-  for (const std::string& line : job.early_scores.take(job.row, is_one_model()))
+  for (const std::string& line : job.early_scores.take(job.row, is_one_model(), output_.lead))
     view_.say(is_one_model() ? line : job.model + ": " + line);
 }
 
@@ -293,10 +295,17 @@ Status Sweep::write_model_files(const SweepJob& job) {
     for (pb::ItemScores& scores : std::exchange(part.item_scores, {}))
       item_scores.push_back(std::move(scores));
   }
-  if (output_.output_path.empty()) return {};
-  MUSTER_TRY(const Path file, write_job_files(pool_, runs, item_scores, job.names, output_, view_));
+  Json& grouped = parts.front().grouped;
+  Status status;  // The files are written even if the scores cannot be grouped.
+  if (has_scores(runs)) {
+    status = read_grouped_scores(pool_, runs, item_scores, output_.group_by, output_.lead)
+                 .map([&](const Json& scores) { grouped = scores; });
+  }
+  if (output_.output_path.empty()) return status;
+  MUSTER_TRY(const Path file,
+             write_job_files(pool_, runs, item_scores, grouped, job.names, output_, view_));
   for (SweepJob& part : parts) part.results_file = file;
-  return {};
+  return status;
 }
 
 // Whether another job has taken this one's place. Otherwise the pool's failure remains the error.
@@ -437,14 +446,14 @@ void Sweep::print_model_lines() {
   for (const SweepJob* job : failed) {
     Json line = done_line(job->row);
     if (job == failed.back() && has_scores(runs))
-      line["partial"] = results_fields(pool_, runs, jobs_.front().names);
+      line["partial"] = results_fields(pool_, runs, jobs_.front().names, jobs_.front().grouped);
     print_event(*job, std::move(line));
   }
   if (!failed.empty() || runs.size() < jobs_.size()) return;
   Json line{{"type", "done"}, {"state", "done"}};
   const SweepJob* quoted = job_with_example(jobs_);
-  line.update(
-      results_fields(pool_, runs, jobs_.front().names, quoted != nullptr ? quoted->example : ""));
+  line.update(results_fields(pool_, runs, jobs_.front().names, jobs_.front().grouped,
+                             quoted != nullptr ? quoted->example : ""));
   print_json_line(line);
 }
 
@@ -454,6 +463,7 @@ void Sweep::print_model_results() {
   if (!has_scores(runs)) return;
   std::printf("%s", results_table(joined_run(runs)).c_str());
   if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
+  std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
     const std::string advice = how_to_list_misses(job.row, output_);
@@ -479,11 +489,12 @@ Status Sweep::print_summary() {
     std::printf("%s", summary_text(summary).c_str());
     if (const SweepJob* job = job_with_example(jobs_))
       std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
+    std::printf("%s", grouped_summary_text(summary.rows()).c_str());
     std::fflush(stdout);
     const auto linked =
         std::ranges::find_if(jobs_, [](const SweepJob& job) { return !job.page.empty(); });
     const std::string link =
-        linked == jobs_.end() ? "" : plot_link(linked->page, ended_runs(jobs_));
+        linked == jobs_.end() ? "" : plot_link(linked->page, ended_runs(jobs_), output_.lead);
     if (!link.empty()) view_.say("plot of the scores over the steps: " + link);
   }
   return written;

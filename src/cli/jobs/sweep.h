@@ -33,6 +33,7 @@ struct SweepJob {
   EarlyScores early_scores;
   std::vector<pb::ItemScores> item_scores;  // As in client::ScoredRun.
   std::string example;                      // See quoted_disagreement().
+  Json grouped{};                           // The scores of --group_by, in a model's first job.
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
 

@@ -5,7 +5,7 @@
 
 #include "wire/job_state.h"
 #include "wire/results/group_scores.h"
-#include "wire/results/metric_traits.h"
+#include "wire/results/leading_metric.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
 #include "wire/task_selection.h"
@@ -14,34 +14,36 @@ namespace muster::cli {
 namespace {
 
 // The task has metrics or is incomplete.
-std::string early_score_line(const pb::TaskResult& task) {
+std::string early_score_line(const pb::TaskResult& task, wire::Lead lead) {
   const std::string start =
       (task.provisional() ? "provisional score of " : "score of ") + task.task() + ": ";
-  if (task.has_incomplete()) return start + wire::incomplete_in_words(task);
-  const pb::Metric* main = wire::main_metric(task);
-  return start + wire::to_words(main != nullptr ? *main : task.metrics(0));
+  if (task.has_incomplete()) return start + wire::incomplete_in_words(task, lead);
+  const pb::Metric* leading = wire::leading_metric(task, lead);
+  return start + wire::to_words(leading != nullptr ? *leading : task.metrics(0));
 }
 
-std::vector<std::string> early_score_lines(const pb::JobRow& row, bool has_tasks, bool has_groups) {
+std::vector<std::string> early_score_lines(const pb::JobRow& row, bool has_tasks, bool has_groups,
+                                           wire::Lead lead) {
   const pb::JobResult& scores = wire::scores_of(row);
   const std::vector<std::string> selection = wire::selection_of(row.request());
   const std::set<std::string> named(selection.begin(), selection.end());
   std::vector<std::string> lines;
   for (const pb::TaskResult& task : wire::incomplete_entries(scores))
-    lines.push_back(early_score_line(task));
+    lines.push_back(early_score_line(task, lead));
   for (const pb::TaskResult& task : scores.tasks()) {
     if (!task.metrics().empty() && (has_tasks || named.contains(task.task())))
-      lines.push_back(early_score_line(task));
+      lines.push_back(early_score_line(task, lead));
   }
   for (const pb::TaskResult& group : wire::group_scores(scores)) {
-    if (has_groups || named.contains(group.task())) lines.push_back(early_score_line(group));
+    if (has_groups || named.contains(group.task())) lines.push_back(early_score_line(group, lead));
   }
   return lines;
 }
 
 }  // namespace
 
-std::vector<std::string> EarlyScores::take(const pb::JobRow& row, bool is_one_model) {
+std::vector<std::string> EarlyScores::take(const pb::JobRow& row, bool is_one_model,
+                                           wire::Lead lead) {
   const auto& tasks = wire::scores_of(row).tasks();
   const int total = row.request().tasks_size(), before = std::exchange(scored_tasks_, tasks.size());
   if (tasks.size() == before && !wire::is_over(row.state())) return {};
@@ -49,7 +51,8 @@ std::vector<std::string> EarlyScores::take(const pb::JobRow& row, bool is_one_mo
   const auto has_room = [&] { return std::ssize(shown_) < kMaxScoreLines; };
   std::vector<std::string> lines;
   if (has_room()) {
-    for (std::string& line : early_score_lines(row, is_one_model && !is_large, is_one_model)) {
+    for (std::string& line :
+         early_score_lines(row, is_one_model && !is_large, is_one_model, lead)) {
       if (has_room() && shown_.insert(line).second) lines.push_back(std::move(line));
     }
   }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "wire/pb.h"
+#include "wire/results/leading_metric.h"
 
 namespace muster::cli {
 
@@ -18,7 +19,8 @@ class EarlyScores {
   static constexpr int kMaxScoreLines = 64;
 
   // The lines that earlier calls have not returned. Not yet printable().
-  std::vector<std::string> take(const pb::JobRow& row, bool is_one_model);
+  std::vector<std::string> take(const pb::JobRow& row, bool is_one_model,
+                                wire::Lead lead = wire::Lead::kScorer);
 
  private:
   int scored_tasks_ = 0;

@@ -1,7 +1,6 @@
 #include "cli/output/plot_link.h"
 
 #include "results/step_series.h"
-#include "wire/results/grades.h"
 
 namespace muster::cli {
 namespace {
@@ -16,11 +15,13 @@ std::string model_page_path(const pb::ModelPin& model) {
 }
 
 // As default_series() in site/src/lib/sweep.ts.
-const results::StepSeries& default_series(const std::vector<results::StepSeries>& all) {
+const results::StepSeries& default_series(const std::vector<results::StepSeries>& all,
+                                          wire::Lead lead) {
   const std::string& task = all.front().points.begin()->second.score.task.task();
   for (const results::StepSeries& series : all) {
     const results::MainScore& score = series.points.begin()->second.score;
-    if (score.task.task() == task && score.metric.name().starts_with(wire::kScorerMetric))
+    const pb::Metric* leading = wire::leading_metric(score.task, lead);
+    if (score.task.task() == task && leading != nullptr && leading->name() == score.metric.name())
       return series;
   }
   return all.front();
@@ -28,12 +29,13 @@ const results::StepSeries& default_series(const std::vector<results::StepSeries>
 
 }  // namespace
 
-std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>& runs) {
+std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>& runs,
+                      wire::Lead lead) {
   const size_t site_bytes = job_page.rfind("/jobs/");
   if (site_bytes == std::string::npos) return "";
   const std::vector<results::StepSeries> all = results::step_series(runs, {});
   if (all.empty()) return "";
-  const results::StepSeries& series = default_series(all);
+  const results::StepSeries& series = default_series(all, lead);
   const pb::JobRow& last = *series.points.rbegin()->second.run;
   return job_page.substr(0, site_bytes) + model_page_path(last.model()) + "?sweep=" + series.id +
          "#steps";

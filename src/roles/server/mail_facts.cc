@@ -8,7 +8,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/group_scores.h"
-#include "wire/results/metric_traits.h"
+#include "wire/results/leading_metric.h"
 #include "wire/results/result_table.h"
 #include "wire/route.h"
 #include "wire/task_selection.h"
@@ -47,7 +47,8 @@ Json results_of(const pb::JobResult& result) {
   const wire::ResultTable table = wire::result_table(result);
   Json scores = Json::array();
   for (const pb::TaskResult& task : wire::outermost_scores(result)) {
-    if (const pb::Metric* main = wire::main_metric(task)) scores.push_back(wire::to_words(*main));
+    if (const pb::Metric* metric = wire::leading_metric(task))
+      scores.push_back(wire::to_words(*metric));
   }
   return {{"table", table.rows}, {"classes", table.legend}, {"scores", std::move(scores)}};
 }

@@ -139,15 +139,15 @@ std::string to_words(const pb::Metric& metric) {
   return metric_label(name.metric) + filter + " " + fixed4(metric.value());
 }
 
-std::string incomplete_in_words(const pb::TaskResult& task) {
-  for (const pb::Metric& metric : task.incomplete().metrics()) {
-    const pb::MetricRange* range = find_range(task.incomplete(), metric.name());
-    if (range == nullptr || !metric.traits().is_main()) continue;
-    pb::Metric lowest = metric;
-    lowest.set_value(range->low());
-    return to_words(lowest) + " to " + fixed4(range->high()) + "; " + why_incomplete(task);
-  }
-  return why_incomplete(task);
+std::string incomplete_in_words(const pb::TaskResult& task, Lead lead) {
+  const pb::TaskResult scored = with_item_metrics(task);
+  const pb::Metric* metric = leading_metric(scored, lead);
+  const pb::MetricRange* range =
+      metric != nullptr ? find_range(task.incomplete(), metric->name()) : nullptr;
+  if (range == nullptr) return why_incomplete(task);
+  pb::Metric lowest = *metric;
+  lowest.set_value(range->low());
+  return to_words(lowest) + " to " + fixed4(range->high()) + "; " + why_incomplete(task);
 }
 
 }  // namespace muster::wire

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "wire/pb.h"
+#include "wire/results/leading_metric.h"
 
 namespace muster::wire {
 
@@ -21,6 +22,6 @@ ResultTable result_table(const pb::JobResult& result);
 // "acc_norm (raw) 0.2500", or "exact_match (strict-match) 0.1200".
 std::string to_words(const pb::Metric& metric);
 // "acc 0.5000 to 0.5040; incomplete, 1 of 250 items failed (CAUSE)", by the main metric.
-std::string incomplete_in_words(const pb::TaskResult& task);
+std::string incomplete_in_words(const pb::TaskResult& task, Lead lead = Lead::kScorer);
 
 }  // namespace muster::wire

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <string>
+#include <vector>
+
+#include "wire/results/leading_metric.h"
+
+// The flags that choose how a command presents its verdicts.
+namespace muster::cli {
+
+// `lead` is a wire::Lead or an optional one, and must outlive `command`.
+template <typename Lead>
+CLI::Option* add_verdict_flag(CLI::App& command, Lead& lead) {
+  const auto store = [&lead](const std::string& name) {
+    lead = name == "muster" ? wire::Lead::kScorer : wire::Lead::kLmEval;
+  };
+  return command
+      .add_option_function<std::string>("--verdict", store,
+                                        "The metric to use where only one is shown: muster "
+                                        "(muster_acc, if the task has it) or lm_eval")
+      ->type_name("NAME")
+      ->check(CLI::IsMember({"muster", "lm_eval"}));
+}
+
+inline CLI::Option* add_group_by_flag(CLI::App& command, std::vector<std::string>& columns) {
+  return command
+      .add_option(
+          "--group_by", columns,
+          "Also give a score with its interval for each value of this column of a benchmark file")
+      ->type_name("COLUMN")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+}
+
+}  // namespace muster::cli
