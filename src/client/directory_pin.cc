@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "client/engine_info.h"
+#include "client/folder_hint.h"
 #include "client/model_shorthand.h"
 #include "host/engine_program.h"
 #include "host/model/model_directory.h"
@@ -22,7 +23,8 @@ constexpr size_t kMaxVocabularyBytes = 256u << 20;
 Result<Path> resolve_directory(const std::string& typed) {
   std::error_code error;
   Path directory = std::filesystem::canonical(expanded(typed), error);
-  if (error) return fail(Code::kNotFound, typed + ": no such directory");
+  if (error)
+    return fail(Code::kNotFound, typed + ": no such directory" + neighbour_folders_hint(typed));
   if (!std::filesystem::is_directory(directory, error)) {
     return fail(Code::kNotFound, typed + ": not a directory; name the folder that holds this file");
   }

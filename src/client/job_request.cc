@@ -4,6 +4,7 @@
 
 #include "base/cause.h"
 #include "client/directory_pin.h"
+#include "client/folder_hint.h"
 #include "client/model_shorthand.h"
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
@@ -28,7 +29,8 @@ Result<eval::ModelName> hub_name(const std::string& typed, const std::string& re
                     ", with subfolder= or gguf_file= in --model_args if the model is there");
   }
   return fail(Code::kUnsupported,
-              "'" + text + "' is neither a directory nor a name like EleutherAI/pythia-14m");
+              "'" + text + "' is neither a directory nor a name like EleutherAI/pythia-14m" +
+                  neighbour_folders_hint(typed));
 }
 
 // "runs/a/" and "./runs/a" are the same subfolder as "runs/a".

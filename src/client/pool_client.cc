@@ -15,6 +15,7 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
+#include "client/folder_hint.h"
 #include "client/job_request.h"
 #include "client/logging_in.h"
 #include "client/whole_status.h"
@@ -388,7 +389,9 @@ Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
       context->set_deadline(std::chrono::system_clock::now() + wire::kMaxResolveWait);
     return stub.Submit(context, asked, out);
   };
-  return call<pb::SubmitReply>(send, kSubmitTries);
+  auto reply = call<pb::SubmitReply>(send, kSubmitTries);
+  if (!reply) return fail(with_folder_hint(reply.error(), asked.request()));
+  return reply;
 }
 
 Status PoolClient::check_job(const pb::JobRequest& request) {

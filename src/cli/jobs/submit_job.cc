@@ -9,6 +9,7 @@
 #include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
 #include "cli/output/progress.h"
+#include "client/folder_hint.h"
 #include "client/job_pages.h"
 #include "client/template_files.h"
 #include "eval/tasks/task.h"
@@ -85,6 +86,23 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
   return client::upload_job_data(pool, pinned, files, plan.share).and_then(submit);
 }
 
+Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
+                        const SubmitRequest& submit) {
+  if (auto cache = plan.cache) {
+    cache->say = pool.on_news;
+    MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
+  }
+  if (wire::route_of(pinned).uses_lm_eval) show_step("preparing the tasks with lm-eval");
+  if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
+  std::string reason = reason_to_build_here(plan);
+  if (reason.empty()) {
+    Status done = submit_built_by_pool(pool, plan, pinned, submit);
+    if (done || done.error().cause != Cause::kNeedsClient) return done;
+    reason = done.error().message;
+  }
+  return submit_built_here(pool, plan, std::move(pinned), reason, submit);
+}
+
 // `names` is the result of client::list_local_tasks().
 bool matches_listed_name(const std::string& word, const Json& names) {
   for (const char* kind : {"tasks", "groups", "tags"}) {
@@ -109,21 +127,11 @@ Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobR
   return client::upload_job_data(pool, request, tasks, plan.share).and_then(submit);
 }
 
-Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
+Status submit_job(client::PoolClient& pool, const RunPlan& plan, const pb::JobRequest& pinned,
                   const SubmitRequest& submit) {
-  if (auto cache = plan.cache) {
-    cache->say = pool.on_news;
-    MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
-  }
-  if (wire::route_of(pinned).uses_lm_eval) show_step("preparing the tasks with lm-eval");
-  if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
-  std::string reason = reason_to_build_here(plan);
-  if (reason.empty()) {
-    Status done = submit_built_by_pool(pool, plan, pinned, submit);
-    if (done || done.error().cause != Cause::kNeedsClient) return done;
-    reason = done.error().message;
-  }
-  return submit_built_here(pool, plan, std::move(pinned), reason, submit);
+  const Status done = build_and_submit(pool, plan, pinned, submit);
+  if (!done) return fail(client::with_folder_hint(done.error(), pinned));
+  return {};
 }
 
 Status check_task_names(client::PoolClient& pool, const RunPlan& plan,

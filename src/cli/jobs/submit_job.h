@@ -13,7 +13,7 @@ using SubmitRequest = std::function<Status(const pb::JobRequest&)>;
 // Uploads what the job needs and passes its request to `submit`. If the pool cannot build the
 // tasks, it tries once more: with this machine's lm-eval, or without tinyHellaswag's examples.
 // Messages go to `pool.on_news`.
-Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
+Status submit_job(client::PoolClient& pool, const RunPlan& plan, const pb::JobRequest& pinned,
                   const SubmitRequest& submit);
 
 // The same, but this machine's lm-eval builds the tasks. `reason` is for the user.
