@@ -5,6 +5,7 @@
 #include <string>
 
 #include "io/database/jobs/answer_rows.h"
+#include "io/database/kept/store_lock.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/rows.h"
 
@@ -47,6 +48,7 @@ Result<pb::PutReportReply> KeptPages::report(const pb::Holder& caller, const pb:
   if (reply || reply.error().code != Code::kNotFound) return reply;
   pb::PutReport stored = asked;
   stored.set_run(runs_.stored_run(asked.job(), asked.run()));
+  MUSTER_TRY(const Descriptor lock, lock_store(runs_.file()));
   return kept_.report(caller, stored);
 }
 
@@ -68,6 +70,7 @@ Result<pb::PutGradingReply> KeptPages::keep_grading(const pb::Holder& caller,
   if (reply || reply.error().code != Code::kNotFound) return reply;
   pb::PutGrading stored = asked;
   stored.set_run(runs_.stored_run(asked.job(), asked.run()));
+  MUSTER_TRY(const Descriptor lock, lock_store(runs_.file()));
   return kept_.keep_grading(caller, stored);
 }
 

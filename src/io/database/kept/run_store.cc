@@ -1,7 +1,5 @@
 #include "io/database/kept/run_store.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -14,6 +12,7 @@
 #include "io/database/accounts/drawn_words.h"
 #include "io/database/jobs/revise_job.h"
 #include "io/database/kept/copy_run.h"
+#include "io/database/kept/store_lock.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
@@ -98,8 +97,7 @@ Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
   if (::stat(folder.c_str(), &status) == 0 && (status.st_mode & 077) != 0)
     ::chmod(folder.c_str(), status.st_mode & 0700);
   // SQLite does not wait for another process that is turning a new file into a WAL database.
-  const Descriptor lock(::open((folder / "lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (lock.fd >= 0) ::flock(lock.fd, LOCK_EX);
+  MUSTER_TRY(const Descriptor lock, lock_store(options.file));
   std::unique_ptr<RunStore> runs(new RunStore(std::move(options)));
   Connection& store = *runs->store_;
   MUSTER_TRY_STATUS(store.open());
@@ -146,6 +144,7 @@ void RunStore::take_ended_runs(Connection& own) {
 
 // Other threads read the server's database first, so they find the run throughout.
 Status RunStore::move_run(Connection& own, const pb::JobRow& row) {
+  MUSTER_TRY(const Descriptor lock, lock_store(options_.file));
   MUSTER_TRY(const uint32_t number, try_on_database(*store_, kMaxStoreWriteAttempts, [&] {
                return copy_run(options_.own_file, row, *store_);
              }));
@@ -180,6 +179,7 @@ Status RunStore::take_changes(roles::Commit& commit) {
   });
   if (reasons.empty() && revisions.empty()) return {};
   return tolerate(try_on_database(*store_, kMaxStoreWriteAttempts, [&]() -> Status {
+    MUSTER_TRY(const Descriptor lock, lock_store(options_.file));
     Transaction transaction(*store_);
     MUSTER_TRY_STATUS(migrate(*store_, kSchema));  // It only checks the version.
     for (const pb::Reason& reason : reasons) write_row(store_->session(), reason);

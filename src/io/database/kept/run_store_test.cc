@@ -1,6 +1,8 @@
 #include "io/database/kept/run_store.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/file.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -195,6 +197,21 @@ TEST_F(RunStoreTest, AnswersComeFromBothDatabasesButNotFromAnotherSetup) {
   };
   EXPECT_EQ(texts_for(""), (std::vector<std::string>{"kept 0", "own 1", "own 2"}));
   EXPECT_TRUE(texts_for("another device").empty());
+}
+
+TEST_F(RunStoreTest, StoringARunHoldsTheLock) {
+  const LocalCommand command(folder_, "own");
+  const Descriptor lock(::open((folder_ / "runs/lock").c_str(), O_RDWR | O_CLOEXEC));
+  const auto is_locked = [&] { return ::flock(lock.fd, LOCK_EX | LOCK_NB) != 0; };
+  bool was_locked = false;
+  const auto store =
+      RunStore::open({.file = folder_ / "runs/runs.db", .own_file = command.file, .on_kept = [&] {
+                        was_locked = is_locked();
+                      }});
+  command.write(local_run("aa", 1000), {"text"});
+  store.value()->take_ended_runs(*command.own);
+  EXPECT_TRUE(was_locked) << "between the commit and the checkpoint";
+  EXPECT_FALSE(is_locked());
 }
 
 }  // namespace
