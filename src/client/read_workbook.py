@@ -32,6 +32,7 @@ MAX_CHARACTERS = 256 << 20
 UNREADABLE = "\x01"  # kUnreadableMark in eval/files/csv.h
 ADVICE = "save the sheet as 'CSV UTF-8'"
 
+_STRICT_NAMESPACE = b"//purl.oclc.org/ooxml/spreadsheetml/main"
 _DIGITS_FORMAT = re.compile(r"(0+)(?:\.(0+))?(%?)")
 _ESCAPED_CONTROL = re.compile(r"_x(000[2-9A-F]|001[0-9A-F])_")
 
@@ -82,6 +83,8 @@ class Workbook:
             if sum(member.file_size for member in archive.infolist()) > MAX_UNPACKED_BYTES:
                 raise Refused(f"unpacked, the workbook has more than {MAX_UNPACKED_BYTES >> 20} MiB; {ADVICE}")
             names = [name for name in archive.namelist() if re.fullmatch(r"xl/workbook\w*\.xml", name)]
+            if any(_STRICT_NAMESPACE in archive.read(name) for name in names):  # openpyxl would find no sheet.
+                raise Refused("the format 'Strict Open XML' is not supported; save it as 'Excel Workbook (.xlsx)'")
             # XlsxWriter, which pandas uses, stores 0 for each formula and asks Excel to compute it.
             self._has_placeholders = any(re.search(rb'fullCalcOnLoad="(1|true)"', archive.read(n)) for n in names)
         # openpyxl gives either the values or the formulas.

@@ -87,6 +87,10 @@ class PackedFiles(unittest.TestCase):
         (self.folder / "large.xlsx").write_bytes(whole[:size] + (1 << 30).to_bytes(4, "little") + whole[size + 4 :])
         self.assert_refused(self.requests("large.xlsx"), "more than 512 MiB")
 
+    def test_the_strict_format_is_named(self) -> None:
+        strict = {b"schemas.openxmlformats.org/spreadsheetml/2006/main": b"purl.oclc.org/ooxml/spreadsheetml/main"}
+        self.assert_refused(self.requests(self.with_replacement(strict)), "'Strict Open XML' is not supported; save")
+
     def test_a_missing_library_is_named(self) -> None:
         self.assert_refused(self.requests("two.xlsx", python=""), "pip install openpyxl")
 
