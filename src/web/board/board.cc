@@ -60,6 +60,9 @@ std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
   }
   if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
   if (run.request().is_private()) return "The run is private.";
+  // Checkouts with one version, such as 0.4.13.dev0, can have different tasks and metrics.
+  if (run.request().lm_eval().version().find_first_not_of("0123456789.") != std::string::npos)
+    return "The tasks come from an unreleased version of lm-eval.";
   if (task.items_revoked() > 0 && task.least_votes() == 0) {
     return "Some answers came only from machines that were later quarantined or removed.";
   }

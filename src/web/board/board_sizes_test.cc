@@ -61,5 +61,13 @@ TEST(BoardSizes, WithoutAPublishedSizeOnlyTheLargestIsRankedInAnyOrder) {
   }
 }
 
+TEST(BoardVersions, OnlyAReleaseOfLmEvalIsRanked) {
+  pb::JobRow run = run_over("own_task", "org/model", 10);
+  for (const std::string suffix : {"", ".dev0", "rc1", "+g1a2b3c"}) {
+    run.mutable_request()->mutable_lm_eval()->set_version("0.4.13" + suffix);
+    EXPECT_EQ(why_not_ranked(run, run.result().tasks(0)).empty(), suffix.empty()) << suffix;
+  }
+}
+
 }  // namespace
 }  // namespace muster::web
