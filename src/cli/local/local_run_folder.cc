@@ -9,11 +9,13 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 
 #include "base/disk/file_system.h"
+#include "base/printable.h"
 
 namespace muster::cli {
 namespace {
@@ -60,21 +62,31 @@ Error with_state_advice(const std::string& what) {
                            "XDG_STATE_HOME to a writable directory"};
 }
 
-// Only a write shows that a quota is used up.
-bool has_room_for_pool(const Path& parent) {
+// kUnsupported: the file system refuses locks. kDisk: it is read-only or full. Only a write shows
+// that a quota is used up.
+Status check_place_for_pool(const Path& parent) {
   std::error_code error;
   std::filesystem::create_directories(parent, error);
-  if (error || std::filesystem::space(parent, error).available < kMinFreePoolBytes) return false;
+  if (error || std::filesystem::space(parent, error).available < kMinFreePoolBytes)
+    return fail(Code::kDisk, "");
   std::string name = (parent / "probe-XXXXXX").string();
   const Descriptor probe(::mkostemp(name.data(), O_CLOEXEC));
-  if (probe.fd < 0) return false;
+  if (probe.fd < 0) return fail(Code::kDisk, "");
+  // State directories use flock(), and SQLite uses POSIX locks.
+  const bool can_lock = ::flock(probe.fd, LOCK_EX | LOCK_NB) == 0 &&
+                        ::flock(probe.fd, LOCK_UN) == 0 && ::lockf(probe.fd, F_TLOCK, 0) == 0;
+  const std::string cause = can_lock ? "" : std::strerror(errno);
   ::unlink(name.c_str());
+  if (!can_lock) {
+    return fail(Code::kUnsupported,
+                "the file system of " + parent.string() + " refuses file locks (" + cause + ")");
+  }
   const std::string block(4096, 'x');
   const auto on_size_limit = std::signal(SIGXFSZ, SIG_IGN);
   const bool is_written = ::write(probe.fd, block.data(), block.size()) == std::ssize(block) &&
                           ::fdatasync(probe.fd) == 0;
   std::signal(SIGXFSZ, on_size_limit);
-  return is_written;
+  return is_written ? Status() : fail(Code::kDisk, "");
 }
 
 // Empty if there is none. Another user may have created a file with this name first.
@@ -90,19 +102,30 @@ Path private_temporary_folder() {
   return is_private ? folder : Path();
 }
 
-Path parent_of_run_folders(LocalRunFolder::Place place) {
+Result<Path> parent_of_run_folders(LocalRunFolder::Place place) {
   Path usual = state_home() / "local-runs";
-  if (place == LocalRunFolder::Place::kStateHome || has_room_for_pool(usual)) return usual;
-  const Path temporary = private_temporary_folder();
+  const Status usable = check_place_for_pool(usual);
+  if (usable) return usual;
+  const bool lacks_locks = usable.error().code == Code::kUnsupported;
+  const Path temporary =
+      place == LocalRunFolder::Place::kAnywhere ? private_temporary_folder() : Path();
   Path other = temporary / "local-runs";
-  return !temporary.empty() && has_room_for_pool(other) ? other : usual;
+  if (!temporary.empty() && check_place_for_pool(other)) {
+    const std::string note =
+        usable.error().message + ", so this command works in " + other.string();
+    if (lacks_locks) std::fprintf(stderr, "muster: %s\n", printable(note, 4000).c_str());
+    return other;
+  }
+  if (!lacks_locks) return usual;
+  return fail(Code::kDisk,
+              usable.error().message + "; set XDG_STATE_HOME to a directory that supports them");
 }
 
 }  // namespace
 
 Result<LocalRunFolder> LocalRunFolder::open(const std::string& key, Place place,
                                             const std::function<bool(const Path&)>& fits) {
-  const Path parent = parent_of_run_folders(place);
+  MUSTER_TRY(const Path parent, parent_of_run_folders(place));
   std::error_code error;
   std::filesystem::create_directories(parent, error);
   if (error) return fail(with_state_advice(parent.string() + ": " + error.message()));

@@ -15,7 +15,7 @@ class LocalRunFolder {
  public:
   enum class Place {
     kStateHome,  // Other hosts must see the directory.
-    kAnywhere,   // The temporary directory serves if the state home is read-only or full.
+    kAnywhere,   // Also the temporary directory, if the state home lacks space or locks.
   };
 
   // Opens local-runs/KEY-0, or KEY-1 and so on while other processes use those or `fits` rejects

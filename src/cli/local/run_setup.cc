@@ -1,9 +1,12 @@
 #include "cli/local/run_setup.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <set>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/engines.h"
@@ -67,11 +70,37 @@ void hash_package_versions(const Path& program, Hasher& hasher) {
   }
 }
 
-std::string finish_setup(bool may_use_gpus, Hasher& hasher) {
-  for (const char* name : {"MUSTER_ATTENTION", "MUSTER_DATA_DIR", "MUSTER_IRT_FILE"}) {
-    const char* value = std::getenv(name);
-    hasher.add_field(value != nullptr ? value : "");
+// Reading all data would delay every command, so sizes and times stand for the contents. The ctime
+// also reveals a copy that preserves the mtime. `seen` ends loops of links.
+void hash_file_states(const Path& path, std::set<std::pair<dev_t, ino_t>>& seen, Hasher& hasher) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) return;
+  hasher.add_field(path.string());
+  if (!S_ISDIR(status.st_mode)) {
+    hasher.add_field(std::to_string(status.st_size));
+    for (const timespec& time : {status.st_mtim, status.st_ctim})
+      hasher.add_field(std::to_string(time.tv_sec) + "." + std::to_string(time.tv_nsec));
+  } else if (seen.emplace(status.st_dev, status.st_ino).second) {
+    for (const Path& entry : entries_in_folder(path)) {
+      if (!entry.filename().string().starts_with('.')) hash_file_states(entry, seen, hasher);
+    }
   }
+}
+
+void hash_data_variable(const char* name, Hasher& hasher) {
+  const char* value = std::getenv(name);
+  if (value == nullptr || *value == '\0') return hasher.add_field("");
+  std::error_code error;
+  const Path resolved = std::filesystem::canonical(expanded(value), error);
+  if (error) return hasher.add_field(value);
+  std::set<std::pair<dev_t, ino_t>> seen;
+  hash_file_states(resolved, seen, hasher);
+}
+
+std::string finish_setup(bool may_use_gpus, Hasher& hasher) {
+  const char* attention = std::getenv("MUSTER_ATTENTION");
+  hasher.add_field(attention != nullptr ? attention : "");
+  for (const char* name : {"MUSTER_DATA_DIR", "MUSTER_IRT_FILE"}) hash_data_variable(name, hasher);
   for (const EngineSpec& engine : kEngines) {
     if (engine.is_native() || (engine.is_for_generation && !may_use_gpus)) continue;
     const Path program = engine.find_program();

@@ -11,8 +11,8 @@
 namespace muster::cli {
 
 // It covers the visible GPUs, their models, the programs and main packages of the installed
-// engines, and the variables that change answers or scores. Without a GPU, "auto" is the same as
-// "cpu". It loads no driver; it looks at /dev and /proc under `root`.
+// engines, the variables that change answers or scores, and the files that they name. Without a
+// GPU, "auto" is the same as "cpu". It loads no driver; it looks at /dev and /proc under `root`.
 std::string local_setup(const DeviceChoice& device, const Path& root = "/");
 
 // Slurm chooses the nodes, so the arguments of sbatch stand for the GPUs.

@@ -34,5 +34,30 @@ TEST(RunSetup, ChangesWithTheDeviceAndTheModelOfTheCards) {
   std::filesystem::remove_all(root);
 }
 
+TEST(RunSetup, ChangesWithTheDataAndNotWithTheSpellingOfItsPath) {
+  for (const char* engine : {"MUSTER_TRANSFORMERS_ENGINE", "MUSTER_VLLM_ENGINE"})
+    ::setenv(engine, "", 1);
+  std::string name = (std::filesystem::temp_directory_path() / "muster-setup-XXXXXX").string();
+  ASSERT_NE(::mkdtemp(name.data()), nullptr);
+  const Path root = name, rows = root / "org/set/test.jsonl";
+  std::filesystem::create_directories(rows.parent_path());
+  std::filesystem::create_directory_symlink(root, root / "loop");
+  const auto setup_with = [&](const char* variable, const Path& path) {
+    ::setenv(variable, path.c_str(), 1);
+    std::string setup = local_setup({"cpu", {}}, root);
+    ::unsetenv(variable);
+    return setup;
+  };
+  std::set<std::string> setups;
+  for (const char* text : {"one", "another"}) {
+    EXPECT_TRUE(write_file_atomically(rows, text));
+    setups.insert({setup_with("MUSTER_DATA_DIR", root), setup_with("MUSTER_IRT_FILE", rows)});
+  }
+  EXPECT_EQ(setups.size(), 4u);
+  EXPECT_TRUE(write_file_atomically(root / ".cache", "hidden"));
+  EXPECT_TRUE(setups.contains(setup_with("MUSTER_DATA_DIR", root / "loop")));
+  std::filesystem::remove_all(root);
+}
+
 }  // namespace
 }  // namespace muster::cli
