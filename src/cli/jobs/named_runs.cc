@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/printable.h"
 #include "wire/model/model_label.h"
@@ -40,6 +41,12 @@ Result<NamedJobs> list_selected(client::PoolClient& pool, const std::string& tex
   if (rows.empty() || list.left_out() == 0) return rows;
   return fail(Code::kInvalidArgument,
               "'" + text + "' names more jobs than the server can list; give their names or ids");
+}
+
+// When a command last gave the run its name. Older releases did not record that.
+int64_t last_named_ms(const pb::JobRow& row) {
+  const int64_t recorded = row.submitters().empty() ? 0 : row.submitters(0).named_at_ms();
+  return recorded > 0 ? recorded : row.accepted_at_ms();
 }
 
 std::string job_and_run(const pb::JobRow& row) {
@@ -87,11 +94,15 @@ Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const 
   for (auto row = rows.begin(); row != rows.end(); ++row) {
     const std::string name = wire::own_run_name(*row);
     const auto is_equal = [&](const pb::JobRow& one) { return wire::own_run_name(one) == name; };
-    if (std::any_of(row + 1, rows.end(), is_equal)) continue;
+    const auto is_named_later = [&](const pb::JobRow& one) {
+      return is_equal(one) &&
+             std::pair(last_named_ms(one), &one > &*row) > std::pair(last_named_ms(*row), false);
+    };
+    if (std::ranges::any_of(rows, is_named_later)) continue;
     const auto is_other_job = [&](const auto& one) {
       return is_equal(one) && one.job() != row->job();
     };
-    if (std::any_of(rows.begin(), row, is_other_job))
+    if (std::ranges::any_of(rows, is_other_job))
       pool.on_news("several jobs are named '" + name + "'; using the latest, " + row->job());
     latest.push_back(*row);
   }

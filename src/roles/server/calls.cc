@@ -331,9 +331,12 @@ void Calls::accept_as(Instant now, const pb::Envelope& call, const std::string& 
 void Calls::attach(const pb::Envelope& call, const pb::JobRow& run, Effects& effects) {
   const pb::Submit& submit = call.submit();
   const pb::Envelope reply = submit_reply(call.from().machine(), run, !began(run, submit));
-  auto change = add_submitter(run, researcher_of(acting_holder(call)), submit.name());
+  auto change = add_submitter(run, researcher_of(acting_holder(call)), submit.name(),
+                              submit.received_at_ms());
   if (!change || submit.check_only()) return effects.send.push_back({reply});
-  const bool may_skip = is_over(run.state()) && submit.name().empty();
+  const bool may_skip = submit.name().empty()
+                            ? is_over(run.state())
+                            : submit.name() == wire::run_name(viewer_of_call(call), run);
   revise({std::move(*change), reply, may_skip ? reply : failed(call, cannot_write())}, effects);
 }
 
@@ -355,7 +358,8 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const Fou
   row.set_researcher(researcher);
   row.set_has_default_wait(request.quorum_wait_ms() == 0);
   continue_job(before, found.history, row);
-  if (const auto change = add_submitter(row, researcher, call.submit().name()))
+  if (const auto change =
+          add_submitter(row, researcher, call.submit().name(), row.accepted_at_ms()))
     revise_row(*change, row);
   const pb::Envelope reply = submit_reply(client, row, false);
   if (call.submit().check_only()) return effects.send.push_back({reply});
@@ -498,7 +502,7 @@ void Calls::on_change_job(Instant now, const pb::Envelope& call, const FoundJobs
   }
   std::vector<pb::JobRow> runs = found == nullptr ? std::vector<pb::JobRow>() : found->rows;
   if (job != nullptr) runs = {job->row};
-  auto plan = plan_change(runs, viewer_of_call(call), call.change_job());
+  auto plan = plan_change(runs, viewer_of_call(call), call.change_job(), start_.unix_ms(now));
   if (!plan) return effects.send.push_back({failed(call, plan.error())});
   if ((job != nullptr && job->is_writing) || parts_.revisions.is_pending(id))
     return effects.send.push_back({failed(call, {Code::kTryLater, kBeingUpdated})});

@@ -20,15 +20,20 @@ ReviseJob::Owners owners_of_run(const pb::JobRow& run) {
   return {run.run(), run.researcher(), wire::submitters_of(run)};
 }
 
+void give_run_name(const std::string& name, int64_t now_ms, pb::Submitter& submitter) {
+  submitter.set_name(name);
+  submitter.set_named_at_ms(name.empty() ? 0 : now_ms);
+}
+
 Status plan_renaming(const JobRuns& runs, const wire::JobViewer& viewer, const pb::ChangeJob& asked,
-                     ReviseJob& revision) {
+                     int64_t now_ms, ReviseJob& revision) {
   const std::string& name = asked.name();
   if (!name.empty()) MUSTER_TRY_STATUS(wire::check_run_name(name));
   for (const pb::JobRow& run : runs) {
     const int index = wire::submitter_index(viewer, run);
     if (index < 0 || (asked.run() != 0 && run.run() != asked.run())) continue;
     revision.owners.push_back(owners_of_run(run));
-    revision.owners.back().submitters[static_cast<size_t>(index)].set_name(name);
+    give_run_name(name, now_ms, revision.owners.back().submitters[static_cast<size_t>(index)]);
   }
   return {};
 }
@@ -107,19 +112,19 @@ Status check_changeable(const JobRuns& runs, const wire::JobViewer& viewer,
 }  // namespace
 
 std::optional<ReviseJob> add_submitter(const pb::JobRow& run, const std::string& researcher,
-                                       const std::string& name) {
+                                       const std::string& name, int64_t now_ms) {
   ReviseJob::Owners owners = owners_of_run(run);
   const auto own = std::ranges::find_if(owners.submitters, [&](const pb::Submitter& submitter) {
     return is_same_name(submitter.researcher(), researcher);
   });
   if (own != owners.submitters.end()) {
-    if (name.empty() || own->name() == name) return std::nullopt;
-    own->set_name(name);
+    if (name.empty() || (own->name() == name && own->named_at_ms() >= now_ms)) return std::nullopt;
+    give_run_name(name, now_ms, *own);
   } else {
     if (owners.submitters.size() >= wire::kMaxSubmitters) return std::nullopt;
     pb::Submitter& added = owners.submitters.emplace_back();
     added.set_researcher(researcher);
-    added.set_name(name);
+    give_run_name(name, now_ms, added);
   }
   return ReviseJob{.job = run.job(), .owners = {std::move(owners)}};
 }
@@ -135,13 +140,14 @@ void continue_job(const pb::JobRow* latest, const JobHistory& history, pb::JobRo
 }
 
 Result<PlannedChange> plan_change(const std::vector<pb::JobRow>& runs,
-                                  const wire::JobViewer& viewer, const pb::ChangeJob& asked) {
+                                  const wire::JobViewer& viewer, const pb::ChangeJob& asked,
+                                  int64_t now_ms) {
   MUSTER_TRY_STATUS(check_changeable(runs, viewer, asked));
   PlannedChange plan;
   ReviseJob& revision = plan.revision;
   revision.job = asked.job();
   if (asked.has_name()) {
-    MUSTER_TRY_STATUS(plan_renaming(runs, viewer, asked, revision));
+    MUSTER_TRY_STATUS(plan_renaming(runs, viewer, asked, now_ms, revision));
   } else if (asked.make_private()) {
     MUSTER_TRY_STATUS(plan_hiding(runs, revision));
   } else if (asked.has_publish()) {
