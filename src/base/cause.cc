@@ -53,7 +53,7 @@ std::string to_string(Cause cause) {
     case Cause::kCacheTooSmall:
       return "cache too small";
     case Cause::kModelChanged:
-      return "model_changed";
+      return "model changed";
     case Cause::kReplyHeld:
       return "reply held";
   }

@@ -14,7 +14,7 @@ namespace muster::roles::coordinator {
 bool Failing::cannot_go_on(Instant now) const {
   if (!coordinator::is_stuck(situation_, now) || classes_.is_asking()) return false;
   // Without a class nothing has begun, unless it cannot.
-  return !items_.rules().classes.empty() || open_objection() != nullptr ||
+  return !items_.rules().classes.empty() || change_.has_value() || open_objection() != nullptr ||
          nobody_has_the_model(situation_) != nullptr;
 }
 
@@ -38,6 +38,7 @@ std::optional<Error> Failing::settle_what_waited(Instant now, Effects& effects) 
   if (now < due) return std::nullopt;
   stuck_since_ = now;  // What has no answer yet waits on.
   if (const Error* objection = open_objection()) return *objection;
+  if (change_ && holders_.empty()) return change_;
   if (missing != nullptr) {
     return missing->in(missing->code == Code::kNotFound
                            ? "no machine of this pool has the model"

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/result.h"
@@ -41,7 +42,16 @@ class Failing {
   // kMissingDirectoryWait instead of the quorum wait.
   void expect_local_model() { is_local_model_ = true; }
   // It has the model after all.
-  void withdraw(const std::string& machine) { objections_.erase(machine); }
+  void withdraw(const std::string& machine) {
+    objections_.erase(machine);
+    holders_.insert(machine);
+  }
+  // The machine's files of the model were overwritten. If that is so for every machine that has
+  // loaded it, the job fails after the quorum wait.
+  void note_changed_model(const std::string& machine, const Error& error) {
+    holders_.erase(machine);
+    change_ = error;
+  }
   // Nobody could come meanwhile: the quorum wait begins anew.
   void excuse() { stuck_since_.reset(); }
 
@@ -63,6 +73,8 @@ class Failing {
   Settling& settling_;
   ReferenceClasses& classes_;
   std::map<std::string, Error> objections_;  // By machine.
+  std::set<std::string> holders_;  // Machines that have loaded the model, and may still have it.
+  std::optional<Error> change_;
   bool is_local_model_ = false;
   std::optional<Instant> stuck_since_;
 };

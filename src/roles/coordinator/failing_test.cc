@@ -51,6 +51,15 @@ TEST_F(FailingTest, MachinesOfOneOwnerSayItOnce) {
   EXPECT_EQ(object("b1"), "too large");
 }
 
+TEST_F(FailingTest, AnOverwrittenModelFailsTheJobOnceNoMachineHasIt) {
+  for (const char* machine : {"a1", "b1"}) failing.withdraw(machine);
+  failing.note_changed_model("a1", {Code::kFailed, "changed"});
+  EXPECT_EQ(wait_for_votes(), "");
+  EXPECT_EQ(wait_for_votes(kQuorumWait), "") << "b1 may return";
+  failing.note_changed_model("b1", {Code::kFailed, "changed"});
+  EXPECT_EQ(wait_for_votes(kQuorumWait), "changed");
+}
+
 TEST_F(FailingTest, WhoeverCouldRefutesThem) {
   ready({"c1"});
   vote(0, "c1");

@@ -126,6 +126,7 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
   }
   // What it says once more before it was asked again changes nothing.
   if (!parts_.machines.backoffs().waits(now, name)) give_back(now, name, error, effects);
+  if (error.cause == Cause::kModelChanged) parts_.failing.note_changed_model(name, error);
   if (!is_users_fault(error.code)) return std::nullopt;
   // Another engine, or a newer release, may read what this one cannot.
   if (error.code == Code::kUnsupported && parts_.machines.has_abler_peer(name)) return std::nullopt;

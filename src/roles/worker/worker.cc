@@ -318,7 +318,8 @@ void Worker::on_unloaded(const ModelLoaded& unloaded, Effects& effects) {
   if (why.cause == Cause::kUnloadedWhenIdle) {
     effects.note(why.message);
     if (!job_) loaded_commit_.clear();  // During a job, the next item makes the engine reload it.
-  } else if (why.cause == Cause::kYielding || why.cause == Cause::kGpuFault) {
+  } else if (why.cause == Cause::kYielding || why.cause == Cause::kGpuFault ||
+             why.cause == Cause::kModelChanged) {
     why.cause == Cause::kYielding ? effects.note(why.message)
                                   : effects.warn("the last engine failed: " + why.message);
     loaded_commit_.clear();
