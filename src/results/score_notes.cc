@@ -50,7 +50,7 @@ std::vector<std::string> run_notes(const pb::JobRow& run) {
 
 std::vector<std::string> score_notes(const pb::JobRow& run, const pb::TaskResult& scored) {
   std::vector<std::string> notes = wire::result_notes(result_of_one(wire::scores_of(run), scored));
-  for (std::string& note : notes) note = wire::without_paths(note, run.model());
+  for (std::string& note : notes) note = wire::public_message(note, run);
   if (notes.size() <= kMaxScoreNotes) return notes;
   const size_t others = notes.size() - (kMaxScoreNotes - 1);
   notes.resize(kMaxScoreNotes);

@@ -58,9 +58,9 @@ void hide_paths(const JobTable& jobs, const FoundJobs& found, const wire::JobVie
   const auto hide = [&](const pb::JobRow& row) {
     if (wire::may_see_paths(viewer, row)) return;
     reply.set_now(wire::without_paths(reply.now(), row.model()));
+    if (reply.what() == row.job()) reply.set_now(wire::public_message(reply.now(), row));
     for (pb::Reason& reason : *reply.mutable_reasons()) {
-      if (reason.job() == row.job())
-        reason.set_text(wire::without_paths(reason.text(), row.model()));
+      if (reason.job() == row.job()) reason.set_text(wire::public_message(reason.text(), row));
     }
   };
   for (const std::string& id : jobs.live()) hide(jobs.at(id).row);

@@ -149,5 +149,25 @@ TEST(RunChanges, ANewRunFollowsTheRemovedOnesAndKeepsTheSubmitters) {
   EXPECT_EQ(wire::run_name(researcher("ada"), run), "hers");
 }
 
+TEST(RunPublishing, IsForTheResearcherWhoBeganARunWithPublicData) {
+  pb::ChangeJob asked = removal();
+  asked.set_publish(true);
+  const pb::JobRow run = run_by({{"ada", ""}, {"bob", ""}});
+  for (const char* other : {"bob", "eve"})
+    EXPECT_EQ(plan_change({run}, researcher(other), asked).error().code, Code::kPermission);
+  std::vector<pb::JobRow> refused(5, run);
+  refused[0].mutable_result()->add_tasks()->set_gated(true);
+  refused[1].mutable_partial()->add_tasks()->set_gated(true);
+  refused[2].mutable_request()->set_is_private(true);
+  refused[3].mutable_request()->set_manifest("m");
+  refused[4].set_state(pb::JOB_STATE_RUNNING);
+  for (const pb::JobRow& one : refused) EXPECT_FALSE(plan_change({one}, researcher("ada"), asked));
+
+  const pb::JobRow published = changed(run, researcher("ada"), asked);
+  EXPECT_TRUE(changed(published, researcher("bob"), renaming("x")).is_published());
+  asked.set_publish(false);
+  EXPECT_FALSE(changed(published, wire::JobViewer::all_seeing(), asked).is_published());
+}
+
 }  // namespace
 }  // namespace muster::roles::server

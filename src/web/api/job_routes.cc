@@ -241,7 +241,7 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
       break;
     }
     if (!wire::may_see_paths(viewer, job.row)) {
-      reason.set_text(wire::without_paths(reason.text(), job.row.model()));
+      reason.set_text(wire::public_message(reason.text(), job.row));
     }
     page["items"].push_back(reason_json(reason));
   }

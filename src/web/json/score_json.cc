@@ -147,7 +147,7 @@ Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const p
 
 Json listed_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
   Json score = main_score_json(run, task);
-  score["note"] = wire::without_paths(wire::whole_note(task), run.model());
+  score["note"] = wire::public_message(wire::whole_note(task), run);
   if (const pb::Metric* own = wire::scorer_metric(task.metrics())) {
     const wire::MetricName name = wire::split_metric_name(own->name());
     score["muster_acc"] = {

@@ -2,11 +2,14 @@
 
 #include <functional>
 #include <map>
+#include <string_view>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/name_key.h"
 #include "eval/text.h"
 #include "wire/model/model_label.h"
+#include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 
@@ -29,14 +32,14 @@ void hide_pin_paths(pb::ModelPin& model) {
   model.set_typed_name(model.path().empty() ? model.name() : model.path());
 }
 
-void hide_result_paths(const pb::ModelPin& model, pb::JobResult& result) {
+void hide_result_paths(const pb::JobRow& run, pb::JobResult& result) {
   const auto hide_in_notes = [&](auto& noted) {
-    noted.set_note(without_paths(noted.note(), model));
-    for (pb::Note& note : *noted.mutable_notes()) note.set_text(without_paths(note.text(), model));
+    noted.set_note(public_message(noted.note(), run));
+    for (pb::Note& note : *noted.mutable_notes()) note.set_text(public_message(note.text(), run));
   };
   const auto hide_in_cause = [&](auto& scored) {
     if (!scored.has_incomplete()) return;
-    scored.mutable_incomplete()->set_cause(without_paths(scored.incomplete().cause(), model));
+    scored.mutable_incomplete()->set_cause(public_message(scored.incomplete().cause(), run));
   };
   hide_in_notes(result);
   for (pb::TaskResult& task : *result.mutable_tasks()) {
@@ -71,6 +74,17 @@ std::string without_paths(std::string text, const pb::ModelPin& model) {
   return text;
 }
 
+std::string public_message(std::string text, const pb::JobRow& run) {
+  if (has_owner_texts(run) && route_of(run.request()).needs_lm_eval()) {
+    // Stored messages have no structure. TaskError in python/muster/tasks quotes after these words.
+    for (const std::string_view lead : {" failed: ", " Python objects: "}) {
+      if (const size_t at = text.find(lead); at != std::string::npos)
+        text.replace(at + lead.size(), std::string::npos, "(private)");
+    }
+  }
+  return without_paths(std::move(text), run.model());
+}
+
 void drop_template_files(pb::JobRow& job) {
   if (!job.request().lm_eval().template_files().empty())
     job.mutable_request()->mutable_lm_eval()->clear_template_files();
@@ -79,9 +93,9 @@ void drop_template_files(pb::JobRow& job) {
 void hide_paths(pb::JobRow& job) {
   drop_template_files(job);
   if (!has_paths(job.model())) return;
-  job.set_reason(without_paths(job.reason(), job.model()));
-  if (job.has_result()) hide_result_paths(job.model(), *job.mutable_result());
-  if (job.has_partial()) hide_result_paths(job.model(), *job.mutable_partial());
+  job.set_reason(public_message(job.reason(), job));
+  if (job.has_result()) hide_result_paths(job, *job.mutable_result());
+  if (job.has_partial()) hide_result_paths(job, *job.mutable_partial());
   hide_pin_paths(*job.mutable_model());
   pb::JobRequest& request = *job.mutable_request();
   if (request.has_options()) hide_option_paths(*request.mutable_options());

@@ -13,6 +13,10 @@ bool may_see_paths(const JobViewer& viewer, const pb::JobRow& job);
 // Replaces the model's directories in a message, such as a worker's error, with "./NAME".
 std::string without_paths(std::string text, const pb::ModelPin& model);
 
+// A run's message for others than its owner. It has no paths. If lm-eval on a coordinator handles
+// texts that are for the owner, it also lacks the quoted error of a template or a library.
+std::string public_message(std::string text, const pb::JobRow& run);
+
 // Removes a directory's chat template, which only the coordinator of a running job needs. The two
 // functions below do so for every viewer.
 void drop_template_files(pb::JobRow& job);

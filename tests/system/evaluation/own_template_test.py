@@ -76,6 +76,32 @@ class OwnTemplate(PoolTest):
             (model / "chat_template.jinja").write_text("Edited. " + TEMPLATE)
             self.assertNotEqual(self.results(model, *flags)["muster"]["job"], first["job"])
 
+    def test_the_texts_are_for_the_owner_until_published(self) -> None:
+        self.begin(**CHILD)
+        create = ("token", "create", "--role", "researcher", "--uses", "99", "--json", "--owner")
+        ada, eve = ({"MUSTER_TOKEN": json.loads(self.muster(*create, name).stdout)["word"]} for name in ("ada", "eve"))
+
+        def reads(job: str, env: dict[str, str]) -> bool:
+            folder = Path(self.path("out"))
+            shutil.rmtree(folder, ignore_errors=True)
+            done = self.muster("results", job, "-so", str(folder), env=env)
+            (results,) = folder.rglob("results_*")
+            self.assertIn("0.5000", done.stdout)
+            has_samples = any(folder.rglob("samples_*"))
+            self.assertEqual("Top secret" in done.stdout + done.stderr + results.read_text(), has_samples)
+            return has_samples
+
+        for flags in ((), ("--share_weights",)):
+            model = self.checkpoint(len(flags))
+            job = self.results(model, "--system_instruction", "Top secret", *flags, env=ada)["muster"]["job"]
+            self.assertEqual([reads(job, env) for env in (ada, {}, eve)], [True, True, False])
+        self.assert_fails(self.muster("compare", job, job, env=eve), 0)
+        self.assert_fails(self.muster("publish", job, env=eve), 77)
+        self.assert_fails(self.muster("publish", job, env=ada), 0)
+        self.assertTrue(reads(job, eve))
+        self.assert_fails(self.muster("publish", "--undo", job, env=ada), 0)
+        self.assertFalse(reads(job, eve))
+
     def test_the_coordinator_gets_excerpts_and_no_path(self) -> None:
         self.begin(**CHILD)
         model = self.checkpoint(1, "Not used.")

@@ -12,7 +12,7 @@ void hide_reason_paths(soci::session& sql, const wire::JobViewer& viewer,
                        std::vector<pb::Reason>& reasons) {
   std::map<std::string, pb::JobRow> rows;
   for (pb::Reason& reason : reasons) {
-    if (viewer.sees_all || reason.text().find('/') == std::string::npos) continue;
+    if (viewer.sees_all || reason.text().find_first_of("/:") == std::string::npos) continue;
     pb::JobRow& row = rows[reason.job()];
     if (row.job().empty()) {
       std::string text;
@@ -21,7 +21,7 @@ void hide_reason_paths(soci::session& sql, const wire::JobViewer& viewer,
       if (!from_text(text, row)) continue;
     }
     if (wire::may_see_paths(viewer, row)) continue;
-    reason.set_text(wire::without_paths(reason.text(), row.model()));
+    reason.set_text(wire::public_message(reason.text(), row));
   }
 }
 
