@@ -11,8 +11,13 @@ import os
 import signal
 import sqlite3
 import subprocess
+import tempfile
 import unittest
+import urllib.error
+from pathlib import Path
 
+from tests.faults.models import Model
+from tests.support import stand_in_lm_eval
 from tests.support.programs import MUSTER, ROOT
 from tests.support.released import MODEL, PASSWORD, USER, ReleasedTest
 
@@ -20,6 +25,7 @@ RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "mus
 VERSION = subprocess.check_output([RELEASED, "--version"], text=True)
 IS_FIRST_RELEASE = VERSION.startswith("muster 0.1.")
 HAS_REUSABLE_ANSWERS = not VERSION.startswith(("muster 0.1.", "muster 0.2."))
+IS_BEFORE_RELEASE_4 = VERSION.startswith(("muster 0.1.", "muster 0.2.", "muster 0.3."))
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
 LONG_JOB = ("--tasks", "tinyMMLU", "--limit", "40")
 NODES = {
@@ -181,6 +187,67 @@ class Upgrade(ReleasedTest):
             done = self.run_job("--tasks", "tinyMMLU", "--num_fewshot", "0", "--limit", limit, "--redundancy", "1",
                                 model=MODEL)[-1]
             self.assertEqual(done["results"]["muster"]["reused"]["tinyMMLU"], 0 if IS_FIRST_RELEASE else 3)
+
+    def kept_run(self, name: str) -> dict[str, object]:
+        """The scores and samples of a local run."""
+        folder = Path(tempfile.mkdtemp(dir=self.folder))
+        self.assert_fails(self.muster("results", "--local", name, "-so", str(folder)), 0)
+        (results,), (samples,) = folder.rglob("results_*"), folder.rglob("samples_*")
+        return {"scores": json.loads(results.read_text())["results"],
+                "samples": [json.loads(line) for line in samples.read_text().splitlines()]}
+
+    @unittest.skipIf(IS_BEFORE_RELEASE_4, "this release keeps no local runs")
+    def test_kept_local_runs(self) -> None:
+        Path(self.path("sums.csv")).write_text("question,answer\n1+1=,2\n1+2=,3\n")
+        choices = ("--local", "--tasks", "tinyMMLU", "--num_fewshot", "0", "--limit")
+        commands = {"choices": (*choices, "2"),
+                    "texts": ("--local", "--tasks", self.path("sums.csv"), "--gen_kwargs", "max_gen_toks=4")}
+        self.program = RELEASED
+        jobs = {name: self.run_job(*flags, "--name", name, model=MODEL)[0]["job"] for name, flags in commands.items()}
+        before = [self.command_lines("jobs", "--local", "--json"), *map(self.kept_run, commands)]
+
+        self.program = MUSTER
+        self.assert_kept(before, [self.command_lines("jobs", "--local", "--json"), *map(self.kept_run, commands)])
+        self.assert_fails(self.muster("score", "--local", "texts"), 0)
+        repeated = self.run_job(*commands["choices"], model=MODEL)[0]
+        self.assertEqual((repeated["job"], repeated["run"]), (jobs["choices"], 1))
+        # Corrected rules may score the stored texts again, but nothing is generated.
+        rescored = self.run_job(*commands["texts"], model=MODEL)[-1]["results"]["muster"]
+        self.assertEqual(rescored["job"], jobs["texts"])
+        self.assertIn((rescored["run"], rescored["reused"]["sums"]), [(1, 0), (2, 2)])
+        longer = self.run_job(*choices, "3", "--name", "longer", model=MODEL)[-1]["results"]["muster"]
+        self.assertEqual(longer["reused"]["tinyMMLU"], 2)
+        self.assert_fails(self.muster("compare", "--local", "choices", "longer"), 0)
+        self.assert_fails(self.muster("rm", "--local", "choices", "texts"), 0)
+        self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
+
+    @unittest.skipIf(IS_BEFORE_RELEASE_4, "this release uploads a job with a directory's template")
+    def test_stored_texts_of_a_directorys_template_are_for_the_owner(self) -> None:
+        Model("gpt_neox").write(model := self.path("checkpoint"))
+        Path(model, "chat_template.jinja").write_text("{{ messages }}")
+        self.environment |= {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM, "NLTK_DATA": self.folder}
+        flags = ("--tasks", "quiz", "--apply_chat_template", "--system_instruction", "Top secret")
+        self.program = RELEASED
+        self.open_pool(self.path("server"), self.path("pool.db"))
+        self.start_nodes()
+        job = self.run_job(*flags, model=model)[0]["job"]
+        run = f"/jobs/{job}/runs/1"
+        scores = self.api(f"{run}/files/results.json")["results"]
+        self.program = MUSTER
+        if VERSION.startswith("muster 0.4."):  # Its server would show the texts to everyone.
+            self.assertTrue(self.run_job(*flags, model=model)[-1]["results"]["muster"]["uploaded"])
+
+        self.forget_daemons()
+        self.open_pool(self.path("server"), self.path("pool.db"))
+        self.assertEqual(self.api(f"{run}/files/results.json")["results"], scores)
+        for path in (run, f"{run}/files/results.json", f"{run}/cite", "/jobs", "/leaderboard"):
+            self.assertNotIn("Top secret", json.dumps(self.api(path)), path)
+        self.assertEqual(self.api(f"{run}/items/quiz/0")["text_status"], "private")
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            self.api(f"{run}/files/samples/quiz.jsonl")
+        self.command_lines("publish", job, "--json")
+        self.assertEqual(self.api(run)["run_settings"]["system_instruction"], "Top secret")
+        self.assertEqual(self.api(f"{run}/items/quiz/0")["text_status"], "shown")
 
     def test_sqlite(self):
         self.upgrade(self.path("pool.db"), restore_into=self.postgres.url())
