@@ -14,7 +14,8 @@ namespace {
 bool may_still_be_tried(const Situation& s, const Item& item, Instant now, Instant failed_at) {
   const bool has_waited =
       s.items.can_grow() && !s.machines.lent().empty() && now - failed_at >= kMaxWaitForOthers;
-  const bool may_come = has_waited ? s.machines.may_return(now) : s.machines.others_may_come(now);
+  const bool may_come =
+      has_waited ? s.machines.supply.may_return(now) : s.machines.supply.others_may_come(now);
   if (may_come || !has_nobody(s, item)) return true;
   return s.owners.has_queued_workers() && item.excluded().size() < 2 &&
          now - s.owners.last_vote() < kMaxQueueWait;
@@ -125,7 +126,7 @@ ItemIndices ItemFailures::overdue_items(Instant now, Effects& effects) {
 
 Duration ItemFailures::wait_for(const Watched& watched) const {
   const auto is_believed = [this](const std::string& machine) {
-    return situation_.machines.is_trusted_or_own(machine);
+    return situation_.machines.trust.is_trusted_or_own(machine);
   };
   const bool has_asked_all = items_.can_grow() && !situation_.owners.has_other_machines();
   if (has_asked_all && std::ranges::any_of(watched.objectors, is_believed)) return {};

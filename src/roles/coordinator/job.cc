@@ -78,8 +78,8 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
                     grants_, failing_, item_failures_, report_}) {
   items_.set_classes({row_.numeric_classes().begin(), row_.numeric_classes().end()});
   if (!row_.model().path().empty() && !row_.model().has_shared()) failing_.expect_local_model();
-  machines_.set_researcher(row_.researcher());
-  if (is_taken_over()) machines_.expect_others(now + kServerGrace);
+  machines_.trust.set_researcher(row_.researcher());
+  if (is_taken_over()) machines_.supply.expect_others(now + kServerGrace);
 }
 
 void Job::start(Effects& effects) { ask_compute(effects); }
@@ -206,7 +206,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
 
 void Job::on_pool_state(Instant now, const pb::PoolState& state) {
   journal_.set_view(now, state);
-  if (has_plain_answers_) machines_.note_plain_answers(state.view());
+  if (has_plain_answers_) machines_.trust.note_plain_answers(state.view());
 }
 
 void Job::excuse_waits(Instant now) {
@@ -216,7 +216,7 @@ void Job::excuse_waits(Instant now) {
 }
 
 void Job::on_line(Instant now, bool up) {
-  machines_.on_line(now, up);
+  machines_.supply.on_line(now, up);
   excuse_waits(now);
   if (!up) return;
   classes_.say_again(items_.rules());
@@ -251,7 +251,7 @@ void Job::advance(Instant now, Effects& effects) {
     report(now, effects);
   }
   const bool has_stores_to_watch = phase_ >= Phase::kSealing && phase_ <= Phase::kRunning;
-  if (has_stores_to_watch && machines_.is_line_up()) journal_.name_silent(now, effects);
+  if (has_stores_to_watch && machines_.supply.is_line_up()) journal_.name_silent(now, effects);
   overtaken_.send_due(now, effects);
   if (phase_ == Phase::kReading) begin_running(now, effects);
   if (phase_ == Phase::kRunning && !reusable_.empty()) reuse(now, effects);
@@ -365,7 +365,7 @@ void Job::on_feed(Instant now, const std::string& store, const pb::Feed& feed, E
     if (!taken) continue;
     const bool is_plain = !taken->record.record.answer().responses().empty();
     if (is_plain && !std::exchange(has_plain_answers_, true))
-      machines_.note_plain_answers(journal_.view());
+      machines_.trust.note_plain_answers(journal_.view());
     const std::string author = taken->record.machine;
     const auto entries = journal_.entries_of(std::move(taken->record), grants_);
     if (!entries) {
@@ -392,7 +392,8 @@ void Job::on_answer(Instant now, const OpenedRecord& opened, const std::string& 
 void Job::begin_running(Instant now, Effects& effects) {
   if (!pages_.has_read_assigned()) return;
   // Before the server has said whose votes count, and whether of distinct owners, nothing settles.
-  if (!journal_.all_read() || !machines_.has_heard() || !classes_are_known(now, effects)) return;
+  if (!journal_.all_read() || !machines_.supply.has_heard() || !classes_are_known(now, effects))
+    return;
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
@@ -590,7 +591,7 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
   pb::Activity activity;
   activity.set_machines(static_cast<uint32_t>(leases_.busy_machines()));
   activity.set_items_done(items_done(situation(), redundancy()));
-  activity.set_tokens_per_second(token_rate_.update(now, machines_.generated_tokens()));
+  activity.set_tokens_per_second(token_rate_.update(now, machines_.speeds.generated_tokens()));
   add_engine_load(situation(), now, activity);
   activity.set_open_tokens(items_.texts().open_tokens());
   activity.set_limit(bottlenecks_.warning());

@@ -45,7 +45,8 @@ void QuorumWaits::forget_finished() {
 bool QuorumWaits::lacks_voter(Instant now, const Item& item) const {
   const Situation& s = situation_;
   if (!item.is_open() || item.votes.size() == 0 || !s.holders(item).empty()) return false;
-  if (s.machines.lent().empty() ? s.machines.others_may_come(now) : s.machines.may_return(now))
+  if (s.machines.lent().empty() ? s.machines.supply.others_may_come(now)
+                                : s.machines.supply.may_return(now))
     return false;
   return item.needed == 0 || needs_another_machine(s, item);
 }
@@ -72,7 +73,7 @@ bool QuorumWaits::has_no_use_for_machines() const {
 
 bool QuorumWaits::has_trusted_or_own_vote(const Item& item) const {
   return std::ranges::any_of(item.votes.all(), [this](const Vote& vote) {
-    return situation_.machines.is_trusted_or_own(vote.machine);
+    return situation_.machines.trust.is_trusted_or_own(vote.machine);
   });
 }
 
@@ -82,7 +83,7 @@ Duration QuorumWaits::wait_for(Instant now, const Item& item) const {
   const bool is_disputed = item.votes.disputed() || item.awaits_recheck();
   if (has_waited && !is_disputed && has_trusted_or_own_vote(item)) return {};
   if (situation_.owners.has_queued_workers()) return quorum_wait_ + kMaxQueueWait;
-  if (situation_.machines.others_may_come(now)) return quorum_wait_ + kMaxWaitForOthers;
+  if (situation_.machines.supply.others_may_come(now)) return quorum_wait_ + kMaxWaitForOthers;
   return situation_.owners.wait_for_others(quorum_wait_);
 }
 

@@ -22,7 +22,9 @@ Speeds speeds_here(const Situation& s) {
   Speeds speeds;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || s.is_reference(name) || !s.machines.has_claim(name)) continue;
-    speeds[*s.machines.class_of(name)] += std::max(1.0, machine.bytes_per_second * machine.engines);
+    const MachineSpeeds::Lent& measured = s.machines.speeds.of(name);
+    speeds[*s.machines.class_of(name)] +=
+        std::max(1.0, measured.bytes_per_second * measured.engines);
   }
   return speeds;
 }
@@ -111,7 +113,7 @@ bool may_begin_with(const Situation& s, const std::string& numeric_class) {
   const bool by_owner = s.owners.able().size() > 1;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || *s.machines.class_of(name) != numeric_class) continue;
-    if (s.machines.known().at(name).is_vouched_for) return true;
+    if (s.machines.trust.is_vouched_for(name)) return true;
     voices.insert(by_owner ? *s.machines.owner(name) : name);
   }
   return voices.size() > 1;
@@ -138,8 +140,9 @@ std::string much_faster_class(const Situation& s) {
   double reference_speed = 0;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || !s.is_reference(name)) continue;
-    if (machine.bytes_per_second == 0) return "";  // Not measured yet.
-    reference_speed += machine.bytes_per_second * machine.engines;
+    const MachineSpeeds::Lent& measured = s.machines.speeds.of(name);
+    if (measured.bytes_per_second == 0) return "";  // Not measured yet.
+    reference_speed += measured.bytes_per_second * measured.engines;
   }
   const bool is_faster = reference_speed > 0 && speed > kMuchFaster * reference_speed;
   return is_faster && some_wanting_lacks_candidate(s) ? numeric_class : "";
@@ -180,7 +183,7 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
     return ask_for(now, faster, effects);
   }
   // Whoever gives the values may be at work elsewhere, though not for ever.
-  const bool others_may_come = s.machines.others_may_come(now);
+  const bool others_may_come = s.machines.supply.others_may_come(now);
   const bool waits = others_may_come && now - s.owners.last_vote() < kClassPatience;
   if (!none && !is_class_lonely(s) && (waits || !is_class_lost(s))) return lost_since_.reset();
   std::string next = none ? fastest_established(s).first : "";
@@ -189,7 +192,8 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   if (next.empty()) return since.reset();
   if (!since) since = now;
   // A group has no majority to wait for: any member can prevent one by naming another class.
-  const bool all_ready = none && (!others_may_come || s.machines.is_grouped()) && are_all_ready(s);
+  const bool all_ready =
+      none && (!others_may_come || s.machines.supply.is_grouped()) && are_all_ready(s);
   const bool qualifies = none && may_begin_with(s, next);
   const Instant due = *since + (qualifies ? kClassWait : quorum_wait);
   if (!all_ready && !(qualifies && has_majority(s, next)) && now < due) return effects.wake_by(due);

@@ -276,7 +276,7 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
 
 bool Settling::is_held(const ItemVotes::Candidate& agreeing, size_t votes) const {
   const auto may_stand_alone = [this](const Vote* vote) {
-    return parts_.machines.is_trusted_or_own(vote->machine);
+    return parts_.machines.trust.is_trusted_or_own(vote->machine);
   };
   if (!parts_.items.can_grow() || std::ranges::any_of(agreeing, may_stand_alone)) return false;
   // `votes` may count several machines of one owner.
@@ -385,9 +385,10 @@ void Settling::credit(const Item& item, const Vote& vote) {
   const bool was_shown =
       !item.generates() && std::ranges::any_of(item.votes.all(), &Vote::is_reused);
   // A storage node could have copied a plain answer, unless it answered first.
-  const bool earns_trust = item.is_first(vote.machine) ||
-                           (!parts_.machines.reads_answers(vote.machine) && !vote.could_copy &&
-                            !was_shown && !is_weak_check(parts_.machines, vote));
+  const bool earns_trust =
+      item.is_first(vote.machine) ||
+      (!parts_.machines.trust.reads_answers(vote.machine) && !vote.could_copy && !was_shown &&
+       !is_weak_check(parts_.machines, vote));
   if (!earns_trust) MUSTER_PROBE("an answer that could have been copied earns no trust");
   parts_.standings.on_agreed(item.index(), vote.machine, earns_trust);
 }

@@ -41,7 +41,7 @@ bool is_part_of_last_failure(Instant at, const Lease& lease, const Machines& mac
 // ---- Who is lent.
 
 void Supervising::on_lend(Instant now, const pb::Lend& lend, Effects& effects) {
-  if (!parts_.machines.hear(lend)) return;
+  if (!parts_.machines.supply.hear(lend)) return;
   parts_.owners.set_many(lend.many_owners());
   parts_.owners.set_queued_workers(lend.has_queued_workers());
   parts_.owners.set_lone_worker(lend.is_lone_worker());
@@ -100,7 +100,7 @@ void Supervising::on_ready(Instant now, const std::string& name, const pb::Ready
     for (const auto& held : ready.leases()) adopt_lease(now, name, held, effects);
     for (const auto& held : ready.more_leases()) adopt_lease(now, name, held, effects);
   }
-  parts_.machines.note_capacity(name, ready.capacity());
+  parts_.machines.speeds.note_capacity(name, ready.capacity());
   const std::string fallback = printable(ready.fallback(), kMaxTextBytes);
   if (parts_.machines.note_engines(name, ready.engines(), fallback)) {
     parts_.report.note_event(now, name, fallback);
@@ -182,7 +182,7 @@ void Supervising::adopt_lease(Instant now, const std::string& name, const pb::He
 void Supervising::on_progress(Instant now, const std::string& name, const pb::Progress& progress) {
   renew(now, name, progress.lease(), progress.is_receiving());
   for (const pb::LeaseId& id : progress.more_leases()) renew(now, name, id, false);
-  if (progress.has_load()) parts_.machines.note_load(name, progress.load());
+  if (progress.has_load()) parts_.machines.speeds.note_load(name, progress.load());
 }
 
 void Supervising::renew(Instant now, const std::string& name, const pb::LeaseId& id,
@@ -201,8 +201,8 @@ void Supervising::expire_leases(Instant now, Effects& effects) {
     const Lease& lease = expired.lease;
     const Instant at = expired.stood ? lease.deadline - Lease::kWithoutProgress : now;
     if (is_part_of_last_failure(at, lease, parts_.machines)) continue;
-    if (lease.generates() && expired.texts > parts_.machines.find(name)->engines)
-      parts_.machines.limit_batch(name, expired.texts);
+    if (lease.generates() && expired.texts > parts_.machines.speeds.of(name).engines)
+      parts_.machines.speeds.limit_batch(name, expired.texts);
     parts_.report.note_event(now, name,
                              "lost a lease of " + describe(expired.lease.items) +
                                  (expired.stood ? ": no progress for 10 s"
@@ -238,7 +238,8 @@ void Supervising::on_lease_failed(Instant now, const std::string& name,
   if (std::find(items.begin(), items.end(), failed.item()) == items.end()) return;
   // In a list it is not known whose fault it was: only an attempt on the item alone excludes.
   const Machines::Lent* machine = parts_.machines.find(name);
-  const bool alone = items.size() == 1 && parts_.leases.texts_of(name) <= machine->engines;
+  const bool alone =
+      items.size() == 1 && parts_.leases.texts_of(name) <= parts_.machines.speeds.of(name).engines;
   const bool is_repeat =
       !failed.users_fault() && is_part_of_last_failure(now, *lease, parts_.machines);
   const bool has_crashed = lease->generates() && !failed.users_fault() && !is_repeat;
@@ -264,7 +265,7 @@ void Supervising::on_lease_failed(Instant now, const std::string& name,
 // The batch itself may be too large for the machine, so its next ones are smaller too.
 void Supervising::split_batch(const std::string& machine, uint32_t named_item) {
   const auto batch = leased_texts(parts_.items, parts_.leases, machine);
-  const size_t engines = parts_.machines.find(machine)->engines;
+  const size_t engines = parts_.machines.speeds.of(machine).engines;
   for (const Item* item : batch) {
     const bool is_named = item->index() == named_item;
     if (is_named || item->votes.size() == 0)
@@ -272,8 +273,8 @@ void Supervising::split_batch(const std::string& machine, uint32_t named_item) {
   }
   const bool is_item_at_fault =
       batch.size() <= engines && !parts_.items[named_item].failures.empty();
-  if (is_item_at_fault) parts_.machines.lift_batch_limits();
-  if (batch.size() > engines) parts_.machines.limit_batch(machine, batch.size());
+  if (is_item_at_fault) parts_.machines.speeds.lift_batch_limits();
+  if (batch.size() > engines) parts_.machines.speeds.limit_batch(machine, batch.size());
 }
 
 // The lease keeps the items whose answers are in flight. These would otherwise count as late.

@@ -151,7 +151,9 @@ class CrashedBatchTest : public SupervisingTest {
     for (const uint32_t i : indices) lease.add(items[i]);
     return leases.add(lease);
   }
-  [[nodiscard]] size_t limit() const { return machines.known().at("a1").batch_limit.texts(); }
+  [[nodiscard]] size_t limit() const {
+    return machines.speeds.known().at("a1").batch_limit.texts();
+  }
 };
 
 TEST_F(CrashedBatchTest, IsHalvedAndNothingJoinsTheNamedItem) {

@@ -15,10 +15,10 @@ void add_engine_load(const Situation& s, Instant now, pb::Activity& activity) {
   if (s.leases.texts() == 0) return;
   size_t running = 0, capacity = 0;
   for (const auto& [name, batch] : plan_batches(s, now)) {
-    const Machines::Lent& lent = *s.machines.find(name);
+    const MachineSpeeds::Lent& lent = s.machines.speeds.of(name);
     const size_t held = s.leases.texts_of(name);
     const bool is_scoring = held == 0 && !s.leases.of(name).empty();
-    if (!lent.ready || !lent.reports_capacity() || is_scoring) continue;
+    if (!s.machines.find(name)->ready || !lent.reports_capacity() || is_scoring) continue;
     running += std::min<size_t>({lent.running_texts, held, batch.capacity});
     capacity += batch.capacity;
   }

@@ -27,7 +27,7 @@ uint32_t block_end(const Items& items, const Item& item) {
 size_t weak_checkers(const Situation& s) {
   if (s.owners.checker_owners().empty()) return 0;
   const auto count = std::ranges::count_if(s.machines.lent(), [&](const auto& entry) {
-    return s.machines.is_weak_checker(entry.first);
+    return s.machines.trust.is_weak_checker(entry.first);
   });
   const auto generates = [&](uint32_t i) { return s.items[i].generates(); };
   return count > 0 && std::ranges::any_of(s.items.demand().wanting(), generates)
@@ -157,7 +157,7 @@ bool Allocator::is_left_to_faster(const Item& item, const std::string& machine) 
     if (wait >= allowed) break;
     if (s.leases.texts_of(other) > 0) continue;
     for (const LeaseId& id : s.leases.of(other))
-      wait += pace_.seconds_left(*s.leases.find(id)) / s.machines.find(other)->engines;
+      wait += pace_.seconds_left(*s.leases.find(id)) / s.machines.speeds.of(other).engines;
     faster += wait < allowed && has_place(s, other, item) ? 1 : 0;
   }
   return faster > 0 && faster + pending_answers(s, item) >= item.needed;
@@ -188,7 +188,7 @@ size_t machines_wanted(const Situation& s, Instant now) {
 std::vector<std::string> released(const Situation& s, Instant now) {
   std::vector<std::string> names;
   for (const auto& [name, known] : s.machines.known()) {
-    const bool retires = s.machines.is_retiring(name) && s.machines.find(name) != nullptr &&
+    const bool retires = s.machines.supply.is_retiring(name) && s.machines.find(name) != nullptr &&
                          s.leases.of(name).empty();
     const bool is_held_back = s.machines.backoffs().waits(now, name);
     // Until a reference class is committed, any machine may turn out to belong to it.

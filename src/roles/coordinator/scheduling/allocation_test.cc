@@ -194,7 +194,7 @@ TEST_F(AllocationTest, AListIsALeaseOfTheMachineThatBeginsNow) {
   EXPECT_EQ(lease->bytes, 100u);
   EXPECT_EQ(lease->granted, now);
   EXPECT_EQ(lease->deadline, now + Lease::kWithoutProgress);
-  EXPECT_EQ(lease->latest, machines.latest_end(now, "a1", 100));
+  EXPECT_EQ(lease->latest, machines.speeds.latest_end(now, "a1", 100));
   EXPECT_FALSE(lease->is_copy);
   EXPECT_TRUE(lease->is_measured);
 }
@@ -403,7 +403,7 @@ TEST_F(OneVoteAllocationTest, IdleMachinesShareALateLeaseFromItsEnd) {
   ASSERT_TRUE(copy);
   EXPECT_EQ(copy->items, Indices{3});
   EXPECT_EQ(copy->granted, now);
-  EXPECT_EQ(copy->latest, machines.latest_end(now, "b1", 100));
+  EXPECT_EQ(copy->latest, machines.speeds.latest_end(now, "b1", 100));
   EXPECT_TRUE(copy->is_copy);
   EXPECT_EQ(stragglers.copy_for("c1")->items, Indices{2});
 }

@@ -31,10 +31,11 @@ std::string dominant_owner(const Situation& s, size_t redundancy,
   const std::set<std::string> idle(released.begin(), released.end());
   for (const auto& [name, known] : s.machines.known()) {
     const bool is_there = s.machines.find(name) != nullptr || idle.contains(name);
-    if (!is_there || known.last_speed == 0 || s.machines.backoffs().has(name)) continue;
-    by_owner[known.owner].first += known.last_speed;
+    const double speed = s.machines.speeds.known().at(name).last_speed;
+    if (!is_there || speed == 0 || s.machines.backoffs().has(name)) continue;
+    by_owner[known.owner].first += speed;
     ++by_owner[known.owner].second;
-    total += known.last_speed;
+    total += speed;
   }
   for (const auto& [owner, machines] : by_owner) {
     const auto votes = static_cast<double>(redundancy);

@@ -11,7 +11,7 @@ LeaseDraft::LeaseDraft(const Situation& s, const Pace& pace, const std::string& 
     : machines_(s.machines),
       lease_{.machine = machine, .granted = now, .deadline = now + Lease::kWithoutProgress} {
   constexpr double kLeaseSeconds = 10, kFirstLeaseSeconds = 2;
-  const Machines::Lent& lent = *s.machines.find(machine);
+  const MachineSpeeds::Lent& lent = s.machines.speeds.of(machine);
   const bool is_first = lent.bytes_per_second <= 0, is_alone = s.machines.lent().size() == 1;
   const double speed = is_first ? lent.assumed_speed : lent.bytes_per_second;
   if (speed <= 0) return;
@@ -38,7 +38,7 @@ bool LeaseDraft::contains(const Item& item) const {
 
 std::optional<Lease> LeaseDraft::finish() && {
   if (empty()) return std::nullopt;
-  lease_.latest = machines_.latest_end(lease_.granted, lease_.machine, lease_.bytes);
+  lease_.latest = machines_.speeds.latest_end(lease_.granted, lease_.machine, lease_.bytes);
   return std::move(lease_);
 }
 

@@ -24,8 +24,8 @@ constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
 // to generate all of it.
 Duration time_to_generate(const Item& item) { return Lease::kTimePerToken * item.max_tokens; }
 
-Machines::AnsweredText measurement(Instant now, const Leases& leases, const Lease& lease,
-                                   const Item& item, const Vote& vote) {
+MachineSpeeds::AnsweredText measurement(Instant now, const Leases& leases, const Lease& lease,
+                                        const Item& item, const Vote& vote) {
   const uint32_t tokens = vote.responses.front().tokens();
   const size_t token_cost = vote.took_draft() ? kCheckedTokenCost : kGeneratedTokenCost;
   return {.tokens = tokens,
@@ -36,8 +36,8 @@ Machines::AnsweredText measurement(Instant now, const Leases& leases, const Leas
 }
 
 // After a failure, a machine gets one lease at a time until it has answered one.
-size_t engines_to_fill(const Machines::Lent& machine) {
-  return machine.failures > 0 ? 1 : machine.engines;
+size_t engines_to_fill(const Machines& machines, const std::string& name) {
+  return machines.find(name)->failures > 0 ? 1 : machines.speeds.of(name).engines;
 }
 
 }  // namespace
@@ -94,7 +94,7 @@ void Leasing::grant_scoring(Instant now, const Situation& s, const std::vector<s
       auto lease = allocator.next_lease(name, rng_);
       if (!lease) break;
       grant(std::move(*lease), effects);
-      if (leases_.of(name).size() >= engines_to_fill(*machines_.find(name))) break;
+      if (leases_.of(name).size() >= engines_to_fill(machines_, name)) break;
     }
     if (leases_.of(name).empty()) still_idle.push_back(name);
   }
@@ -118,10 +118,10 @@ void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
 
 // A machine for which even a full lease is short gets the next one in advance. Otherwise it would
 // spend much of its time waiting for storage and the network.
-bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine) const {
+bool Leasing::needs_lease(const std::string& name, const MachineSpeeds::Lent& machine) const {
   constexpr double kShortLeaseSeconds = 2;
   const std::set<LeaseId>& held = leases_.of(name);
-  const size_t engines = engines_to_fill(machine);
+  const size_t engines = engines_to_fill(machines_, name);
   if (held.size() < engines) return true;
   // Near the end, a waiting lease would keep one engine busy while the others are idle.
   const bool is_near_end =
@@ -135,17 +135,16 @@ bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine
 // A worker also holds the leases whose answers it is still storing, so a quarter of its places
 // stays free.
 bool Leasing::takes_lease(const std::string& name) const {
-  const Machines::Lent& machine = *machines_.find(name);
+  const MachineSpeeds::Lent& machine = machines_.speeds.of(name);
   const std::set<LeaseId>& held = leases_.of(name);
   if (leases_.texts_of(name) == 0) return needs_lease(name, machine);
-  if (held.size() < engines_to_fill(machine)) return true;
+  if (held.size() < engines_to_fill(machines_, name)) return true;
   if (!machines_.is_reliable(name)) return false;
   if (machine.reports_capacity()) return held.size() < kMaxLeasesOfWorker * 3 / 4;
   const auto takes_a_turn = [this](const LeaseId& id) {
     return !compat::starts_at_once_in_release_3(leases_.find(id)->max_tokens);
   };
-  return machines_.known().at(name).gives_logprobs &&
-         held.size() < kMaxLeasesOfOlderWorker * 3 / 4 &&
+  return machines_.trust.gives_logprobs(name) && held.size() < kMaxLeasesOfOlderWorker * 3 / 4 &&
          static_cast<size_t>(std::ranges::count_if(held, takes_a_turn)) <
              compat::kLeasesInEngineOfRelease3 * machine.engines;
 }
@@ -167,7 +166,7 @@ bool Leasing::can_receive(Instant now, const std::string& name, Effects& effects
 std::vector<std::string> Leasing::idle_machines(Instant now, Effects& effects) {
   std::vector<std::string> idle;
   for (const auto& [name, machine] : machines_.lent()) {
-    if (!machine.ready || machines_.is_retiring(name)) continue;
+    if (!machine.ready || machines_.supply.is_retiring(name)) continue;
     if (!takes_lease(name)) continue;
     if (machine.not_before > now) {
       look_again_at(machine.not_before, effects);
@@ -219,11 +218,11 @@ void Leasing::grant(Lease granted, Effects& effects) {
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
   const std::string& owner = *machines_.owner(lease.machine);
-  const bool reads_answers = machines_.reads_answers(lease.machine);
+  const bool reads_answers = machines_.trust.reads_answers(lease.machine);
   pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_, reads_answers,
-                                   machines_.known().at(lease.machine).gives_logprobs);
+                                   machines_.trust.gives_logprobs(lease.machine));
   envelope.mutable_grant()->set_batch_key(batch_key(run_secret_, lease.machine));
-  if (machines_.find(lease.machine)->reports_capacity())
+  if (machines_.speeds.of(lease.machine).reports_capacity())
     envelope.mutable_grant()->set_reads_more_leases(true);
   effects.send.push_back({std::move(envelope)});
   effects.wake_by(lease.deadline);
@@ -257,7 +256,7 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
   if (lease.items.empty() || !is_latest) return say_withdraw(name, id, effects);
   for (const LeaseId& other : others) withdraw(other, effects);
   MUSTER_PROBE("a lease from before goes on");
-  lease.latest = machines_.latest_end(now, name, lease.bytes);
+  lease.latest = machines_.speeds.latest_end(now, name, lease.bytes);
   lease.is_measured = false;  // It began before.
   effects.note("lease " + std::to_string(id.number) + " of " + short_id(name) +
                    " continues: " + describe(lease.items),
@@ -275,7 +274,7 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
     if (!all_in) continue;
     const auto ended = end(id);
     // The oldest leases are already running on the machine's other engines.
-    const Machines::Lent* lent = machines_.find(machine);
+    const MachineSpeeds::Lent* lent = machines_.speeds.find(machine);
     for (size_t place = 1; const LeaseId& next : leases_.of(machine)) {
       if (leases_.find(next)->generates()) continue;
       if (lent == nullptr || place++ >= lent->engines) leases_.start(next, now);
@@ -326,7 +325,7 @@ void Leasing::stop_needless(const Item& item, Effects& effects) {
     if (!is_in_vain(lease, item.index())) continue;
     const auto in_vain = [&](uint32_t i) { return is_in_vain(lease, i); };
     const auto is_answered = [&](uint32_t i) { return items_[i].votes.has(lease.machine); };
-    const Machines::Lent* machine = machines_.find(lease.machine);
+    const MachineSpeeds::Lent* machine = machines_.speeds.find(lease.machine);
     if (lease.generates() && machine != nullptr && machine->reports_capacity()) {
       recall(id, {item.index()}, effects);
       continue;
@@ -343,7 +342,7 @@ void Leasing::note_overtaken(Instant now, const Lease& lease, const Item& item) 
   if (item.votes.size() == 0) return;
   if (lease.without_draft.contains(item.index()) && !lease.is_copy) {
     const uint32_t tokens = item.votes.all().front().responses.front().tokens();
-    machines_.note_overtaken(lease.machine, tokens, now - lease.granted);
+    machines_.speeds.note_overtaken(lease.machine, tokens, now - lease.granted);
   }
   const bool is_silent = now - leases_.quiet_since(lease) >= Lease::kExclusiveFor;
   if (item.needed == 0 && is_silent && machines_.has_claim(lease.machine))
@@ -370,7 +369,7 @@ void Leasing::recall_from_others(const Lease& lease, Effects& effects) {
 
 void Leasing::trim_batch(const std::string& name, Effects& effects) {
   const size_t limit =
-      machines_.known().at(name).batch_limit.texts() * machines_.find(name)->engines;
+      machines_.speeds.known().at(name).batch_limit.texts() * machines_.speeds.of(name).engines;
   const std::vector<LeaseId> latest_first(leases_.of(name).rbegin(), leases_.of(name).rend());
   for (const LeaseId& id : latest_first) {
     if (leases_.texts_of(name) > limit && leases_.find(id)->generates()) withdraw(id, effects);
@@ -392,7 +391,7 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
   for (const auto& [id, lease] : leases_.all()) {
     // How long it should take may only be known since others were measured.
     if (!lease.generates())
-      leases_.end_by(id, machines_.latest_end(lease.granted, lease.machine, lease.bytes));
+      leases_.end_by(id, machines_.speeds.latest_end(lease.granted, lease.machine, lease.bytes));
     const Instant ends = leases_.end_of(lease);
     if (ends <= now) over.push_back(id);
     effects.wake_by(ends);

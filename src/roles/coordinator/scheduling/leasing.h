@@ -78,7 +78,7 @@ class Leasing {
  private:
   void draw_voters(Instant now, const Situation& situation, Effects& effects);
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
-  [[nodiscard]] bool needs_lease(const std::string& name, const Machines::Lent& machine) const;
+  [[nodiscard]] bool needs_lease(const std::string& name, const MachineSpeeds::Lent& machine) const;
   [[nodiscard]] bool takes_lease(const std::string& name) const;
   void grant_texts(Instant now, TextAllocator& allocator, TextAllocator::Source source,
                    const std::vector<std::string>& names, Effects& effects);

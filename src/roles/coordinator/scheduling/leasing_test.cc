@@ -226,7 +226,7 @@ TEST_F(LeasingTest, ALeaseEndsWhenAllItsAnswersAreThereAndTellsTheSpeed) {
   leasing.close_answered(now, "a1");
   EXPECT_EQ(leases.find(lease), nullptr);
   EXPECT_NE(leases.find(others), nullptr) << "that is another's";
-  EXPECT_EQ(machines.find("a1")->bytes_per_second, 50);
+  EXPECT_EQ(machines.speeds.of("a1").bytes_per_second, 50);
   EXPECT_TRUE(leasing.has_changed());
 }
 
@@ -314,13 +314,13 @@ TEST_F(LeasingTest, ALeaseFromBeforeGoesOnWithWhatIsStillToBeDone) {
   EXPECT_EQ(lease->machine, "a1");
   EXPECT_EQ(lease->bytes, 100u);
   EXPECT_EQ(lease->deadline, now + Lease::kWithoutProgress);
-  EXPECT_EQ(lease->latest, machines.latest_end(now, "a1", 100));
+  EXPECT_EQ(lease->latest, machines.speeds.latest_end(now, "a1", 100));
   machines.on_ready("a1", "A");
   now += seconds(1);
   vote(1, "a1");
   leasing.close_answered(now, "a1");
   EXPECT_EQ(leases.find({2, 9}), nullptr);
-  EXPECT_EQ(machines.find("a1")->bytes_per_second, 0) << "it began before";
+  EXPECT_EQ(machines.speeds.of("a1").bytes_per_second, 0) << "it began before";
 }
 
 TEST_F(LeasingTest, OfALeaseFromBeforeNothingIsLeftThatIsAnsweredOrNotHeld) {

@@ -48,7 +48,7 @@ size_t count_leased(const Situation& s, TextBatches& batches) {
 
 // Texts may share more of the cache or end sooner than the estimate assumes, so an engine's
 // capacity is at least what it is running. Its queue then lets the batch grow.
-size_t engine_capacity(const Machines::Lent& lent, size_t cache_tokens_per_text) {
+size_t engine_capacity(const MachineSpeeds::Lent& lent, size_t cache_tokens_per_text) {
   if (!lent.reports_capacity()) {
     const double speed = lent.bytes_per_second > 0 ? lent.bytes_per_second : lent.assumed_speed;
     return compat::texts_of_older_engine(speed / kGeneratedTokenCost);
@@ -68,10 +68,11 @@ size_t engine_queue(size_t capacity, const TextMeter& meter) {
   return round_up(std::min(part * static_cast<double>(capacity), most));
 }
 
-void set_size(const Machines::Lent& lent, const Machines::Known& known,
-              size_t cache_tokens_per_text, TextBatch& batch) {
-  if (lent.failures > 0) return;  // One text shows whether it works again.
-  const size_t limit = known.batch_limit.texts();
+void set_size(const Machines& machines, const std::string& name, size_t cache_tokens_per_text,
+              TextBatch& batch) {
+  if (machines.find(name)->failures > 0) return;  // One text shows whether it works again.
+  const MachineSpeeds::Lent& lent = machines.speeds.of(name);
+  const size_t limit = machines.speeds.known().at(name).batch_limit.texts();
   const size_t capacity = std::min(limit, engine_capacity(lent, cache_tokens_per_text));
   batch.engines = lent.engines;
   batch.capacity = capacity * lent.engines;
@@ -177,7 +178,7 @@ bool TextBatch::is_late_with(const Lease& lease, const Leases& leases, Instant n
 TextBatches plan_batches(const Situation& s, Instant now) {
   TextBatches batches;
   std::vector<double> token_times;
-  for (const auto& [name, lent] : s.machines.lent()) {
+  for (const auto& [name, lent] : s.machines.speeds.lent()) {
     TextBatch& batch = batches.emplace_hint(batches.end(), name, TextBatch())->second;
     batch.seconds_per_token = lent.meter.seconds_per_token();
     batch.is_measured = batch.seconds_per_token > 0;
@@ -187,7 +188,7 @@ TextBatches plan_batches(const Situation& s, Instant now) {
   const size_t cache_tokens_per_text = count_leased(s, batches);
   for (auto& [name, batch] : batches) {
     if (!batch.is_measured) batch.seconds_per_token = median;
-    set_size(*s.machines.find(name), s.machines.known().at(name), cache_tokens_per_text, batch);
+    set_size(s.machines, name, cache_tokens_per_text, batch);
   }
   for (const auto& [id, lease] : s.leases.all()) {
     const auto batch = batches.find(lease.machine);

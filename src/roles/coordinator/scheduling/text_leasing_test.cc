@@ -32,13 +32,13 @@ class TextLeasingTest : public SituationStage {
     pb::TextCapacity capacity;
     capacity.set_texts(texts);
     capacity.set_cache_tokens(cache_tokens);
-    machines.note_capacity(machine, capacity);
+    machines.speeds.note_capacity(machine, capacity);
     (void)machines.note_engines(machine, engines, "");
   }
   void report_running(const std::string& machine, uint32_t texts) {
     pb::EngineLoad load;
     load.set_running_texts(texts);
-    machines.note_load(machine, load);
+    machines.speeds.note_load(machine, load);
   }
   void set_pace(const std::string& machine, Duration per_token) {
     machines.note_text(machine, {.tokens = 100, .cost = 1, .time = 100 * per_token});
@@ -166,7 +166,7 @@ TEST_F(TextLeasingTest, AWorkerOfRelease3GetsNoLeaseThatItWouldLeaveWaiting) {
 
 TEST_F(TextLeasingTest, AfterAFailureOneTextIsTriedAndThenHalfTheBatch) {
   join("a1", 256);
-  machines.limit_batch("a1", 320);
+  machines.speeds.limit_batch("a1", 320);
   machines.back_off(now, "a1");
   now += seconds(10);
   grant();

@@ -11,7 +11,7 @@ TextStragglers::TextStragglers(const Situation& s, TextBatches& batches, Instant
     : situation_(s), batches_(batches), now_(now) {
   for (const auto& [name, batch] : batches) {
     if (s.leases.of(name).empty()) idle_.insert(idle_.end(), name);
-    const Machines::Lent& lent = *s.machines.find(name);
+    const MachineSpeeds::Lent& lent = s.machines.speeds.of(name);
     const size_t running = std::max<size_t>(batch.capacity, lent.running_texts);
     if (lent.reports_capacity() && batch.texts > running) running_.emplace(name, running);
   }
@@ -64,7 +64,7 @@ bool TextStragglers::is_late_for(const std::string& machine, const Lease& lease,
   if (is_old && idle_.contains(machine)) return true;
   if (!would_overtake(copier, holder, lease)) return false;
   return !is_exclusive || item.needed == 1 || s.standings.is_trusted(machine) ||
-         s.machines.known().at(machine).is_vouched_for;
+         s.machines.trust.is_vouched_for(machine);
 }
 
 // One copy for each vote, and one more if that copy is late too.

@@ -76,11 +76,12 @@ bool is_between_leases(const Situation& s) {
 bool is_stuck(const Situation& s, Instant now) {
   if (s.items.can_grow() && s.items.size() == 0) {
     const auto may_serve = [&](const auto& entry) { return s.machines.may_serve(entry.first); };
-    return !s.machines.any_was_ready() && !s.machines.others_may_come(now) &&
+    return !s.machines.any_was_ready() && !s.machines.supply.others_may_come(now) &&
            std::ranges::none_of(s.machines.lent(), may_serve);
   }
-  const bool others_may_vote = s.items.demand().wanting().empty() ? s.machines.may_return(now)
-                                                                  : s.machines.others_may_come(now);
+  const bool others_may_vote = s.items.demand().wanting().empty()
+                                   ? s.machines.supply.may_return(now)
+                                   : s.machines.supply.others_may_come(now);
   if (!s.leases.empty() || others_may_vote) return false;
   if (now - s.owners.last_vote() < kMaxQueueWait && awaits_queued_voter(s)) return false;
   const auto& lent = s.machines.lent();
@@ -112,7 +113,7 @@ std::string pace_note(const Situation& s, size_t redundancy) {
   if (s.items.settled() < kItemsToMeasure || s.items.demand().wanting().empty()) return "";
   std::vector<double> speeds;
   // A fast machine is given back once it has voted on every item.
-  for (const auto& [name, machine] : s.machines.known()) {
+  for (const auto& [name, machine] : s.machines.speeds.known()) {
     if (machine.last_speed > 0) speeds.push_back(machine.last_speed);
   }
   if (speeds.size() < redundancy) return "";
@@ -132,8 +133,8 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (is_idle && (s.items.size() > 0 || s.machines.any_was_ready())) return {};
   const auto& lent = s.machines.lent();
   const auto& backoffs = s.machines.backoffs().all();
-  if (lent.empty() && !s.machines.nobody_can().empty())
-    return {s.machines.nobody_can(), Cause::kNoSuitableMachine};
+  if (lent.empty() && !s.machines.supply.nobody_can().empty())
+    return {s.machines.supply.nobody_can(), Cause::kNoSuitableMachine};
   if (lent.empty() && !backoffs.empty()) {
     const auto& [name, entry] = *backoffs.begin();
     return {"machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later"};

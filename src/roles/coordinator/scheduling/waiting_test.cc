@@ -40,7 +40,7 @@ TEST_F(WaitingTest, AJobIsStuckWhenNobodyHereOrElsewhereMayTakeAnything) {
   hear(1);
   EXPECT_FALSE(is_stuck()) << "another is at work elsewhere";
   hear(0);
-  machines.on_line(now, false);
+  machines.supply.on_line(now, false);
   EXPECT_FALSE(is_stuck()) << "nobody knows who will be back";
 }
 
@@ -54,7 +54,7 @@ TEST_F(WaitingTest, WhereNobodyElseIsAskedNobodyElsewhereIsWaitedFor) {
   EXPECT_FALSE(is_stuck()) << "a fifth could vote";
   vote(0, "e1", -7);
   EXPECT_TRUE(is_stuck());
-  machines.on_line(now, false);
+  machines.supply.on_line(now, false);
   EXPECT_FALSE(is_stuck()) << "nobody knows who will be back";
 }
 

@@ -267,8 +267,8 @@ TEST_F(DraftsTest, SpeedIsMeasuredByTheWorkThatWasDone) {
     work_for(machine, seconds(1));
     reply(machine, generated({1, 2}));
   }
-  EXPECT_EQ(machines.find("a1")->bytes_per_second, 100 + 2 * 64);
-  EXPECT_EQ(machines.find("b1")->bytes_per_second, 100 + 2 * 4);
+  EXPECT_EQ(machines.speeds.of("a1").bytes_per_second, 100 + 2 * 64);
+  EXPECT_EQ(machines.speeds.of("b1").bytes_per_second, 100 + 2 * 4);
 }
 
 TEST_F(DraftsTest, AReusedItemIsNotLeasedAndIgnoresAnswers) {

@@ -5,9 +5,7 @@
 #include "base/check.h"
 #include "base/probe.h"
 #include "base/rng.h"
-#include "wire/bounds.h"
 #include "wire/envelope.h"
-#include "wire/generation_limits.h"
 #include "wire/owner.h"
 
 namespace muster::roles::coordinator {
@@ -19,42 +17,8 @@ constexpr Duration kAskAgainAfter = seconds(10);  // Whoever could not have the 
 constexpr Duration kFruitlessWait = seconds(30);
 constexpr int kMostFruitless = 3;  // Leases in a row that came to nothing.
 constexpr size_t kMostBarren = 3;  // Machines in a row; then it is not the machines.
-constexpr Duration kBaseLoadTime = seconds(1800), kLongestStep = seconds(120);
-constexpr uint64_t kUsualLoadBytesPerSecond = 20'000'000, kMinLoadBytesPerSecond = 1'000'000;
-// Away for so long, a machine is asked to have the model ready as for the first time.
-constexpr Duration kAnew = seconds(10);
-constexpr Duration kLoadsLong = seconds(60);
-constexpr Duration kLongestItem = seconds(600);  // For a machine that was not measured yet.
-constexpr Duration kLeastTime = seconds(60);     // For a lease, however short it should take.
-constexpr double kSlower = 4;
-constexpr double kPatienceFactor = 5;  // Times what it should take.
 
 }  // namespace
-
-void Machines::set_researcher(const std::string& researcher) {
-  researcher_ = owner_of("", researcher);
-}
-
-bool Machines::hear(const pb::Lend& lend) {
-  if (lend.revision() < revision_) return false;
-  ++changes_;
-  revision_ = lend.revision();
-  heard_ = true;
-  elsewhere_ = lend.elsewhere();
-  is_grouped_ = lend.is_grouped();
-  nobody_can_ = lend.nobody_can();
-  retiring_ = {lend.retiring().begin(), lend.retiring().end()};
-  return true;
-}
-
-void Machines::expect_others(Instant until) { others_until_ = until; }
-
-void Machines::on_line(Instant now, bool up) {
-  line_up_ = up;
-  if (!up) return;
-  expect_others(now + kServerGrace);
-  revision_ = 0;
-}
 
 std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Effects& effects) {
   std::vector<std::string> arrived;
@@ -63,15 +27,13 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     const bool is_new = lent_.try_emplace(name).second;
     Known& known = known_[name];
     // The operator can change a machine's trust, and so its owner, during a job.
-    if (known.owner.empty() || known.is_vouched_for != loan.trusted())
+    if (known.owner.empty() || trust.is_vouched_for(name) != loan.trusted())
       known.owner = owner_of(name, loan.owner());
-    known.is_vouched_for = loan.trusted();
-    known.reads_answers |= loan.reads_answers();
-    known.gives_logprobs = loan.gives_logprobs();
+    trust.note_loan(loan, known.owner);
     known.lacks_large_prompts = loan.lacks_large_prompts();
     known.is_outclassed = loan.has_abler_peer();
     if (!is_new) continue;
-    if (known.failed_leases == 0) lent_.at(name).assumed_speed = loan.assumed_speed();
+    speeds.arrive(name, known.failed_leases == 0 ? loan.assumed_speed() : 0);
     arrived.push_back(name);
     if (backoffs_.waits(now, name)) hold_back(name, effects);  // Back before its time.
   }
@@ -91,11 +53,7 @@ std::vector<std::string> Machines::leaving(const pb::Lend& lend) const {
 void Machines::leave(const std::string& name) {
   ++changes_;
   lent_.erase(name);
-}
-
-void Machines::note_plain_answers(const pb::View& view) {
-  for (const pb::Member& member : view.members()) plain_stores_.insert(member.machine());
-  for (const pb::Member& joiner : view.joiners()) plain_stores_.insert(joiner.machine());
+  speeds.leave(name);
 }
 
 void Machines::on_preparing(Instant now, const std::string& name, const std::string& what,
@@ -105,7 +63,7 @@ void Machines::on_preparing(Instant now, const std::string& name, const std::str
   found->second.preparing_at = now;
   found->second.preparing_cause = cause;
   if (std::exchange(found->second.preparing, what) == what) return;
-  if (auto& patience = known_.at(name).patience) patience->step_since = now;
+  load_times_.note_step(now, name);
 }
 
 void Machines::on_ready(const std::string& name, const std::string& numeric_class) {
@@ -114,7 +72,7 @@ void Machines::on_ready(const std::string& name, const std::string& numeric_clas
   ++changes_;
   found->second.ready = true;
   found->second.unable.clear();
-  known_.at(name).patience.reset();
+  load_times_.on_ready(name);
   known_.at(name).numeric_class = numeric_class;
   // Who gave nothing back for its leases is believed when it has answered one.
   const auto before = backoffs_.all().find(name);
@@ -125,28 +83,8 @@ void Machines::on_ready(const std::string& name, const std::string& numeric_clas
 
 bool Machines::note_engines(const std::string& name, uint32_t engines,
                             const std::string& fallback) {
-  lent_.at(name).engines = std::clamp<uint32_t>(engines, 1, kMaxCards);
+  speeds.note_engines(name, engines);
   return !fallback.empty() && std::exchange(known_.at(name).fallback, fallback) != fallback;
-}
-
-void Machines::note_capacity(const std::string& name, const pb::TextCapacity& capacity) {
-  Lent& machine = lent_.at(name);
-  machine.max_texts = std::min<uint32_t>(capacity.texts(), kMaxEngineTexts);
-  machine.cache_tokens = capacity.cache_tokens();
-}
-
-// A worker's count of tokens begins before the loan, and may be false.
-void Machines::note_load(const std::string& name, const pb::EngineLoad& load) {
-  const auto found = lent_.find(name);
-  if (found == lent_.end()) return;
-  Lent& machine = found->second;
-  const uint32_t max_texts = machine.max_texts * machine.engines;
-  const uint32_t running = std::min(load.running_texts(), max_texts);
-  if (running > std::exchange(machine.running_texts, running)) ++changes_;
-  const uint64_t tokens = load.generated_tokens();
-  const uint64_t before = std::exchange(machine.generated_tokens, tokens).value_or(tokens);
-  if (tokens > before)
-    generated_tokens_ += std::min(tokens - before, uint64_t{max_texts} * kSegmentTokens);
 }
 
 bool Machines::hear_note(const std::string& name, const std::string& note) {
@@ -158,17 +96,12 @@ bool Machines::hear_note(const std::string& name, const std::string& note) {
   return is_news;
 }
 
-bool Machines::is_slower_than(uint64_t bytes_per_second, Instant now, const Known& known) const {
-  if (!known.patience) return false;
-  const double elapsed = to_seconds(now - known.patience->since - kBaseLoadTime);
-  return elapsed * static_cast<double>(bytes_per_second) >= static_cast<double>(model_bytes_);
-}
-
 // A machine that has given all its votes is no longer lent, so earlier ones count.
 bool Machines::has_enough_voters() const {
   const auto voters = std::ranges::count_if(known_, [this](const auto& entry) {
     const Known& known = entry.second;
-    return !known.numeric_class.empty() && !known.patience && !backoffs_.has(entry.first);
+    return !known.numeric_class.empty() && !load_times_.is_loading(entry.first) &&
+           !backoffs_.has(entry.first);
   });
   return static_cast<size_t>(voters) >= votes_;
 }
@@ -176,30 +109,18 @@ bool Machines::has_enough_voters() const {
 std::vector<std::string> Machines::late(Instant now) const {
   std::vector<std::string> names;
   for (const auto& [name, machine] : lent_) {
-    if (is_slower_than(kUsualLoadBytesPerSecond, now, known_.at(name))) names.push_back(name);
+    if (load_times_.is_late(now, name)) names.push_back(name);
   }
   return names;
-}
-
-// Whether it has had all the time that there is; then it begins anew.
-bool Machines::watch(Instant now, Known& known) {
-  if (!known.patience || now - known.patience->watched >= kAnew) {
-    known.patience = {.since = now, .step_since = now, .watched = now};
-  }
-  known.patience->watched = now;
-  const bool is_too_slow =
-      is_slower_than(kMinLoadBytesPerSecond, now, known) ||
-      (is_slower_than(kUsualLoadBytesPerSecond, now, known) && has_enough_voters());
-  const bool has_time = !is_too_slow && now < known.patience->step_since + kLongestStep;
-  if (!has_time) known.patience.reset();
-  return !has_time;
 }
 
 std::vector<std::string> Machines::overdue(Instant now) {
   std::vector<std::string> names;
   for (const auto& [name, machine] : lent_) {
     if (machine.ready || !machine.prepare.is_due(now)) continue;
-    if (watch(now, known_.at(name))) names.push_back(name);
+    // Counting the voters costs a pass over the machines, and matters only for a late one.
+    const bool is_spare = load_times_.is_late(now, name) && has_enough_voters();
+    if (load_times_.watch(now, name, is_spare)) names.push_back(name);
   }
   return names;
 }
@@ -273,7 +194,7 @@ void Machines::back_off(Instant now, const std::string& name) {
   const Duration pause = std::min(kLongestRetry, kRetryAfter * (1 << doublings));
   Rng jitter = Rng(epoch_).fork(name + std::to_string(machine.failures));
   machine.not_before = now + pause + pause / 4 * static_cast<int64_t>(jitter.below(100)) / 100;
-  machine.bytes_per_second = machine.assumed_speed = 0;  // One item next.
+  speeds.forget_speed(name);  // One item next.
   ++known_.at(name).failed_leases;
 }
 
@@ -292,59 +213,13 @@ void Machines::note_last_item(const std::string& name, uint32_t item) {
 }
 
 void Machines::note_speed(const std::string& name, size_t bytes, Duration elapsed) {
-  const auto machine = lent_.find(name);
-  if (machine == lent_.end() || elapsed <= Duration()) return;
-  const double speed = static_cast<double>(bytes) / to_seconds(elapsed);
-  slowest_ = slowest_ == 0 ? speed : std::min(slowest_, speed);
-  const double average = machine->second.bytes_per_second;
-  const double weight = average == 0 ? 1 : std::min(1.0, to_seconds(elapsed));
-  set_speed(name, weight * speed + (1 - weight) * average);
-  machine->second.failures = 0;
+  speeds.note_speed(name, bytes, elapsed);
+  if (lent_.contains(name) && elapsed > Duration()) forget_failures(name);
 }
 
-void Machines::set_speed(const std::string& name, double bytes_per_second) {
-  Lent& machine = lent_.at(name);
-  machine.bytes_per_second = bytes_per_second;
-  known_.at(name).last_speed = bytes_per_second * machine.engines;
-}
-
-// Checks that share the engine with texts say nothing about its speed.
-void Machines::note_text(const std::string& name, const AnsweredText& text) {
-  const auto found = lent_.find(name);
-  if (found == lent_.end()) return;
-  Lent& machine = found->second;
-  machine.failures = 0;
-  known_.at(name).batch_limit.on_answer();
-  if (!text.was_check && !machine.reports_capacity()) generated_tokens_ += text.tokens;
-  if (text.time <= Duration() || (text.was_check && machine.meter.has_generated())) return;
-  if (!text.was_check) machine.meter.add_text(text.tokens, text.time);
-  const double batch = std::max(1.0, static_cast<double>(text.batch) / machine.engines);
-  machine.meter.add_work(text.cost, batch, text.time);
-  set_speed(name, machine.meter.cost_per_second());
-}
-
-void Machines::note_overtaken(const std::string& name, uint32_t tokens, Duration time) {
-  const auto found = lent_.find(name);
-  if (found == lent_.end()) return;
-  TextMeter& meter = found->second.meter;
-  if (to_seconds(time) > meter.seconds_per_token() * tokens) meter.add_text(tokens, time);
-}
-
-void Machines::limit_batch(const std::string& name, size_t texts) {
-  known_.at(name).batch_limit.on_failure(texts / lent_.at(name).engines);
-}
-
-void Machines::lift_batch_limits() {
-  for (auto& [name, known] : known_) known.batch_limit = {};
-}
-
-Instant Machines::latest_end(Instant from, const std::string& name, size_t bytes) const {
-  const Lent* machine = find(name);
-  const double measured = machine == nullptr ? 0 : machine->bytes_per_second;
-  const double speed = measured > 0 ? measured : slowest_ / kSlower;
-  if (speed <= 0) return from + kLongestItem;
-  const Duration five_times = from_seconds(kPatienceFactor * static_cast<double>(bytes) / speed);
-  return from + std::clamp(five_times, kLeastTime, kLongestItem);
+void Machines::note_text(const std::string& name, const MachineSpeeds::AnsweredText& text) {
+  speeds.note_text(name, text);
+  if (lent_.contains(name)) forget_failures(name);
 }
 
 const Machines::Lent* Machines::find(const std::string& name) const {
@@ -363,22 +238,6 @@ const std::string* Machines::class_of(const std::string& name) const {
   return was_ready ? &found->second.numeric_class : nullptr;
 }
 
-bool Machines::is_weak_checker(const std::string& name) const {
-  const auto found = known_.find(name);
-  return found != known_.end() && !found->second.gives_logprobs && !found->second.is_vouched_for;
-}
-
-bool Machines::reads_answers(const std::string& name) const {
-  const auto found = known_.find(name);
-  return (found != known_.end() && found->second.reads_answers) || holds_plain_answers(name);
-}
-
-bool Machines::is_trusted_or_own(const std::string& name) const {
-  const auto found = known_.find(name);
-  return found != known_.end() &&
-         (found->second.is_vouched_for || found->second.owner == researcher_);
-}
-
 bool Machines::any_was_ready() const {
   return std::any_of(known_.begin(), known_.end(),
                      [](const auto& entry) { return !entry.second.numeric_class.empty(); });
@@ -386,7 +245,8 @@ bool Machines::any_was_ready() const {
 
 bool Machines::may_work(const std::string& name) const {
   const Lent* machine = find(name);
-  return machine != nullptr && machine->ready && machine->unable.empty() && !is_retiring(name);
+  return machine != nullptr && machine->ready && machine->unable.empty() &&
+         !supply.is_retiring(name);
 }
 
 bool Machines::may_serve(const std::string& name) const {
@@ -405,19 +265,19 @@ bool Machines::is_reliable(const std::string& name) const {
 bool Machines::is_ready_soon(const std::string& name, Instant now) const {
   const Known& known = known_.at(name);
   return may_serve(name) && !find(name)->ready && known.failed_leases == 0 &&
-         (!known.patience || now - known.patience->since < kLoadsLong);
+         !load_times_.loads_long(now, name);
 }
 
 size_t Machines::loading_long(Instant now) const {
   return static_cast<size_t>(std::count_if(lent_.begin(), lent_.end(), [&](const auto& entry) {
-    const auto& patience = known_.at(entry.first).patience;
-    return patience && now - patience->since >= kLoadsLong;
+    return load_times_.loads_long(now, entry.first);
   }));
 }
 
 void Machines::check() const {
+  MUSTER_CHECK(speeds.lent().size() == lent_.size());
   for (const auto& [name, machine] : lent_) {
-    MUSTER_CHECK(known_.contains(name));
+    MUSTER_CHECK(known_.contains(name) && speeds.lent().contains(name));
     MUSTER_CHECK(!machine.ready || (machine.unable.empty() && class_of(name) != nullptr));
   }
 }

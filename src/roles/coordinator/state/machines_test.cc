@@ -60,15 +60,6 @@ TEST_F(MachinesTest, TakesInWhoArrivesAndRemembersWhoLeft) {
   EXPECT_EQ(machines.owner("d"), nullptr);
 }
 
-TEST_F(MachinesTest, HearsTheLatestOfALine) {
-  EXPECT_FALSE(machines.has_heard());
-  EXPECT_TRUE(machines.hear(lend({}, 5)));
-  EXPECT_FALSE(machines.hear(lend({}, 4)));
-  machines.on_line(now, false);
-  machines.on_line(now, true);
-  EXPECT_TRUE(machines.hear(lend({}, 1))) << "another server counts from another number";
-}
-
 TEST_F(MachinesTest, AsksUntilTheModelIsReady) {
   arrive({"a"});
   EXPECT_EQ(asked(), 1u);
@@ -205,42 +196,12 @@ TEST_F(MachinesTest, PausesLongerAfterEachFailureAndNotAllAtOnce) {
   EXPECT_NE(machines.find("a")->not_before, machines.find("b")->not_before);
 }
 
-TEST_F(MachinesTest, ALeaseHasFiveTimesTheTimeItShouldTake) {
-  arrive({"a", "b"});
-  const auto time = [&](const std::string& name, size_t bytes) {
-    return machines.latest_end(now, name, bytes) - now;
-  };
-  EXPECT_EQ(time("a", 1), seconds(600)) << "nobody was measured";
-  machines.note_speed("a", 100, seconds(1));
-  EXPECT_EQ(time("a", 2000), seconds(100));
-  EXPECT_EQ(time("a", 1), seconds(60)) << "the least";
-  EXPECT_EQ(time("a", 1 << 20), seconds(600)) << "the most";
-  EXPECT_EQ(time("b", 1000), seconds(200)) << "four times as slow as the slowest";
-  machines.note_speed("a", 50, Duration());
-  EXPECT_EQ(time("a", 2000), seconds(100)) << "no time, no speed";
-}
-
-TEST_F(MachinesTest, OthersMayComeWhileTheyAreBusyOrOnTheirWayBack) {
-  EXPECT_FALSE(machines.others_may_come(now));
-  pb::Lend said = lend({});
-  said.set_elsewhere(1);
-  machines.hear(said);
-  EXPECT_TRUE(machines.others_may_come(now));
-  EXPECT_FALSE(machines.may_return(now));
-  machines.hear(lend({}));
-  machines.on_line(now, false);
-  EXPECT_TRUE(machines.may_return(now));
-  machines.on_line(now, true);
-  EXPECT_TRUE(machines.may_return(now));
-  EXPECT_FALSE(machines.may_return(now + kServerGrace));
-}
-
 TEST_F(MachinesTest, WhoRetiresGetsNoMoreLeases) {
   arrive({"a"});
   ready("a");
   pb::Lend said = lend({"a"}, 2);
   said.add_retiring("a");
-  machines.hear(said);
+  machines.supply.hear(said);
   EXPECT_FALSE(machines.may_work("a"));
 }
 

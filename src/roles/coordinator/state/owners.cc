@@ -16,7 +16,7 @@ bool Owners::look(Instant now, const Machines& machines, const Leases& leases,
   if (now - last_vote_ >= kPatience && wants_votes) waits_for_others_ = false;
   forget_lost(now, standings, effects);
   const auto owners = able_now(now, machines, leases, standings);
-  const bool known = !machines.may_return(now);
+  const bool known = !machines.supply.may_return(now);
   const bool are_the_same =
       known == are_known_ && std::equal(owners.begin(), owners.end(), able_.begin(), able_.end());
   const bool has_stopped = stop_awaiting_checkers(now, machines, wants_votes && leases.empty());
@@ -29,7 +29,7 @@ bool Owners::look(Instant now, const Machines& machines, const Leases& leases,
 // Returns whether the wait ends with this call.
 bool Owners::stop_awaiting_checkers(Instant now, const Machines& machines, bool is_stalled) {
   const auto could_check = [&](const auto& entry) {
-    return entry.second.ready && machines.is_weak_checker(entry.first);
+    return entry.second.ready && machines.trust.is_weak_checker(entry.first);
   };
   if (!awaits_checkers_ || !is_stalled || std::ranges::none_of(machines.lent(), could_check)) {
     stalled_since_.reset();

@@ -104,10 +104,10 @@ TEST_F(OwnersTest, OthersAreWaitedForWhileThereAreVotes) {
 }
 
 TEST_F(OwnersTest, AfterANewLineNobodyKnowsWhoWillBeBack) {
-  machines.on_line(now, false);
+  machines.supply.on_line(now, false);
   EXPECT_TRUE(look());
   EXPECT_FALSE(owners.are_known());
-  machines.on_line(now, true);
+  machines.supply.on_line(now, true);
   now += kServerGrace;
   EXPECT_TRUE(look());
   EXPECT_TRUE(owners.are_known());
@@ -122,7 +122,7 @@ TEST_F(OwnersTest, OneOwnersVotesNeedNotBeDistinctWhereNobodyElseCanVoteOrHas) {
   EXPECT_TRUE(owners.must_be_distinct(items));
   items.settle(0, {}, 2);
   EXPECT_FALSE(owners.must_be_distinct(items)) << "that is over";
-  machines.on_line(now, false);
+  machines.supply.on_line(now, false);
   EXPECT_TRUE(look());
   EXPECT_TRUE(owners.must_be_distinct(items)) << "somebody else may come";
 }
@@ -131,8 +131,8 @@ TEST_F(OwnersTest, OneOwnersVotesNeedNotBeDistinctWhereNobodyElseCanVoteOrHas) {
 TEST_F(OwnersTest, ThatOneIsConnectedDoesNotMeanThatThereAreNoOthers) {
   machines.leave("b1");
   owners.set_many(false);
-  machines.on_line(now, false);
-  machines.on_line(now, true);
+  machines.supply.on_line(now, false);
+  machines.supply.on_line(now, true);
   EXPECT_TRUE(look());
   EXPECT_TRUE(owners.must_be_distinct(items));
   EXPECT_TRUE(owners.are_many()) << "nobody knows who will be back";

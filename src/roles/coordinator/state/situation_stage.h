@@ -88,7 +88,7 @@ class SituationStage : public testing::Test {
     pb::Lend lend;
     lend.set_elsewhere(elsewhere);
     if (!retiring.empty()) lend.add_retiring(retiring);
-    (void)machines.hear(lend);
+    (void)machines.supply.hear(lend);
   }
   void look_at_owners() { (void)owners.look(now, machines, leases, standings, true, effects); }
 

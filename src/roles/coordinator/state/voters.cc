@@ -48,7 +48,7 @@ bool has_text_to_check(const Item& item) { return item.generates() && item.votes
 
 // It cannot read the earlier answers, and nothing suggests that waiting for it is in vain.
 bool is_preferred_checker(const Situation& s, const std::string& machine) {
-  return !s.machines.reads_answers(machine) && s.machines.is_reliable(machine);
+  return !s.machines.trust.reads_answers(machine) && s.machines.is_reliable(machine);
 }
 
 // All the owner's machines have failed on the item.
@@ -84,7 +84,7 @@ bool brings_an_owner(const Situation& s, const std::string& machine, const Item&
 }
 
 bool is_too_weak_to_check(const Situation& s, const std::string& machine, const Item& item) {
-  if (!has_text_to_check(item) || !s.machines.is_weak_checker(machine)) return false;
+  if (!has_text_to_check(item) || !s.machines.trust.is_weak_checker(machine)) return false;
   // A weak check by another owner is worth more than an owner's check of their own text.
   const auto is_new = [&](const std::string& owner) {
     return !s.items.rules().distinct_owners || !item.votes.has_owner(owner);
@@ -93,7 +93,7 @@ bool is_too_weak_to_check(const Situation& s, const std::string& machine, const 
   if (awaits && std::ranges::any_of(s.owners.checker_owners(), is_new)) return true;
   return std::ranges::any_of(s.machines.lent(), [&](const auto& entry) {
     const std::string& other = entry.first;
-    if (s.machines.is_weak_checker(other) || !s.machines.is_reliable(other)) return false;
+    if (s.machines.trust.is_weak_checker(other) || !s.machines.is_reliable(other)) return false;
     if (item.votes.has(other) || !is_new(*s.machines.owner(other))) return false;
     return s.holders(item).contains(other) ||
            ((awaits || s.machines.may_work(other)) && may_vote(s, other, item));
@@ -102,14 +102,13 @@ bool is_too_weak_to_check(const Situation& s, const std::string& machine, const 
 
 bool is_weak_check(const Machines& machines, const Vote& vote) {
   if (!vote.took_draft() || !vote.responses.front().logprobs().empty()) return false;
-  const auto known = machines.known().find(vote.machine);
-  return known == machines.known().end() || !known->second.is_vouched_for;
+  return !machines.trust.is_vouched_for(vote.machine);
 }
 
 bool has_better_checker(const Situation& s, const std::string& machine, const Item& item) {
   if (is_too_weak_to_check(s, machine, item)) return true;
-  const bool could_copy = item.generates() ? s.machines.reads_answers(machine)
-                                           : s.machines.holds_plain_answers(machine);
+  const bool could_copy = item.generates() ? s.machines.trust.reads_answers(machine)
+                                           : s.machines.trust.holds_plain_answers(machine);
   if (item.votes.size() == 0 || !could_copy) return false;
   const auto& lent = s.machines.lent();
   return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {

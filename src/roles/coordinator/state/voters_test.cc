@@ -189,7 +189,7 @@ TEST_F(VotersTest, OwnersAreNotExhaustedWhileNobodyKnowsWhoWillBeBack) {
   vote(0, "a1");
   set_distinct_owners();
   EXPECT_TRUE(are_exhausted());
-  machines.on_line(now, false);
+  machines.supply.on_line(now, false);
   EXPECT_FALSE(are_exhausted());
 }
 
@@ -322,7 +322,7 @@ TEST_F(PlainAnswersTest, AStorageNodeThatHoldsThemChecksOnlyIfNoOtherMachineCan)
   EXPECT_FALSE(has_better_checker(situation(), "s1", items[0]));
   pb::View view;
   view.add_members()->set_machine("s1");
-  machines.note_plain_answers(view);
+  machines.trust.note_plain_answers(view);
   EXPECT_TRUE(has_better_checker(situation(), "s1", items[0]));
   EXPECT_FALSE(has_better_checker(situation(), "s1", items[1])) << "it may vote first";
   machines.leave("b1");

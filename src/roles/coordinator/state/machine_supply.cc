@@ -1,0 +1,28 @@
+#include "roles/coordinator/state/machine_supply.h"
+
+#include "roles/repeat.h"
+
+namespace muster::roles::coordinator {
+
+bool MachineSupply::hear(const pb::Lend& lend) {
+  if (lend.revision() < revision_) return false;
+  ++changes_;
+  revision_ = lend.revision();
+  heard_ = true;
+  elsewhere_ = lend.elsewhere();
+  is_grouped_ = lend.is_grouped();
+  nobody_can_ = lend.nobody_can();
+  retiring_ = {lend.retiring().begin(), lend.retiring().end()};
+  return true;
+}
+
+void MachineSupply::expect_others(Instant until) { others_until_ = until; }
+
+void MachineSupply::on_line(Instant now, bool up) {
+  line_up_ = up;
+  if (!up) return;
+  expect_others(now + kServerGrace);
+  revision_ = 0;
+}
+
+}  // namespace muster::roles::coordinator
