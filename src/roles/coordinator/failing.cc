@@ -65,7 +65,7 @@ std::optional<Error> Failing::object(const std::string& machine, const Error& er
 
 // Somebody could.
 bool Failing::is_refuted() const {
-  return situation_.machines.any_was_ready() || !items_.answered_classes().empty();
+  return situation_.machines.any_was_ready() || !items_.progress().answered_classes().empty();
 }
 
 const Error* Failing::open_objection() const {

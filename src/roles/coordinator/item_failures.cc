@@ -26,7 +26,8 @@ bool may_still_be_tried(const Situation& s, const Item& item, Instant now, Insta
 void ItemFailures::on_failed_attempt(Instant now, const std::string& machine, const Item& item,
                                      bool is_objection, Effects& effects) {
   if (!item.is_open()) return;
-  if (!items_.can_grow() && !items_.answered_tasks().contains(item.task)) suspect_task(item);
+  if (!items_.can_grow() && !items_.progress().answered_tasks().contains(item.task))
+    suspect_task(item);
   if (!item.excludes(machine)) return;
   Watched& watched = watched_[item.index()];
   watched.failed_at = now;
@@ -71,7 +72,8 @@ void ItemFailures::suspect_task(const Item& item) {
   if (!suspect.probes.empty()) return;
   suspect.attempted.insert(item.index());
   // A job of thousands of tasks should stop early too.
-  const bool is_hopeless = items_.answered_tasks().empty() && failed_tasks_ >= kManyTasks;
+  const bool is_hopeless =
+      items_.progress().answered_tasks().empty() && failed_tasks_ >= kManyTasks;
   if (!is_hopeless && suspect.attempted.size() < kAttemptsBeforeProbes) return;
   const auto task = items_.of_task(item.task);
   const size_t count = std::min(task.size(), is_hopeless ? kFewProbes : kMaxProbes);
@@ -99,7 +101,7 @@ void ItemFailures::watch(Instant now, Effects& effects) {
 
 void ItemFailures::end_probes_of_answered_tasks() {
   std::erase_if(suspects_, [this](const auto& entry) {
-    if (!items_.answered_tasks().contains(entry.first)) return false;
+    if (!items_.progress().answered_tasks().contains(entry.first)) return false;
     for (const uint32_t index : entry.second.probes) {
       items_.set_probe(index, false);
       const auto watched = watched_.extract(index);

@@ -19,7 +19,7 @@ class ItemFailuresTest : public SituationStage {
   size_t failed_after(Duration time) {
     now += time;
     failures.watch(now, effects);
-    return items.failed();
+    return items.progress().failed();
   }
 
   NoKeys keys;
@@ -99,7 +99,7 @@ TEST_F(ItemFailuresTest, BadTasksSpareOneThatHasNotBeenTried) {
       its_failures.on_failed_attempt(now, "a1", job[i], true, effects);
     }
     its_failures.watch(now, effects);
-    EXPECT_EQ(job.failed(), 151 * (task + 1));
+    EXPECT_EQ(job.progress().failed(), 151 * (task + 1));
   }
   EXPECT_EQ(job.demand().wanting().size(), 151U);
 }

@@ -281,8 +281,10 @@ void Job::advance(Instant now, Effects& effects) {
 bool Job::is_complete() const {
   if (standings_.has_open_charges()) return false;
   if (items_.can_grow())
-    return is_closing_ && items_.acknowledged() == items_.settled() && !chunks_.has_news();
-  return items_.acknowledged() + items_.failed() == items_.size() && chunks_.all_kept();
+    return is_closing_ && items_.progress().acknowledged() == items_.progress().settled() &&
+           !chunks_.has_news();
+  return items_.progress().acknowledged() + items_.progress().failed() == items_.size() &&
+         chunks_.all_kept();
 }
 
 void Job::check() const {
@@ -432,8 +434,9 @@ void Job::on_class_committed(Instant now, const pb::ClassCommitted& committed, E
 // ---- What the server is told.
 
 void Job::begin_evaluating(Instant now, Effects& effects) {
-  const std::string count =
-      items_.settled() == items_.size() ? "all" : std::to_string(items_.settled()) + " of";
+  const std::string count = items_.progress().settled() == items_.size()
+                                ? "all"
+                                : std::to_string(items_.progress().settled()) + " of";
   effects.note("job " + short_id(key_.job()) + ": " + count + " " + std::to_string(items_.size()) +
                    " items settled",
                {.job = key_.job()});
@@ -536,7 +539,8 @@ void Job::wait_for_news(Instant now, Effects& effects) {
   // A result states that all items are stored. An older server may ignore incomplete chunks.
   const bool is_answer_certain = server_keeps_partial_ || !finish_.has_failure();
   if (early_scores_.has_news() || (chunks_.has_news() && is_answer_certain)) return;
-  const bool has_more = chunks_.has_news() || items_.acknowledged() < items_.settled();
+  const bool has_more =
+      chunks_.has_news() || items_.progress().acknowledged() < items_.progress().settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
   send_finish(now);
 }
@@ -555,9 +559,9 @@ void Job::report(Instant now, Effects& effects) {
   pb::JobProgress& said = *progress.mutable_job_progress();
   *said.mutable_key() = key_;
   const bool has_items = phase_ != Phase::kFreezing;
-  said.set_settled(has_items
-                       ? static_cast<int64_t>(items_.acknowledged() + items_.demand().provisional())
-                       : row_.settled_items());
+  said.set_settled(has_items ? static_cast<int64_t>(items_.progress().acknowledged() +
+                                                    items_.demand().provisional())
+                             : row_.settled_items());
   said.set_total(has_items ? static_cast<int64_t>(items_.size()) : row_.total_items());
   const WaitReason reason = waiting_reason(now);
   said.set_reason(reason.text);
@@ -577,7 +581,8 @@ void Job::report(Instant now, Effects& effects) {
 pb::Activity::Phase Job::shown_phase() const {
   if (phase_ < Phase::kReading) return pb::Activity::BUILDING;
   if (phase_ > Phase::kRunning) return pb::Activity::SCORING;
-  const bool needs_no_model = items_.open() == 0 && (items_.size() > 0 || !items_.can_grow());
+  const bool needs_no_model =
+      items_.progress().open() == 0 && (items_.size() > 0 || !items_.can_grow());
   const bool has_begun = machines_.any_was_ready() || needs_no_model;
   return has_begun ? pb::Activity::COMPUTING : pb::Activity::LOADING;
 }

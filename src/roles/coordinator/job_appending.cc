@@ -20,7 +20,8 @@ Status Job::open(const FrozenTasks& tasks) {
 }
 
 bool Job::is_idle() const {
-  return items_.can_grow() && (items_.open() == 0 || quorum_waits_.has_no_use_for_machines());
+  return items_.can_grow() &&
+         (items_.progress().open() == 0 || quorum_waits_.has_no_use_for_machines());
 }
 
 void Job::advance_open(Instant now, Effects& effects) {
@@ -61,7 +62,7 @@ void Job::on_pages_read(Instant now, const AppendedRead& read, Effects& effects)
   }
   pages_.on_read();
   // Waits for other owners and classes count from the last vote, and idle time is not part of them.
-  if (items_.open() == 0) owners_.on_vote(now);
+  if (items_.progress().open() == 0) owners_.on_vote(now);
   const auto first = static_cast<uint32_t>(items_.size());
   items_.append(*read.items);
   chunks_.extend(items_);
@@ -80,8 +81,8 @@ void Job::on_pages_read(Instant now, const AppendedRead& read, Effects& effects)
 void Job::close(Instant now, Effects& effects) {
   if (!is_closing_) {
     settling_.continue_texts(now, effects);
-    if (items_.has_text_to_continue()) return;
-    if (items_.open() > 0) MUSTER_PROBE("a job is closed with unanswered items");
+    if (items_.texts().has_text_to_continue()) return;
+    if (items_.progress().open() > 0) MUSTER_PROBE("a job is closed with unanswered items");
     is_closing_ = true;
     settling_.end();
   }

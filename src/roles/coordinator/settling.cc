@@ -206,13 +206,13 @@ void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects)
 
 void Settling::continue_texts(Instant now, Effects& effects) {
   constexpr int kSegmentsPerRound = 256;  // A takeover can find more than one step has time for.
-  for (int i = 0; i < kSegmentsPerRound && parts_.items.has_text_to_continue(); ++i) {
+  for (int i = 0; i < kSegmentsPerRound && parts_.items.texts().has_text_to_continue(); ++i) {
     const Item* next = parts_.items.continue_text();
     if (next == nullptr) continue;
     MUSTER_PROBE("a text continues in another segment");
     open_item(now, *next, effects);
   }
-  if (parts_.items.has_text_to_continue()) effects.wake_by(now);
+  if (parts_.items.texts().has_text_to_continue()) effects.wake_by(now);
 }
 
 void Settling::open_item(Instant now, const Item& item, Effects& effects) {
@@ -291,7 +291,8 @@ bool Settling::is_held(const ItemVotes::Candidate& agreeing, size_t votes) const
 // stands.
 void Settling::settle_provisional(Instant now, Effects& effects) {
   if (parts_.items.demand().provisional() == 0) return;
-  if (parts_.items.demand().provisional() == parts_.items.open()) keep_provisional(now, effects);
+  if (parts_.items.demand().provisional() == parts_.items.progress().open())
+    keep_provisional(now, effects);
 }
 
 void Settling::keep_provisional(Instant now, Effects& effects) {

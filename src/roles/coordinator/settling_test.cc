@@ -216,7 +216,7 @@ TEST_F(SettlingTest, WhatHasAgreeingVotesSettlesOnThoseItHas) {
   EXPECT_TRUE(items[0].is_settled());
   EXPECT_FALSE(items[1].is_settled()) << "it has no answer";
   EXPECT_FALSE(leading_class);
-  EXPECT_EQ(items.failed(), 0u);
+  EXPECT_EQ(items.progress().failed(), 0u);
   EXPECT_FALSE(standings.has_judged(0, "a1")) << "by one vote nobody is judged";
 }
 
@@ -226,7 +226,7 @@ TEST_F(SettlingTest, LateAnswersCountWhereNobodyElseCanVote) {
   answers_in_time("a1", 0);
   EXPECT_TRUE(answers("b1", 0));
   EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
-  EXPECT_EQ(items.failed(), 0u);
+  EXPECT_EQ(items.progress().failed(), 0u);
   EXPECT_TRUE(items[0].is_settled());
   EXPECT_TRUE(standings.has_judged(0, "b1")) << "it is a vote, and not one alone";
 }
@@ -252,7 +252,7 @@ TEST_F(SettlingTest, VotesOfMachinesDecideWhereNoOwnerHasOneToAdd) {
   answers_in_time("b1", 0, -9);
   EXPECT_FALSE(items[0].is_settled()) << "d has a vote to add";
   EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
-  EXPECT_EQ(items.failed(), 0u);
+  EXPECT_EQ(items.progress().failed(), 0u);
   ASSERT_TRUE(items[0].is_settled());
   EXPECT_EQ(puts(), (Values{{0, -3}}));
 }
@@ -283,7 +283,7 @@ TEST_F(SettlingTest, AReferenceClassThatIsOutvotedGivesWayToTheOneThatLeads) {
   EXPECT_FALSE(items[0].is_settled());
   const auto leading_class = settling.settle_whatever_agrees(now, effects);
   EXPECT_EQ(leading_class, "B");
-  EXPECT_EQ(items.failed(), 0u);
+  EXPECT_EQ(items.progress().failed(), 0u);
 }
 
 class ThreeMustAgreeTest : public SettlingTest {
@@ -380,7 +380,7 @@ TEST_F(AdaptiveSettlingTest, WhoIsOutvotedByLateVotesIsBelievedInNothingElse) {
   answers_in_time("a3", 1, -9);
   EXPECT_FALSE(items[1].is_settled()) << "and nobody else can vote";
   EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
-  EXPECT_EQ(items.failed(), 0u);
+  EXPECT_EQ(items.progress().failed(), 0u);
   EXPECT_TRUE(items[1].is_settled());
   EXPECT_FALSE(items[0].is_settled());
   EXPECT_EQ(items[0].needed, 1u) << "a2 and a3 can vote on it";

@@ -54,7 +54,7 @@ Duration EarlyScores::pause() const {
 
 void EarlyScores::evaluate_due(Instant now, const Situation& situation, Effects& effects) {
   const Items& items = situation.items;
-  if (waiting_.empty() || !batch_.empty() || has_news() || items.open() == 0) return;
+  if (waiting_.empty() || !batch_.empty() || has_news() || items.progress().open() == 0) return;
   if (now < due_) return;  // The job's progress reports wake it often enough.
   due_ = now + kMinPause;
   std::vector<size_t> selected;

@@ -160,8 +160,9 @@ void add_votes(std::span<const Item> items, uint32_t wanted, pb::TaskResult& out
 }
 
 std::string note_on_unanswered(const Items& items) {
-  if (!items.can_grow() || items.settled() == items.size()) return "";
-  return std::to_string(items.size() - items.settled()) + " of " + std::to_string(items.size()) +
+  if (!items.can_grow() || items.progress().settled() == items.size()) return "";
+  return std::to_string(items.size() - items.progress().settled()) + " of " +
+         std::to_string(items.size()) +
          " requests have no answer, because they failed or the job was closed first";
 }
 
@@ -263,7 +264,7 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
   wire::add_notes({note_on_template(row, items.frozen().tasks())}, out);
   *out.mutable_model() = row.model();
   out.set_seconds(seconds);
-  for (const std::string& name : items.answered_classes()) out.add_numeric_classes(name);
+  for (const std::string& name : items.progress().answered_classes()) out.add_numeric_classes(name);
   return out;
 }
 

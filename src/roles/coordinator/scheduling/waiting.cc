@@ -31,7 +31,7 @@ std::string waiting_for_the_model(const Situation& s) {
 
 // By a machine whose votes count, or one that is not known any more.
 bool was_answered(const Situation& s) {
-  const auto& classes = s.items.answered_classes();
+  const auto& classes = s.items.progress().answered_classes();
   return std::any_of(classes.begin(), classes.end(), [&](const std::string& its_class) {
     bool is_known = false;
     for (const auto& [name, machine] : s.machines.known()) {
@@ -88,7 +88,7 @@ bool is_stuck(const Situation& s, Instant now) {
   const bool can_go_on = std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
     return s.machines.may_serve(entry.first) && is_useful(s, entry.first);
   });
-  return !can_go_on && s.items.open() > 0;
+  return !can_go_on && s.items.progress().open() > 0;
 }
 
 const Error* nobody_has_the_model(const Situation& s) {
@@ -110,7 +110,8 @@ const Error* nobody_has_the_model(const Situation& s) {
 std::string pace_note(const Situation& s, size_t redundancy) {
   constexpr double kMuchFaster = 5;
   constexpr size_t kItemsToMeasure = 20;  // The first leases mostly measure latency.
-  if (s.items.settled() < kItemsToMeasure || s.items.demand().wanting().empty()) return "";
+  if (s.items.progress().settled() < kItemsToMeasure || s.items.demand().wanting().empty())
+    return "";
   std::vector<double> speeds;
   // A fast machine is given back once it has voted on every item.
   for (const auto& [name, machine] : s.machines.speeds.known()) {
@@ -129,7 +130,7 @@ WaitReason too_few_voters(bool has_queued_workers) {
 }
 
 WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
-  const bool is_idle = s.items.can_grow() && s.items.open() == 0;
+  const bool is_idle = s.items.can_grow() && s.items.progress().open() == 0;
   if (is_idle && (s.items.size() > 0 || s.machines.any_was_ready())) return {};
   const auto& lent = s.machines.lent();
   const auto& backoffs = s.machines.backoffs().all();
@@ -152,7 +153,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });
   if (some_cannot || is_idle) return {waiting_for_the_model(s)};
-  if (s.items.open() == 0) {
+  if (s.items.progress().open() == 0) {
     return {"waiting for the storage nodes to store the settled items"};
   }
   if (stuck) return {kTooFewVoters, Cause::kTooFewVoters};

@@ -276,7 +276,7 @@ TEST_F(DraftsTest, AReusedItemIsNotLeasedAndIgnoresAnswers) {
   Vote value;
   value.responses = {generated({1})};
   items.reuse(0, value, 2);
-  EXPECT_EQ(items.acknowledged(), 1u);
+  EXPECT_EQ(items.progress().acknowledged(), 1u);
   EXPECT_TRUE(reply("a1", generated({1}, -9)));
   EXPECT_FALSE(standings.has_judged(0, "a1"));
   EXPECT_EQ(items[0].votes.size(), 0u);
@@ -348,7 +348,7 @@ class SegmentsTest : public DraftsTest {
 };
 
 TEST_F(SegmentsTest, TheSameMachinesContinueAText) {
-  EXPECT_EQ(items.settled(), 0u);
+  EXPECT_EQ(items.progress().settled(), 0u);
   EXPECT_EQ(items.texts().open_tokens(), kSegmentTokens);
   ready({"c1", "d1", "e1", "f1", "g1"});
   ASSERT_EQ(grant(), MachineNames{"a1"});
@@ -366,9 +366,9 @@ TEST_F(SegmentsTest, TheResultIsTheWholeTextWithTheVotesOfItsWeakestSegment) {
   for (const char* machine : {"a1", "c1"}) ask_and_reply(machine, last);
   settling.continue_texts(now, effects);
   items.acknowledge(1);
-  EXPECT_EQ(items.acknowledged(), 0u);
+  EXPECT_EQ(items.progress().acknowledged(), 0u);
   items.acknowledge(0);
-  EXPECT_EQ(items.acknowledged(), 1u);
+  EXPECT_EQ(items.progress().acknowledged(), 1u);
   const pb::ItemResult result = item_result(items.outcome(0), {}, 2);
   EXPECT_EQ(result.responses(0).text(), "textext");
   EXPECT_EQ(result.responses(0).token_ids_size(), 4100);

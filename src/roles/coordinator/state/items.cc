@@ -14,6 +14,7 @@ constexpr uint64_t kOneInChecked = 20;  // Items of a trusted machine that other
 
 void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
   items_ = frozen_.freeze(std::move(tasks));
+  progress_.set_size(size());
   lease_order_ = assign_lease_order(items_);
   for (Item& item : items_) {
     item.is_check = rng.below(kOneInChecked) == 0;
@@ -33,6 +34,7 @@ void Items::append(const std::shared_ptr<const eval::ItemList>& list) {
     lease_order_.push_back(item.index());
     demand_.refresh(items_.emplace_back(std::move(item)));
   }
+  progress_.set_size(size());
 }
 
 bool Items::has(uint32_t index) const {
@@ -77,14 +79,14 @@ ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   text_store_.store(vote.responses);
   const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
   if (added != ItemVotes::Added::kNew) return added;
-  answered_tasks_.insert(item.task);
+  progress_.note_answer(item.task);
   item.max_batch = UINT32_MAX;
   if (item.votes.disputed() && !item.is_settled()) {
     const auto reused = std::ranges::find_if(item.votes.all(), &Vote::is_reused);
     if (reused != item.votes.all().end())
       item.votes.withdraw(std::string(reused->machine), rules_of(item));
   }
-  if (!is_reused && classes_.size() < kMostClasses) classes_.insert(numeric_class);
+  if (!is_reused) progress_.note_class(numeric_class);
   const Item& result = items_[place_of(index)];
   if (result.acknowledged && !result.is_settled_segment()) changed_results_.insert(place_of(index));
   demand_.refresh(item);
@@ -122,12 +124,12 @@ void Items::accept_near_ties(uint32_t index) {
 void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone) {
   Item& item = at(index);
   MUSTER_CHECK(item.is_open() && votes > 0);
-  answered_tasks_.insert(item.task);
+  progress_.note_answer(item.task);
   item.value = std::move(value);
   text_store_.store(item.value.responses);
   item.votes_at_settling = votes;
   item.trusted_alone = trusted_alone;
-  item.is_settled_segment() ? void(paused_.insert(place_of(index))) : void(++settled_);
+  item.is_settled_segment() ? texts_.pause(place_of(index)) : progress_.note_settled();
   demand_.refresh(item);
 }
 
@@ -139,13 +141,13 @@ void Items::reuse(uint32_t index, Vote value, size_t votes) {
 }
 
 const Item* Items::continue_text() {
-  const uint32_t place = paused_.extract(paused_.begin()).value();
+  const uint32_t place = texts_.take_paused();
   Item& item = items_[place];
   texts_.advance(item, frozen_.stride());
   demand_.refresh(item);
   if (!item.is_settled()) return &item;
   text_store_.store(item.value.responses);
-  ++settled_;
+  progress_.note_settled();
   acknowledge_text(place);
   return nullptr;
 }
@@ -154,14 +156,14 @@ void Items::acknowledge_text(uint32_t place) {
   Item& text = items_[place];
   if (text.segments.empty() || !std::ranges::all_of(text.segments, &Item::acknowledged)) return;
   text.acknowledged = true;
-  ++acknowledged_;
+  progress_.note_acknowledged();
   changed_results_.insert(place);
 }
 
 void Items::acknowledge(uint32_t index) {
   if (std::exchange(at(index).acknowledged, true)) return;
   if (at(index).is_settled_segment()) return acknowledge_text(place_of(index));
-  ++acknowledged_;
+  progress_.note_acknowledged();
   changed_results_.insert(index);
 }
 
@@ -178,7 +180,7 @@ void Items::give_up(uint32_t index, const std::string& why, bool is_impossible) 
   item.has_failed = true;
   item.is_impossible = is_impossible;
   item.last_failure = why;
-  ++failed_;
+  progress_.note_failed();
   changed_results_.insert(place_of(index));
   demand_.refresh(item);
 }
@@ -205,17 +207,13 @@ void Items::choose(uint32_t index, const std::string& machine, Instant until) {
 
 void Items::check() const {
   demand_.check(items_);
-  size_t settled = 0, acknowledged = 0;
+  progress_.check(items_);
   for (const Item& item : items_) {
     MUSTER_CHECK(&item == &items_[place_of(item.index())] && &item == &at_position(item.position));
     if (!item.is_settled()) item.votes.check(rules_of(item));
     MUSTER_CHECK(!item.acknowledged || item.is_settled());
-    MUSTER_CHECK(paused_.contains(place_of(item.index())) == item.is_settled_segment());
-    settled += item.is_settled() && !item.is_settled_segment() ? 1 : 0;
-    acknowledged += item.acknowledged && !item.is_settled_segment() ? 1 : 0;
+    MUSTER_CHECK(texts_.is_paused(place_of(item.index())) == item.is_settled_segment());
   }
-  MUSTER_CHECK(settled == settled_ && acknowledged == acknowledged_);
-  MUSTER_CHECK(std::cmp_equal(std::ranges::count_if(items_, &Item::has_failed), failed_));
 }
 
 }  // namespace muster::roles::coordinator

@@ -11,6 +11,7 @@
 #include "base/rng.h"
 #include "roles/coordinator/state/frozen_requests.h"
 #include "roles/coordinator/state/item.h"
+#include "roles/coordinator/state/item_progress.h"
 #include "roles/coordinator/state/long_texts.h"
 #include "roles/coordinator/state/vote_demand.h"
 #include "roles/role.h"
@@ -19,9 +20,9 @@
 namespace muster::roles::coordinator {
 
 // The items of a job, and their transitions from open to settled to acknowledged, or to failed.
-// Every change of an item goes through this class, which keeps demand() and texts() up to date.
-// Only a change of the rules, or of what `enough` returns, must be followed by recount() or
-// refresh_votes_of().
+// Every change of an item goes through this class, which keeps demand(), texts() and progress()
+// up to date. Only a change of the rules, or of what `enough` returns, must be followed by
+// recount() or refresh_votes_of().
 class Items {
  public:
   static constexpr size_t kMostClasses = wire::kMostClasses;  // Named in the result.
@@ -60,7 +61,6 @@ class Items {
   void reuse(uint32_t index, Vote value, size_t votes);
   // Replaces the first settled segment by the next one, which it returns, or by the whole text.
   [[nodiscard]] const Item* continue_text();
-  [[nodiscard]] bool has_text_to_continue() const { return !paused_.empty(); }
   // It has the texts of all votes and values.
   [[nodiscard]] TextStore& text_store() { return text_store_; }
   // Its record is kept by all stores. A second time changes nothing.
@@ -90,24 +90,17 @@ class Items {
   [[nodiscard]] bool can_grow() const { return frozen_.can_grow(); }  // The job is open.
   [[nodiscard]] auto begin() const { return items_.begin(); }
   [[nodiscard]] auto end() const { return items_.end(); }
-  [[nodiscard]] size_t settled() const { return settled_; }
-  [[nodiscard]] size_t acknowledged() const { return acknowledged_; }
-  [[nodiscard]] size_t failed() const { return failed_; }
-  [[nodiscard]] size_t open() const { return size() - settled_ - failed_; }
   [[nodiscard]] std::span<const Item> of_task(size_t task) const;
-  // The tasks in which some item has had a vote or a value.
-  [[nodiscard]] const std::set<size_t>& answered_tasks() const { return answered_tasks_; }
 
   [[nodiscard]] const VotingRules& rules() const { return rules_; }
   [[nodiscard]] const VotingRules& rules_of(const Item& item) const {
     return item.by_machine ? rules_by_machine_ : rules_;
   }
-  // Of the answers there were, the first kMostClasses.
-  [[nodiscard]] const std::set<std::string>& answered_classes() const { return classes_; }
 
   [[nodiscard]] const FrozenRequests& frozen() const { return frozen_; }
   [[nodiscard]] const VoteDemand& demand() const { return demand_; }
   [[nodiscard]] const LongTexts& texts() const { return texts_; }
+  [[nodiscard]] const ItemProgress& progress() const { return progress_; }
 
   void check() const;
 
@@ -119,15 +112,12 @@ class Items {
   FrozenRequests frozen_;
   VoteDemand demand_;
   LongTexts texts_;
+  ItemProgress progress_;
   TextStore text_store_;
   VotingRules rules_, rules_by_machine_;  // The latter where every owner has voted.
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
-  std::set<std::string> classes_;
-  ItemIndices paused_;  // The places that hold a settled segment.
   ItemIndices changed_results_;
-  std::set<size_t> answered_tasks_;
-  size_t settled_ = 0, acknowledged_ = 0, failed_ = 0;
 };
 
 }  // namespace muster::roles::coordinator

@@ -61,13 +61,13 @@ TEST_F(ItemsTest, WantVotesUntilSoManyAgree) {
   EXPECT_EQ(items[1].needed, 1u);
   add(1, vote("b", -3));
   EXPECT_EQ(items.demand().wanting(), (Indices{0, 2}));
-  EXPECT_EQ(items.settled(), 0u) << "whoever asks for it settles it";
+  EXPECT_EQ(items.progress().settled(), 0u) << "whoever asks for it settles it";
   items.settle(1, vote("", -3), 2);
-  EXPECT_EQ(items.settled(), 1u);
-  EXPECT_EQ(items.acknowledged(), 0u);
+  EXPECT_EQ(items.progress().settled(), 1u);
+  EXPECT_EQ(items.progress().acknowledged(), 0u);
   items.acknowledge(1);
   items.acknowledge(1);
-  EXPECT_EQ(items.acknowledged(), 1u);
+  EXPECT_EQ(items.progress().acknowledged(), 1u);
 }
 
 class FiveMustAgreeTest : public ItemsTest {
