@@ -5,9 +5,9 @@
 
 #include "base/digest.h"
 #include "base/probe.h"
+#include "roles/coordinator/results/finish_message.h"
 #include "roles/coordinator/results/job_result.h"
 #include "roles/coordinator/results/model_note.h"
-#include "roles/coordinator/reuse.h"
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/voters.h"
@@ -24,7 +24,6 @@ namespace {
 
 constexpr const char* kItemsNotStored = "waiting for the server to store the item results";
 constexpr size_t kMostTallies = 4096;
-constexpr size_t kMostWanted = 4096;  // Machines at once.
 
 // Tells a job's seal from all others of its run. Stores read it, so it is a hash: from a number
 // that was drawn all others of its stream follow, who is checked and who votes with whom.
@@ -102,16 +101,12 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   if (phase_ != Phase::kFreezing) return;
   if (!frozen.tasks) return on_compute_failed(now, frozen.tasks.error(), effects);
   retry_ = {};
-  bottlenecks_.note(
-      now,
-      {route_of(row_).needs_lm_eval()
-           ? "limited by building the requests with lm-eval"
-           : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
+  work_log_.on_frozen(now, route_of(row_).needs_lm_eval());
   tasks_ = *frozen.tasks;
   if (wire::route_of(row_.request()).takes_appends()) {
     if (const Status opened = open(*tasks_); !opened) return give_up(opened.error(), effects);
   } else {
-    if (!frozen.reusable.empty()) reusable_.push_back(frozen.reusable);
+    reusable_.add(frozen.reusable);
     settling_.take_reusable(frozen.reusable);
     items_.freeze(tasks_, rng_);
   }
@@ -196,7 +191,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
     case pb::Envelope::kPutRefused:
       return on_put_refused(now, from, envelope.put_refused());
     case pb::Envelope::kFeed:
-      return on_feed(now, from, envelope.feed(), effects);
+      return intake_.on_feed(now, from, envelope.feed(), effects);
     case pb::Envelope::kPutDone:
       return on_put_done(now, from, envelope.put_done());
     default:
@@ -206,7 +201,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
 
 void Job::on_pool_state(Instant now, const pb::PoolState& state) {
   journal_.set_view(now, state);
-  if (has_plain_answers_) machines_.trust.note_plain_answers(state.view());
+  intake_.on_view(state.view());
 }
 
 void Job::excuse_waits(Instant now) {
@@ -254,12 +249,13 @@ void Job::advance(Instant now, Effects& effects) {
   if (has_stores_to_watch && machines_.supply.is_line_up()) journal_.name_silent(now, effects);
   overtaken_.send_due(now, effects);
   if (phase_ == Phase::kReading) begin_running(now, effects);
-  if (phase_ == Phase::kRunning && !reusable_.empty()) reuse(now, effects);
+  if (phase_ == Phase::kRunning && !reusable_.empty())
+    reusable_.reuse(now, {.votes = redundancy(), .distinct_owners = owners_.are_many()}, effects);
   if (phase_ == Phase::kRunning && reusable_.empty())
     pages_.has_ended() ? close(now, effects) : run(now, effects);
   if (items_.can_grow() && phase_ <= Phase::kRunning) advance_open(now, effects);
   for (const std::string& machine : leases_.take_changed_machines()) {
-    timeline_.set_busy(now, machine, !leases_.of(machine).empty());
+    work_log_.on_leases_changed(now, machine);
   }
   journal_.put_due(now, effects);
   if (auto texts = items_.text_store().take_batch(); !texts.empty())
@@ -360,36 +356,6 @@ void Job::on_put_refused(Instant now, const std::string& store, const pb::PutRef
   if (epoch) on_overtaken(key_, *epoch);
 }
 
-void Job::on_feed(Instant now, const std::string& store, const pb::Feed& feed, Effects& effects) {
-  if (!journal_.take_batch(now, store, feed)) return;
-  for (const pb::SignedRecord& record : feed.records()) {
-    auto taken = journal_.take(now, store, record, row_.assignments(), grants_);
-    if (!taken) continue;
-    const bool is_plain = !taken->record.record.answer().responses().empty();
-    if (is_plain && !std::exchange(has_plain_answers_, true))
-      machines_.trust.note_plain_answers(journal_.view());
-    const std::string author = taken->record.machine;
-    const auto entries = journal_.entries_of(std::move(taken->record), grants_);
-    if (!entries) {
-      report_.note_event(now, author, "a record is ignored: " + entries.error().message);
-      continue;
-    }
-    for (const OpenedRecord& entry : *entries) {
-      if (entry.record.has_answer()) on_answer(now, entry, taken->owner, effects);
-      if (entry.record.has_settled()) settling_.take_settled(entry);
-    }
-  }
-}
-
-void Job::on_answer(Instant now, const OpenedRecord& opened, const std::string& owner,
-                    Effects& effects) {
-  if (settling_.take_answer(now, opened, owner, effects)) return;
-  report_.note_event(now, opened.machine,
-                     "an answer to " +
-                         items_.frozen().name_of(items_[opened.record.answer().item()]) +
-                         " does not match its requests and is ignored");
-}
-
 // Once all that is stored has been read, what was settled before is adopted and work begins.
 void Job::begin_running(Instant now, Effects& effects) {
   if (!pages_.has_read_assigned()) return;
@@ -400,19 +366,6 @@ void Job::begin_running(Instant now, Effects& effects) {
   started_ = now;
   settling_.begin(now, effects);
   if (server_keeps_partial_ && !items_.can_grow()) early_scores_.begin(now, tasks_);
-}
-
-// One batch per step, so that the host can move its texts to disk before the next.
-void Job::reuse(Instant now, Effects& effects) {
-  const ReuseRules rules{.votes = redundancy(), .distinct_owners = owners_.are_many()};
-  reused_ += reuse_answers(reusable_.front().take_batch(TextStore::kBatchBytes), rules, standings_,
-                           items_);
-  if (reusable_.front().empty()) reusable_.pop_front();
-  if (!reusable_.empty()) return effects.wake_by(now);
-  if (reused_ == 0 || items_.can_grow()) return;
-  effects.note("job " + short_id(key_.job()) + ": reusing the answers to " +
-                   std::to_string(reused_) + " of " + std::to_string(items_.size()) + " items",
-               {.job = key_.job()});
 }
 
 // A row that was restored from an older copy may lack the class of what was settled since.
@@ -443,46 +396,10 @@ void Job::begin_evaluating(Instant now, Effects& effects) {
   end(items_.can_grow() ? Phase::kFlushing : Phase::kEvaluating);
   *finish_.mutable_result() =
       job_result(row_, items_, to_seconds(now - started_), job_notes(situation()));
-  add_timeline(now);
+  work_log_.add_timeline(now, started_, *finish_.mutable_result());
   for (pb::Tally& tally : standings_.tallies(kMostTallies))
     *finish_.add_tallies() = std::move(tally);
   ask_compute(effects);
-}
-
-// Copies can finish the job before a hung machine's lease expires, so it is named here.
-void Job::add_timeline(Instant now) {
-  pb::Timeline& timeline = *finish_.mutable_result()->mutable_timeline();
-  timeline = timeline_.finish(now, situation());
-  timeline.set_limit(bottlenecks_.longest());
-  const auto answers = answers_by_machine(items_);
-  for (const auto& [machine, known] : machines_.known()) {
-    if (answers.contains(machine) || standings_.is_quarantined(machine)) continue;
-    if (2 * timeline_.busy_time(machine) <= now - started_) continue;
-    report_.note_event(now, machine, "held leases for most of the job and returned no answer");
-  }
-  for (const auto& [machine, where] : contested_votes(items_)) {
-    report_.note_event(now, machine, "outvoted by one owner alone, and not charged: " + where);
-  }
-}
-
-void Job::send_finish(Instant now) {
-  phase_ = Phase::kFinishing;
-  pb::JobProgress last;
-  report_.add_events(now, last);
-  *finish_.mutable_key() = key_;
-  *finish_.mutable_events() = last.events();
-  // Otherwise it would be dropped and repeated for ever. An older server takes no fragments.
-  constexpr size_t kAddressBytes = 256;
-  const size_t max_bytes = server_keeps_partial_ ? kMaxMessageBytes : kMaxEnvelopeBytes;
-  if (finish_.ByteSizeLong() + kAddressBytes > max_bytes) {
-    finish_.clear_result();
-    *finish_.mutable_failure() = to_failure(
-        {Code::kUnsupported, "the result exceeds the " + std::to_string(max_bytes >> 20) +
-                                 " MiB that the server takes; run fewer tasks at once"});
-  }
-  pb::Envelope finish = envelope_to_server();
-  *finish.mutable_finish() = std::move(finish_);
-  request_.say(std::move(finish));
 }
 
 void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects) {
@@ -542,7 +459,9 @@ void Job::wait_for_news(Instant now, Effects& effects) {
   const bool has_more =
       chunks_.has_news() || items_.progress().acknowledged() < items_.progress().settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
-  send_finish(now);
+  phase_ = Phase::kFinishing;
+  request_.say(
+      finish_message(now, key_, std::exchange(finish_, {}), report_, server_keeps_partial_));
 }
 
 void Job::on_finished() {
@@ -567,14 +486,14 @@ void Job::report(Instant now, Effects& effects) {
   said.set_reason(reason.text);
   if (!reason.text.empty()) said.set_cause(to_string(reason.cause));
   const auto unused = has_items ? released(situation(), now) : std::vector<std::string>();
-  if (phase_ == Phase::kRunning) *said.mutable_activity() = activity(now, unused);
+  if (phase_ == Phase::kRunning) *said.mutable_activity() = work_log_.activity(now, unused);
   if (phase_ == Phase::kEvaluating)
     said.mutable_activity()->set_items_done(items_done(situation(), redundancy()));
   if (phase_ != Phase::kFlushing) said.mutable_activity()->set_phase(shown_phase());
   report_.add_events(now, said);
   // Until it gets this request, the server takes a waiting reason for a stalled build, and admits
   // another job.
-  if (has_items) ask_for_workers(now, unused, effects);
+  if (has_items) worker_requests_.ask_for_workers(now, unused, effects);
   effects.send.push_back({std::move(progress)});
 }
 
@@ -585,41 +504,6 @@ pb::Activity::Phase Job::shown_phase() const {
       items_.progress().open() == 0 && (items_.size() > 0 || !items_.can_grow());
   const bool has_begun = machines_.any_was_ready() || needs_no_model;
   return has_begun ? pb::Activity::COMPUTING : pb::Activity::LOADING;
-}
-
-pb::Activity Job::activity(Instant now, const std::vector<std::string>& released) {
-  const std::string before = bottlenecks_.warning();
-  // The client sets an open job's pace.
-  bottlenecks_.note(now, items_.can_grow()
-                             ? Bottleneck()
-                             : find_bottleneck(situation(), redundancy(), released, now));
-  pb::Activity activity;
-  activity.set_machines(static_cast<uint32_t>(leases_.busy_machines()));
-  activity.set_items_done(items_done(situation(), redundancy()));
-  activity.set_tokens_per_second(token_rate_.update(now, machines_.speeds.generated_tokens()));
-  add_engine_load(situation(), now, activity);
-  activity.set_open_tokens(items_.texts().open_tokens());
-  activity.set_limit(bottlenecks_.warning());
-  if (!activity.limit().empty() && activity.limit() != before)
-    report_.note_event(now, "", activity.limit());
-  return activity;
-}
-
-void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) {
-  wish_ = {items_.size(), is_idle(), names};
-  pb::Envelope envelope = envelope_to_server();
-  pb::WantWorkers& want = *envelope.mutable_want_workers();
-  *want.mutable_key() = key_;
-  want.set_is_idle(wish_.is_idle);
-  names.resize(std::min(names.size(), kMostWanted));
-  want.mutable_released()->Add(names.begin(), names.end());
-  for (const std::string& name : machines_.late(now)) {
-    if (static_cast<size_t>(want.late_size()) < kMostWanted) want.add_late(name);
-  }
-  size_t wanted = machines_wanted(situation(), now);
-  if (quorum_waits_.has_held_reply()) wanted = std::max(wanted, machines_.lent().size() + 1);
-  want.set_count(static_cast<uint32_t>(std::min(wanted, kMostWanted)));
-  effects.send.push_back({std::move(envelope)});
 }
 
 WaitReason Job::waiting_reason(Instant now) const {

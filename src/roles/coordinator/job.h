@@ -1,6 +1,5 @@
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,14 +9,14 @@
 #include "roles/coordinator/failing.h"
 #include "roles/coordinator/item_failures.h"
 #include "roles/coordinator/quorum_waits.h"
+#include "roles/coordinator/record_intake.h"
 #include "roles/coordinator/reference_classes.h"
-#include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/results/early_scores.h"
 #include "roles/coordinator/results/item_chunks.h"
 #include "roles/coordinator/results/report.h"
-#include "roles/coordinator/results/timeline.h"
+#include "roles/coordinator/results/work_log.h"
 #include "roles/coordinator/retry.h"
-#include "roles/coordinator/scheduling/bottleneck.h"
+#include "roles/coordinator/reuse_queue.h"
 #include "roles/coordinator/scheduling/leasing.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/state/items.h"
@@ -28,6 +27,7 @@
 #include "roles/coordinator/state/situation.h"
 #include "roles/coordinator/state/standings.h"
 #include "roles/coordinator/supervising.h"
+#include "roles/coordinator/worker_requests.h"
 #include "roles/grants.h"
 #include "roles/request.h"
 #include "roles/role.h"
@@ -120,14 +120,10 @@ class Job {
   void excuse_waits(Instant now);
   void on_put_done(Instant now, const std::string& store, const pb::PutDone& done);
   void on_put_refused(Instant now, const std::string& store, const pb::PutRefused& refused);
-  void on_feed(Instant now, const std::string& store, const pb::Feed& feed, Effects& effects);
-  void on_answer(Instant now, const OpenedRecord& opened, const std::string& owner,
-                 Effects& effects);
   void begin_running(Instant now, Effects& effects);
   [[nodiscard]] bool classes_are_known(Instant now, Effects& effects);
   void on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects);
   void run(Instant now, Effects& effects);
-  void reuse(Instant now, Effects& effects);
   void begin_evaluating(Instant now, Effects& effects);
   void ask_compute(Effects& effects) const;
   void on_compute_failed(Instant now, const Error& error, Effects& effects);
@@ -138,11 +134,7 @@ class Job {
   void wait_for_news(Instant now, Effects& effects);
   void on_finished();
   void report(Instant now, Effects& effects);
-  void ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects);
   [[nodiscard]] pb::Activity::Phase shown_phase() const;
-  pb::Activity activity(Instant now, const std::vector<std::string>& released);
-  void add_timeline(Instant now);
-  void send_finish(Instant now);
   [[nodiscard]] WaitReason waiting_reason(Instant now) const;
 
   [[nodiscard]] size_t redundancy() const { return row_.request().redundancy(); }
@@ -160,22 +152,10 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
-  bool has_plain_answers_ = false;
   bool server_keeps_partial_;
   bool is_closing_ = false;
-  // What the last WantWorkers was based on. An open job sends another as soon as that changes.
-  struct Wish {
-    size_t items = 0;
-    bool is_idle = false;
-    std::vector<std::string> released;
-    bool operator==(const Wish&) const = default;
-  };
-  Wish wish_;
-  [[nodiscard]] bool is_idle() const;
 
   std::shared_ptr<const FrozenTasks> tasks_;
-  std::deque<ReusableAnswers> reusable_;  // None is empty. They are used before any further lease.
-  size_t reused_ = 0;
   Retry retry_;        // Of FreezeRequests or Evaluate.
   pb::Finish finish_;  // While evaluating: complete but for the metrics.
 
@@ -196,9 +176,10 @@ class Job {
   QuorumWaits quorum_waits_;
   Report report_;
   Supervising supervising_;
-  Timeline timeline_{started_};
-  Bottlenecks bottlenecks_{started_};
-  TokenRate token_rate_;
+  RecordIntake intake_{{row_, items_, journal_, grants_, machines_.trust, settling_, report_}};
+  ReuseQueue reusable_{key_.job(), standings_, items_};
+  WorkerRequests worker_requests_{key_, situation(), quorum_waits_};
+  WorkLog work_log_{started_, redundancy(), situation(), report_};
 
   Request request_;                  // CommitFrozen or Finish.
   std::optional<Instant> news_end_;  // Finish waits no longer; none: it does not wait.

@@ -4,7 +4,6 @@
 
 #include "base/probe.h"
 #include "roles/coordinator/job.h"
-#include "roles/coordinator/scheduling/allocation.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -19,11 +18,6 @@ Status Job::open(const FrozenTasks& tasks) {
   return {};
 }
 
-bool Job::is_idle() const {
-  return items_.can_grow() &&
-         (items_.progress().open() == 0 || quorum_waits_.has_no_use_for_machines());
-}
-
 void Job::advance_open(Instant now, Effects& effects) {
   if (auto read = pages_.next_read(now, effects)) {
     read->run = key_;
@@ -31,11 +25,7 @@ void Job::advance_open(Instant now, Effects& effects) {
     read->earlier = std::make_shared<const eval::ItemList>(items_.frozen().tasks().front().items);
     effects.run.emplace_back(std::move(*read));
   }
-  if (phase_ == Phase::kRunning) {
-    Wish wish{items_.size(), is_idle(), released(situation(), now)};
-    if (wish != wish_) ask_for_workers(now, std::move(wish.released), effects);
-    return;
-  }
+  if (phase_ == Phase::kRunning) return worker_requests_.ask_if_changed(now, effects);
   // Storage can have no answer yet, so the job ends even in a pool without a storage node.
   const bool is_unanswered = !is_taken_over() || items_.size() == 0;
   if (phase_ >= Phase::kSealing && pages_.has_ended() && is_unanswered)
@@ -72,7 +62,7 @@ void Job::on_pages_read(Instant now, const AppendedRead& read, Effects& effects)
                                effects);
     quorum_waits_.add(i);
   }
-  if (!read.reusable.empty()) reusable_.push_back(read.reusable);
+  reusable_.add(read.reusable);
   settling_.take_reusable(read.reusable);
   settling_.take_appended(now, first, effects);
 }

@@ -1,0 +1,84 @@
+#include "roles/coordinator/record_intake.h"
+
+#include <gtest/gtest.h>
+
+#include "roles/coordinator/state/situation_stage.h"
+#include "wire/records/named_keys.h"
+
+namespace muster::roles::coordinator {
+namespace {
+
+class RecordIntakeTest : public SituationStage {
+ protected:
+  RecordIntakeTest() {
+    pb::Assignment& assignment = *row.add_assignments();
+    assignment.set_epoch(key.epoch());
+    assignment.set_coordinator(machine_id("me"));
+    state.mutable_view()->set_number(1);
+    state.mutable_view()->add_members()->set_machine("s");
+    journal.set_view(now, state);
+    journal.begin_reading(now, items.size());
+  }
+
+  // The storage node "s" feeds an unencrypted answer to item 0.
+  void feed_answer(const std::string& request_digest) {
+    pb::GrantTerms terms;
+    terms.set_machine(machine_id("worker"));
+    terms.set_owner("lab");
+    terms.add_items(0);
+    pb::Record record;
+    record.set_job(key.job());
+    record.set_run(key.run());
+    record.set_epoch(key.epoch());
+    pb::Answer& answer = *record.mutable_answer();
+    *answer.mutable_grant() = sign_grant(key, terms, keys);
+    answer.set_request_digest(request_digest);
+    answer.set_numeric_class("A");
+    pb::Response& response = *answer.add_responses();
+    response.set_loglikelihood(-3);
+    response.set_margin(1);
+    response.set_tokens(4);
+    pb::Feed feed;
+    feed.set_view(1);
+    feed.set_run(key.run());
+    feed.set_epoch(key.epoch());
+    feed.set_next(1);
+    feed.set_at_end(true);
+    *feed.add_records() = sign_record(record, NamedKeys("worker"));
+    intake.on_feed(now, "s", feed, effects);
+  }
+
+  pb::JobRow row;
+  pb::PoolState state;
+  NamedKeys keys{"me"};
+  Rng rng{1};
+  Journal journal{key, keys};
+  Leasing leasing{key, keys, items, leases, machines, rng};
+  Settling settling{key, 2, false, {items, leases, machines, owners, standings, journal, leasing}};
+  Grants grants{keys};
+  Report report;
+  RecordIntake intake{{row, items, journal, grants, machines.trust, settling, report}};
+};
+
+TEST_F(RecordIntakeTest, APlainAnswerIsAVoteThatAllLaterStorageNodesCanRead) {
+  intake.on_view(state.view());
+  EXPECT_FALSE(machines.trust.holds_plain_answers("s"));
+  feed_answer(items[0].digest());
+  EXPECT_TRUE(items[0].votes.has(machine_id("worker")));
+  EXPECT_TRUE(machines.trust.holds_plain_answers("s"));
+  state.mutable_view()->add_joiners()->set_machine("t");
+  intake.on_view(state.view());
+  EXPECT_TRUE(machines.trust.holds_plain_answers("t"));
+}
+
+TEST_F(RecordIntakeTest, ReportsAnAnswerToOtherRequests) {
+  feed_answer(std::string(sha256("other requests").view()));
+  EXPECT_EQ(items[0].votes.size(), 0U);
+  pb::JobProgress progress;
+  report.add_events(now, progress);
+  ASSERT_EQ(progress.events_size(), 1);
+  EXPECT_TRUE(progress.events(0).text().ends_with("does not match its requests and is ignored"));
+}
+
+}  // namespace
+}  // namespace muster::roles::coordinator

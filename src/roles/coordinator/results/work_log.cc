@@ -1,0 +1,54 @@
+#include "roles/coordinator/results/work_log.h"
+
+#include "roles/coordinator/results/job_result.h"
+
+namespace muster::roles::coordinator {
+
+void WorkLog::on_frozen(Instant now, bool needs_lm_eval) {
+  bottlenecks_.note(
+      now,
+      {needs_lm_eval
+           ? "limited by building the requests with lm-eval"
+           : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
+}
+
+void WorkLog::on_leases_changed(Instant now, const std::string& machine) {
+  timeline_.set_busy(now, machine, !situation_.leases.of(machine).empty());
+}
+
+pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& released) {
+  const std::string before = bottlenecks_.warning();
+  // The client sets an open job's pace.
+  bottlenecks_.note(now, situation_.items.can_grow()
+                             ? Bottleneck()
+                             : find_bottleneck(situation_, redundancy_, released, now));
+  pb::Activity activity;
+  activity.set_machines(static_cast<uint32_t>(situation_.leases.busy_machines()));
+  activity.set_items_done(items_done(situation_, redundancy_));
+  activity.set_tokens_per_second(
+      token_rate_.update(now, situation_.machines.speeds.generated_tokens()));
+  add_engine_load(situation_, now, activity);
+  activity.set_open_tokens(situation_.items.texts().open_tokens());
+  activity.set_limit(bottlenecks_.warning());
+  if (!activity.limit().empty() && activity.limit() != before)
+    report_.note_event(now, "", activity.limit());
+  return activity;
+}
+
+// Copies can finish the job before a hung machine's lease expires, so it is named here.
+void WorkLog::add_timeline(Instant now, Instant started, pb::JobResult& result) {
+  pb::Timeline& timeline = *result.mutable_timeline();
+  timeline = timeline_.finish(now, situation_);
+  timeline.set_limit(bottlenecks_.longest());
+  const auto answers = answers_by_machine(situation_.items);
+  for (const auto& [machine, known] : situation_.machines.known()) {
+    if (answers.contains(machine) || situation_.standings.is_quarantined(machine)) continue;
+    if (2 * timeline_.busy_time(machine) <= now - started) continue;
+    report_.note_event(now, machine, "held leases for most of the job and returned no answer");
+  }
+  for (const auto& [machine, where] : contested_votes(situation_.items)) {
+    report_.note_event(now, machine, "outvoted by one owner alone, and not charged: " + where);
+  }
+}
+
+}  // namespace muster::roles::coordinator

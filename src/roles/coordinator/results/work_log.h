@@ -1,0 +1,42 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "roles/coordinator/results/activity.h"
+#include "roles/coordinator/results/report.h"
+#include "roles/coordinator/results/timeline.h"
+#include "roles/coordinator/scheduling/bottleneck.h"
+
+namespace muster::roles::coordinator {
+
+// Records how a job spends its time, for its progress reports and for the timeline in its result.
+class WorkLog {
+ public:
+  // `report`, and the parts that `situation` refers to, outlive the object.
+  WorkLog(Instant start, size_t redundancy, const Situation& situation, Report& report)
+      : redundancy_(redundancy),
+        situation_(situation),
+        report_(report),
+        timeline_(start),
+        bottlenecks_(start) {}
+
+  // All time until `now` went into building the requests.
+  void on_frozen(Instant now, bool needs_lm_eval);
+  // The machine has gained or lost a lease.
+  void on_leases_changed(Instant now, const std::string& machine);
+  // The figures of a running job. A new bottleneck also becomes an event of the report.
+  pb::Activity activity(Instant now, const std::vector<std::string>& released);
+  // Called once, at the end. The job began to lease items at `started`.
+  void add_timeline(Instant now, Instant started, pb::JobResult& result);
+
+ private:
+  size_t redundancy_;
+  Situation situation_;
+  Report& report_;
+  Timeline timeline_;
+  Bottlenecks bottlenecks_;
+  TokenRate token_rate_;
+};
+
+}  // namespace muster::roles::coordinator

@@ -1,0 +1,41 @@
+#include "roles/coordinator/worker_requests.h"
+
+#include <gtest/gtest.h>
+
+#include "roles/coordinator/state/situation_stage.h"
+#include "wire/records/no_keys.h"
+
+namespace muster::roles::coordinator {
+namespace {
+
+class WorkerRequestsTest : public SituationStage {
+ protected:
+  NoKeys keys;
+  Rng rng{1};
+  Journal journal{key, keys};
+  Leasing leasing{key, keys, items, leases, machines, rng};
+  Settling settling{key, 2, false, {items, leases, machines, owners, standings, journal, leasing}};
+  ReferenceClasses classes{key};
+  QuorumWaits waits{2, seconds(10), situation(), settling, classes};
+  WorkerRequests requests{key, situation(), waits};
+};
+
+TEST_F(WorkerRequestsTest, AsksAgainOnlyAfterAChange) {
+  ready({"a1"});
+  requests.ask_if_changed(now, effects);
+  requests.ask_if_changed(now, effects);
+  ASSERT_EQ(effects.send.size(), 1U);
+  EXPECT_EQ(effects.send[0].envelope.want_workers().count(), 8U) << "two votes on four items";
+  give_back("a1");
+  requests.ask_if_changed(now, effects);
+  ASSERT_EQ(effects.send.size(), 2U);
+  EXPECT_EQ(effects.send[1].envelope.want_workers().released_size(), 1);
+}
+
+TEST_F(WorkerRequestsTest, BoundsTheListOfReleasedMachines) {
+  requests.ask_for_workers(now, std::vector<std::string>(5000, "a1"), effects);
+  EXPECT_EQ(effects.send.at(0).envelope.want_workers().released_size(), 4096);
+}
+
+}  // namespace
+}  // namespace muster::roles::coordinator
