@@ -89,7 +89,8 @@ WhyIdle::WhyIdle(const Situation& pool, const wire::JobViewer& viewer) : pool_(p
 }
 
 std::string WhyIdle::of(const std::string& machine, const Nodes::Node& node) const {
-  const std::string lapse = pool_.standings.lapse_of(machine), idle = without_work(machine, node);
+  const std::string lapse = pool_.standings.store(machine).lapse_of(),
+                    idle = without_work(machine, node);
   return lapse + (lapse.empty() || idle.empty() ? "" : "; ") + idle;
 }
 

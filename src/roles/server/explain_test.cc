@@ -56,7 +56,9 @@ TEST(Explain, WhyAMachineHasNoWork) {
             },
             "idle; cannot store: no space"},
            {"lapsed",
-            [](auto& pool) { pool.standings.note_lapse({}, "m", "has fed nothing", pool.effects); },
+            [](auto& pool) {
+              pool.standings.mutable_store("m").note_lapse({}, "has fed nothing", pool.effects);
+            },
             "idle; as a storage node it has fed nothing; no job is running"}}) {
     PoolForTest pool({"s"});
     pool.join("m");
@@ -69,7 +71,7 @@ TEST(Explain, APrivateJobIsNotNamedInAnyWording) {
   PoolForTest pool({"s"});
   pool.join("m");
   pool.commit("3fa9c2d1aabbccdd", [](auto& row) { row.mutable_request()->set_is_private(true); });
-  pool.standings.note_lapse({}, "m", "lost 3fa9c2d1aabb, not 12345678", pool.effects);
+  pool.standings.mutable_store("m").note_lapse({}, "lost 3fa9c2d1aabb, not 12345678", pool.effects);
   EXPECT_EQ(why(pool, Reasons(pool.ids), "m"),
             "idle; as a storage node it lost (hidden), not 12345678; no job needs it");
   pool.loans.lend("m", "3fa9c2d1aabbccdd");

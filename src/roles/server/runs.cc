@@ -270,10 +270,10 @@ void Runs::on_silent_store(Instant now, const std::string& from, const pb::Silen
   const Nodes::Node* store = parts_.nodes.find(silent.machine());
   if (store == nullptr || now - store->heard > kHeartbeatEvery + seconds(1)) return;
   if (parts_.view.has_just_come(now, silent.machine())) return;
-  if (!parts_.standings.is_out(now, silent.machine())) {
+  if (!parts_.standings.store(silent.machine()).is_out(now)) {
     note_event(now, job->row, silent.machine(), "as a storage node it " + silent.what(), effects);
   }
-  parts_.standings.note_lapse(now, silent.machine(), silent.what(), effects);
+  parts_.standings.mutable_store(silent.machine()).note_lapse(now, silent.what(), effects);
 }
 
 void Runs::on_overtaken(Instant now, const std::string& from, const pb::Overtaken& overtaken,

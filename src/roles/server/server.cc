@@ -451,7 +451,7 @@ void Server::on_store_state(Instant now, const std::string& machine, const pb::S
   if (!state.problem().empty()) {
     effects.warn("machine " + short_id(machine) + " cannot store: " + state.problem(),
                  {.machine = machine});
-    standings_.note_store_problem(now, machine, state.problem());
+    standings_.mutable_store(machine).note_store_problem(now, state.problem());
   }
 }
 

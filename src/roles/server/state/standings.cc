@@ -14,9 +14,6 @@ namespace muster::roles::server {
 namespace {
 
 constexpr Duration kNoteEvery = seconds(10);  // A machine's refusals, in the database.
-constexpr Duration kLapse = seconds(60);      // Out of the view; doubled by each further one.
-constexpr Duration kProblemWait = seconds(30);
-constexpr int kMostDoublings = 6;
 constexpr int kMostChargesShown = 5;
 
 bool is_forgiven(const pb::Charge& charge) { return charge.difference().empty(); }
@@ -165,28 +162,15 @@ void Standings::keep(Instant now, Effects& effects) {
   }
 }
 
-void Standings::note_lapse(Instant now, const std::string& machine, const std::string& what,
-                           Effects& effects) {
-  Standing& standing = standing_of(machine);
-  if (now < standing.lapsed_until) return;
-  MUSTER_PROBE("a store that does not do its duty leaves the view");
-  const int doublings = std::min(standing.lapses++, kMostDoublings);
-  standing.lapsed_until = now + kLapse * (1 << doublings);
-  standing.lapse = what;
-  effects.warn("storage node " + short_id(machine) + " " + what + "; it no longer stores answers",
-               {.machine = machine});
+StoreLapses& Standings::mutable_store(const std::string& machine) {
+  std::optional<StoreLapses>& lapses = standing_of(machine).store;
+  return lapses ? *lapses : lapses.emplace(machine);
 }
 
-void Standings::note_store_problem(Instant now, const std::string& machine,
-                                   const std::string& problem) {
-  Standing& standing = standing_of(machine);
-  const int before = std::min(standing.store_problems++, kMostDoublings);
-  if (before > 0) standing.lapsed_until = now + kProblemWait * (1 << before);
-  standing.lapse = "cannot store: " + problem;
-}
-
-void Standings::end_lapse(Instant now, const std::string& machine) {
-  standing_of(machine).lapsed_until = now;
+const StoreLapses& Standings::store(const std::string& machine) const {
+  static const StoreLapses kNone("");
+  const Standing* standing = find(machine);
+  return standing != nullptr && standing->store ? *standing->store : kNone;
 }
 
 bool Standings::is_news(const pb::Charge& charge) const {
@@ -474,12 +458,8 @@ void Standings::note_row(const Standing& standing) {
   drains ? void(draining_.insert(row.machine())) : void(draining_.erase(row.machine()));
   row.paused_at_ms() != 0 ? void(paused_.insert(row.machine()))
                           : void(paused_.erase(row.machine()));
-  is_excluded(standing) ? void(excluded_.insert(row.machine()))
-                        : void(excluded_.erase(row.machine()));
-}
-
-bool Standings::is_excluded(const Standing& standing) {
-  return standing.row.quarantined() || standing.banished || standing.row.removed_at_ms() != 0;
+  standing.is_excluded() ? void(excluded_.insert(row.machine()))
+                         : void(excluded_.erase(row.machine()));
 }
 
 void Standings::forgive(Standing& standing) {
@@ -487,8 +467,7 @@ void Standings::forgive(Standing& standing) {
   excluded_.erase(standing.row.machine());
   standing.refused = 0;
   standing.refused_at.clear();
-  standing.lapses = 0;
-  standing.lapsed_until = {};
+  if (standing.store) standing.store->forgive();
 }
 
 bool Standings::is_quarantined(const std::string& machine) const {
@@ -501,18 +480,8 @@ bool Standings::is_banished(const std::string& machine) const {
   return standing != nullptr && standing->banished;
 }
 
-bool Standings::is_out(Instant now, const std::string& machine) const {
-  const Standing* standing = find(machine);
-  return standing != nullptr && now < standing->lapsed_until;
-}
-
 bool Standings::has_lapsed(Instant now, const std::string& machine) const {
-  return is_out(now, machine) || is_banished(machine);
-}
-
-int Standings::lapses(const std::string& machine) const {
-  const Standing* standing = find(machine);
-  return standing == nullptr ? 0 : standing->lapses;
+  return store(machine).is_out(now) || is_banished(machine);
 }
 
 uint64_t Standings::agreed(const std::string& machine) const {
@@ -546,18 +515,12 @@ std::string Standings::explain(const std::string& machine) const {
   if (standing->banished) {
     return ": it sent 10 unauthorized messages in a minute (" + standing->refusal + "); " + pardon;
   }
-  const std::string lapse = lapse_of(machine);
+  const std::string lapse = store(machine).lapse_of();
   std::string words = lapse.empty() ? "" : "; " + lapse;
   if (!standing->row.quarantined()) return words;
   if (is_asked_for(standing->row)) return words + ": " + kAskedFor + "; " + pardon;
   return words + ": it was outvoted " + std::to_string(standing->row.strikes()) + " times; " +
          pardon;
-}
-
-std::string Standings::lapse_of(const std::string& machine) const {
-  const Standing* standing = find(machine);
-  if (standing == nullptr || standing->lapses == 0) return "";
-  return "as a storage node it " + standing->lapse;
 }
 
 std::string Standings::explain_refusals(const std::string& machine) const {
@@ -599,7 +562,7 @@ void Standings::check() const {
     MUSTER_CHECK(standing.refused_at.size() < kMostRefusals);
     const bool to_banish = standing.banished && !standing.row.misbehaved();
     MUSTER_CHECK(!to_banish || standing.write || to_banish_.contains(machine));
-    MUSTER_CHECK(excluded_.contains(machine) == is_excluded(standing));
+    MUSTER_CHECK(excluded_.contains(machine) == standing.is_excluded());
     if (!standing.write) continue;
     ++writing;
     const auto write = writes_.find(*standing.write);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "roles/role.h"
+#include "roles/server/state/store_lapses.h"
 #include "roles/server/state/write_ids.h"
 
 namespace muster::roles::server {
@@ -30,8 +31,7 @@ inline constexpr char kAskedFor[] = "an operator asked for it";
 // says what he may not, as this server saw itself, is quarantined as soon as it is too much
 // (banished), before a row says so, and does not store either; that is written until it is there,
 // so that a restart forgives nobody. What others say of a machine is
-// counted, and held against nobody. A store that lapses is out of the view for a while, twice as
-// long each further time; that is not written.
+// counted, and held against nobody.
 //
 // Bounds: kMostCharges of a machine; kMostWaiting charges of one whose row is on its way, what
 // finds no room is reported again by whoever reported it.
@@ -60,13 +60,8 @@ class Standings {
   // Seen by this server itself: whether that is too much. If so it counts from the beginning.
   [[nodiscard]] bool is_too_much(Instant now, const std::string& machine, uint32_t times);
   void banish(const std::string& machine, const std::string& what, Effects& effects);
-  // It does not acknowledge, feed or copy. While it is out of the view for that, nothing changes.
-  void note_lapse(Instant now, const std::string& machine, const std::string& what,
-                  Effects& effects);
-  // Its store cannot be written. The first time it comes back as soon as it can.
-  void note_store_problem(Instant now, const std::string& machine, const std::string& problem);
-  // Nor is it worse than no store at all.
-  void end_lapse(Instant now, const std::string& machine);
+  // For recording how it failed as a storage node. The machine is known from then on.
+  StoreLapses& mutable_store(const std::string& machine);
 
   // ---- What its answers are worth.
 
@@ -136,11 +131,9 @@ class Standings {
   [[nodiscard]] const std::set<std::string>& draining() const { return draining_; }
   // kPermission, in words: it is let in no more.
   [[nodiscard]] Status may_be_here(const std::string& machine) const;
+  [[nodiscard]] const StoreLapses& store(const std::string& machine) const;
   // It is not to be in the view now.
   [[nodiscard]] bool has_lapsed(Instant now, const std::string& machine) const;
-  // The same, for a duty of its own: one who is banished has not lapsed by that.
-  [[nodiscard]] bool is_out(Instant now, const std::string& machine) const;
-  [[nodiscard]] int lapses(const std::string& machine) const;       // Since this server started.
   [[nodiscard]] uint64_t agreed(const std::string& machine) const;  // Items in a row.
   // As rows say, in order of name.
   [[nodiscard]] std::vector<std::string> quarantined(size_t most) const;
@@ -152,8 +145,6 @@ class Standings {
 
   // Appended to how a machine is: why it is lent no more, and how it was as a store.
   [[nodiscard]] std::string explain(const std::string& machine) const;
-  // What it did not do as a store, since this server started; empty: nothing.
-  [[nodiscard]] std::string lapse_of(const std::string& machine) const;
   [[nodiscard]] std::string explain_refusals(const std::string& machine) const;
   void describe(pb::Machine& machine) const;
 
@@ -173,12 +164,14 @@ class Standings {
     std::vector<std::pair<std::string, pb::ReportCharge>> waiting;  // Until it is written, or not.
     uint64_t refused = 0;                                           // Messages of it.
     std::string refusal;                                            // The last of them.
-    Instant note_due{};                  // Before it that is not written.
-    std::deque<Instant> refused_at;      // What this server saw itself, within a minute.
-    bool banished = false;               // For these; as the row, but at once.
-    int lapses = 0, store_problems = 0;  // Since this server started.
-    Instant lapsed_until{};
-    std::string lapse;
+    Instant note_due{};              // Before it that is not written.
+    std::deque<Instant> refused_at;  // What this server saw itself, within a minute.
+    bool banished = false;           // For these; as the row, but at once.
+    std::optional<StoreLapses> store;
+
+    [[nodiscard]] bool is_excluded() const {
+      return row.quarantined() || banished || row.removed_at_ms() != 0;
+    }
   };
   Standing& standing_of(const std::string& machine);
   [[nodiscard]] const Standing* find(const std::string& machine) const;
@@ -187,7 +180,6 @@ class Standings {
   void ask_for(const std::string& client, pb::MachineRow row, Effects& effects);
   void note_row(const Standing& standing);
   void forgive(Standing& standing);
-  static bool is_excluded(const Standing& standing);
 
   uint32_t quarantine_after_;
   WriteIds& ids_;

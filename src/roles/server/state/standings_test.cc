@@ -153,7 +153,7 @@ TEST_F(StandingsTest, TalliesAddUpUntilACharge) {
 
 TEST_F(StandingsTest, APardonForgivesAllAndIsAnsweredWhenWritten) {
   for (uint32_t item = 0; item < 3; ++item) charge(item);
-  standings_.note_lapse(kStart, "m1", "has fed nothing", effects_);
+  standings_.mutable_store("m1").note_lapse(kStart, "has fed nothing", effects_);
   ASSERT_TRUE(standings_.is_quarantined("m1"));
   EXPECT_EQ(standings_.quarantined(9), std::vector<std::string>{"m1"});
   answers();
@@ -254,7 +254,7 @@ TEST_F(StandingsTest, WhoIsBanishedIsSoAtOnceAndInTheRowLater) {
   EXPECT_TRUE(standings_.is_banished("m1"));
   EXPECT_TRUE(standings_.is_quarantined("m1"));
   EXPECT_TRUE(standings_.has_lapsed(kStart, "m1"));
-  EXPECT_FALSE(standings_.is_out(kStart, "m1"));
+  EXPECT_FALSE(standings_.store("m1").is_out(kStart));
   EXPECT_TRUE(standings_.quarantined(9).empty()) << "no row says so yet";
   ASSERT_EQ(effects_.commits.size(), 1u) << "another row is on its way";
   settle();
@@ -342,26 +342,19 @@ TEST_F(StandingsTest, RefusalsAreCountedAndWrittenNowAndThen) {
 TEST_F(StandingsTest, AStoreThatLapsesIsOutTwiceAsLongEachTime) {
   Instant now = kStart;
   for (const Duration out : {seconds(60), seconds(120), seconds(240)}) {
-    standings_.note_lapse(now, "m1", "has fed nothing", effects_);
-    standings_.note_lapse(now + seconds(1), "m1", "again", effects_);  // It is out already.
-    EXPECT_TRUE(standings_.is_out(now + out - seconds(1), "m1"));
-    EXPECT_FALSE(standings_.is_out(now + out, "m1"));
+    standings_.mutable_store("m1").note_lapse(now, "has fed nothing", effects_);
+    standings_.mutable_store("m1").note_lapse(now + seconds(1), "again",
+                                              effects_);  // It is out already.
+    EXPECT_TRUE(standings_.store("m1").is_out(now + out - seconds(1)));
+    EXPECT_FALSE(standings_.store("m1").is_out(now + out));
     now += out;
   }
-  EXPECT_EQ(standings_.lapses("m1"), 3);
+  EXPECT_EQ(standings_.store("m1").lapses(), 3);
   EXPECT_EQ(standings_.explain("m1"), "; as a storage node it has fed nothing");
-  EXPECT_EQ(standings_.lapses("m2"), 0);
-  standings_.note_lapse(now, "m1", "has fed nothing", effects_);
-  standings_.end_lapse(now, "m1");
+  EXPECT_EQ(standings_.store("m2").lapses(), 0);
+  standings_.mutable_store("m1").note_lapse(now, "has fed nothing", effects_);
+  standings_.mutable_store("m1").end_lapse(now);
   EXPECT_FALSE(standings_.has_lapsed(now, "m1"));
-}
-
-TEST_F(StandingsTest, AStoreThatCannotBeWrittenIsTakenAgainTheFirstTime) {
-  standings_.note_store_problem(kStart, "m1", "no space");
-  EXPECT_FALSE(standings_.is_out(kStart, "m1"));
-  standings_.note_store_problem(kStart, "m1", "no space");
-  EXPECT_TRUE(standings_.is_out(kStart + seconds(59), "m1"));
-  EXPECT_FALSE(standings_.is_out(kStart + seconds(60), "m1"));
 }
 
 TEST_F(StandingsTest, AreWhatTheServerBeforeHadWritten) {

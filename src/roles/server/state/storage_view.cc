@@ -181,7 +181,7 @@ std::string StorageView::best(Instant now, Among among, bool even_lapsed) const 
     if (!even_lapsed && pool_.standings.has_lapsed(now, machine)) continue;
     if (lasting_only && node.hello.short_lived()) continue;
     const int kind = node.hello.role_flag() == pb::ROLE_FLAG_STORAGE ? 0 : 1;
-    const std::tuple rank{pool_.standings.lapses(machine), kind, node.order};
+    const std::tuple rank{pool_.standings.store(machine).lapses(), kind, node.order};
     if (best.empty() || rank < best_rank) {
       best = machine;
       best_rank = rank;
@@ -292,7 +292,8 @@ std::string StorageView::keep(Instant now, Effects& effects) {
     effects.wake_by(search_from_);
     return retire_one(now, effects);
   }
-  if (pool_.standings.has_lapsed(now, newcomer)) pool_.standings.end_lapse(now, newcomer);
+  if (pool_.standings.has_lapsed(now, newcomer))
+    pool_.standings.mutable_store(newcomer).end_lapse(now);
   if (!is_short_lived(newcomer) && count - leaving >= wanted_) recovered_from_.clear();
   add_joiner(newcomer, std::move(next), effects);
   return "";
@@ -366,12 +367,12 @@ void StorageView::watch_joiner(Instant now, Effects& effects) {
   // Without a time it joined before this process began.
   if (!joining_since_ || !can_copy) joining_since_ = now;
   const std::string& machine = view_.joiners(0).machine();
-  const int doublings = std::min(pool_.standings.lapses(machine), 6);
+  const int doublings = std::min(pool_.standings.store(machine).lapses(), 6);
   const Duration for_runs = kCopyWaitOfRun * static_cast<int64_t>(pool_.kept.size());
   const Instant due = *joining_since_ + kCopyWait * (1 << doublings) + for_runs;
   if (now < due) return effects.wake_by(due);
-  pool_.standings.note_lapse(now, machine, "has not copied the other storage nodes' records",
-                             effects);
+  pool_.standings.mutable_store(machine).note_lapse(
+      now, "has not copied the other storage nodes' records", effects);
 }
 
 void StorageView::on_silent_source(Instant now, const std::string& joiner,
@@ -382,8 +383,8 @@ void StorageView::on_silent_source(Instant now, const std::string& joiner,
   if (not_served_[member].size() < 2) return;
   MUSTER_PROBE("a member that lets nobody copy leaves the view");
   not_served_.erase(member);
-  pool_.standings.note_lapse(now, member, "does not let other storage nodes copy its records",
-                             effects);
+  pool_.standings.mutable_store(member).note_lapse(
+      now, "does not let other storage nodes copy its records", effects);
 }
 
 // No machine is idle: after a while one that is lent works off its leases and is idle then.

@@ -110,7 +110,7 @@ TEST_F(StorageViewTest, PrefersStorageOnlyMachinesAndThoseThatDidTheirDuty) {
   join("a");
   join("b", "s", pb::ROLE_FLAG_STORAGE);
   join("c", "s", pb::ROLE_FLAG_STORAGE);
-  standings_.note_lapse(now_, "b", "has fed nothing", effects_);
+  standings_.mutable_store("b").note_lapse(now_, "has fed nothing", effects_);
   now_ += seconds(120);
   step();
   EXPECT_EQ(text(), "1: + c");
@@ -304,7 +304,7 @@ TEST_F(StorageViewTest, AMemberThatTwoJoinersBlameLeaves) {
   view_.on_silent_source(now_, "d", "b", effects_);  // Is no joiner.
   step();
   EXPECT_EQ(text(), "6: b + c");
-  standings_.note_lapse(now_, "c", "has not copied", effects_);
+  standings_.mutable_store("c").note_lapse(now_, "has not copied", effects_);
   step();
   step();
   ASSERT_EQ(text(), "8: b + d");
@@ -339,7 +339,7 @@ TEST_F(StorageViewTest, WithoutAnyStoreWhoeverIsThereBecomesOne) {
   loans_.lend("a", "j");
   step();
   EXPECT_EQ(text(), "1: + a") << "though it is lent";
-  standings_.note_lapse(now_, "a", "has fed nothing", effects_);
+  standings_.mutable_store("a").note_lapse(now_, "has fed nothing", effects_);
   step();
   step();
   EXPECT_EQ(text(), "3: + a") << "though it has lapsed";
