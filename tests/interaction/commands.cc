@@ -133,10 +133,11 @@ std::string result_of(const Stage& stage) {
 
 void pool(Stage& stage, const CommandLine& line) {
   const int workers = line.count("workers", 4), agreed = line.count("agreed", 0);
-  if (line.get("own_worker") == "yes") stage.expect_no_other_worker();
-  if (line.has("retain")) stage.set_retain(from_seconds(line.number("retain", 0)));
-  for (int i = 1; agreed > 0 && i <= workers; ++i) stage.know("w" + std::to_string(i), agreed);
-  for (int i = 1; i <= line.count("trusted", 0); ++i) stage.trust("w" + std::to_string(i));
+  if (line.get("own_worker") == "yes") stage.setup.expect_no_other_worker();
+  if (line.has("retain")) stage.setup.set_retain(from_seconds(line.number("retain", 0)));
+  for (int i = 1; agreed > 0 && i <= workers; ++i)
+    stage.setup.know("w" + std::to_string(i), agreed);
+  for (int i = 1; i <= line.count("trusted", 0); ++i) stage.setup.trust("w" + std::to_string(i));
   stage.start_server();
   for (int i = 1; i <= workers; ++i) {
     stage.join("w" + std::to_string(i),
@@ -222,42 +223,45 @@ const std::vector<Command> kCommands = {
     // Engines and models.
     {"speed", "NODE seconds_per_item=N",
      [](Stage& stage, const CommandLine& line) {
-       stage.set_seconds_per_item(line.subject, line.number("seconds_per_item", 1));
+       stage.faults.set_seconds_per_item(line.subject, line.number("seconds_per_item", 1));
      }},
     {"load", "NODE seconds=N",
      [](Stage& stage, const CommandLine& line) {
-       stage.set_seconds_to_load(line.subject, line.number("seconds", 1));
+       stage.faults.set_seconds_to_load(line.subject, line.number("seconds", 1));
      }},
     {"lie", "NODE",
-     [](Stage& stage, const CommandLine& line) { stage.set_lying(line.subject, true); }},
+     [](Stage& stage, const CommandLine& line) { stage.faults.set_lying(line.subject, true); }},
     {"class", "NODE is=NAME",
      [](Stage& stage, const CommandLine& line) {
-       stage.set_class(line.subject, line.get("is", "other"));
+       stage.faults.set_class(line.subject, line.get("is", "other"));
      }},
     {"crash_engine", "NODE is=yes|no",
      [](Stage& stage, const CommandLine& line) {
-       stage.set_engine_failing(line.subject, line.yes());
+       stage.faults.set_engine_failing(line.subject, line.yes());
      }},
     {"object", "NODE to=model|items|nothing",
      [](Stage& stage, const CommandLine& line) {
-       stage.set_objecting(line.subject, line.get("to", "model"));
+       stage.faults.set_objecting(line.subject, line.get("to", "model"));
      }},
     {"lose_model", "NODE is=yes|no",
      [](Stage& stage, const CommandLine& line) {
-       stage.set_model_missing(line.subject, line.yes());
+       stage.faults.set_model_missing(line.subject, line.yes());
      }},
 
     // Disks and the database.
     {"fill", "NODE is=yes|no",
-     [](Stage& stage, const CommandLine& line) { stage.set_disk_full(line.subject, line.yes()); }},
-    {"hang", "NODE", [](Stage& stage, const CommandLine& line) { stage.hang_disk(line.subject); }},
+     [](Stage& stage, const CommandLine& line) {
+       stage.faults.set_disk_full(line.subject, line.yes());
+     }},
+    {"hang", "NODE",
+     [](Stage& stage, const CommandLine& line) { stage.faults.hang_disk(line.subject); }},
     {"rot", "NODE record=N",
      [](Stage& stage, const CommandLine& line) {
-       stage.rot(line.subject, static_cast<uint64_t>(line.number("record", 0)));
+       stage.faults.rot(line.subject, static_cast<uint64_t>(line.number("record", 0)));
      }},
     {"lose", "NODE record=N",
      [](Stage& stage, const CommandLine& line) {
-       stage.lose(line.subject, static_cast<uint64_t>(line.number("record", 0)));
+       stage.faults.lose(line.subject, static_cast<uint64_t>(line.number("record", 0)));
      }},
     {"back_up", "", [](Stage& stage, const CommandLine&) { stage.back_up(); }},
     {"restore", "unknown=NODE",

@@ -41,6 +41,69 @@ bool is_lending(const std::string& note) {
 
 }  // namespace
 
+void NodeFaults::set_lying(const std::string& name, bool lying) {
+  pool_.node(name).engine.lie = lying ? "lie" : "";
+}
+
+void NodeFaults::set_seconds_to_load(const std::string& name, double s) {
+  pool_.node(name).engine.loading = from_seconds(s);
+}
+
+void NodeFaults::set_seconds_per_item(const std::string& name, double s) {
+  pool_.node(name).engine.per_item = from_seconds(s);
+}
+
+void NodeFaults::set_engine_failing(const std::string& name, bool failing) {
+  pool_.node(name).engine.failing = failing;
+}
+
+void NodeFaults::set_objecting(const std::string& name, const std::string& to) {
+  pool_.node(name).engine.objects_to_model = to == "model";
+  pool_.node(name).engine.objects_to_items = to == "items";
+}
+
+void NodeFaults::set_disk_full(const std::string& name, bool full) {
+  pool_.node(name).disk.full = full;
+}
+
+void NodeFaults::hang_disk(const std::string& name) { pool_.hang_disk(pool_.node(name), true); }
+
+void NodeFaults::rot(const std::string& name, uint64_t record) {
+  pool_.node(name).records.rot(record);
+}
+
+void NodeFaults::lose(const std::string& name, uint64_t record) {
+  sim::RecordDisk& records = pool_.node(name).records;
+  records.drop({{records.records().at(record).digest}});
+}
+
+void NodeFaults::set_model_missing(const std::string& name, bool missing) {
+  pool_.node(name).engine.missing_model = missing;
+}
+
+void NodeFaults::set_class(const std::string& name, const std::string& numeric_class) {
+  pool_.node(name).engine.model_class.name = numeric_class;
+}
+
+void ServerSetup::know(const std::string& name, uint64_t agreed) {
+  const sim::HashKeys keys = sim::keys_of(name);
+  pb::MachineRow row;
+  row.set_machine(wire::machine_id(keys.public_key()));
+  row.set_agreed(agreed);
+  pool_.node("server").database.machines[row.machine()] = row;
+}
+
+void ServerSetup::trust(const std::string& name) {
+  const std::string machine = wire::machine_id(sim::keys_of(name).public_key());
+  pb::MachineRow& row = pool_.node("server").database.machines[machine];
+  row.set_machine(machine);
+  row.set_trusted(true);
+}
+
+void ServerSetup::set_retain(Duration retain) { pool_.server_options.retain = retain; }
+
+void ServerSetup::expect_no_other_worker() { pool_.server_options.has_own_worker = true; }
+
 // Everything is exact: every machine gives the very same answers.
 Stage::Stage() : pool_(1, *this) {
   pool_.roles_are_checked = true;
@@ -134,29 +197,6 @@ void Stage::heal(const std::string& name) {
   advance({});
 }
 
-void Stage::set_lying(const std::string& name, bool lying) {
-  node(name).engine.lie = lying ? "lie" : "";
-}
-void Stage::set_seconds_to_load(const std::string& name, double s) {
-  node(name).engine.loading = from_seconds(s);
-}
-void Stage::set_seconds_per_item(const std::string& name, double s) {
-  node(name).engine.per_item = from_seconds(s);
-}
-void Stage::set_engine_failing(const std::string& name, bool failing) {
-  node(name).engine.failing = failing;
-}
-void Stage::set_objecting(const std::string& name, const std::string& to) {
-  node(name).engine.objects_to_model = to == "model";
-  node(name).engine.objects_to_items = to == "items";
-}
-void Stage::set_disk_full(const std::string& name, bool full) { node(name).disk.full = full; }
-void Stage::hang_disk(const std::string& name) { pool_.hang_disk(node(name), true); }
-void Stage::rot(const std::string& name, uint64_t record) { node(name).records.rot(record); }
-void Stage::lose(const std::string& name, uint64_t record) {
-  sim::RecordDisk& records = node(name).records;
-  records.drop({{records.records().at(record).digest}});
-}
 void Stage::pause(const std::string& name) { pool_.pause(node(name)); }
 void Stage::resume(const std::string& name) {
   pool_.resume(node(name));
@@ -165,32 +205,6 @@ void Stage::resume(const std::string& name) {
   }
   advance({});
 }
-void Stage::set_model_missing(const std::string& name, bool missing) {
-  node(name).engine.missing_model = missing;
-}
-
-void Stage::set_class(const std::string& name, const std::string& numeric_class) {
-  node(name).engine.model_class.name = numeric_class;
-}
-
-void Stage::know(const std::string& name, uint64_t agreed) {
-  const sim::HashKeys keys = sim::keys_of(name);
-  pb::MachineRow row;
-  row.set_machine(wire::machine_id(keys.public_key()));
-  row.set_agreed(agreed);
-  node("server").database.machines[row.machine()] = row;
-}
-
-void Stage::trust(const std::string& name) {
-  const std::string machine = wire::machine_id(sim::keys_of(name).public_key());
-  pb::MachineRow& row = node("server").database.machines[machine];
-  row.set_machine(machine);
-  row.set_trusted(true);
-}
-
-void Stage::set_retain(Duration retain) { pool_.server_options.retain = retain; }
-
-void Stage::expect_no_other_worker() { pool_.server_options.has_own_worker = true; }
 
 void Stage::pardon(const std::string& name) {
   pb::Envelope envelope = wire::envelope_to_server();

@@ -8,6 +8,45 @@
 
 namespace muster::interaction {
 
+// Changes how the engine and the disk of a simulated node behave.
+class NodeFaults {
+ public:
+  explicit NodeFaults(sim::World& pool) : pool_(pool) {}
+
+  void set_lying(const std::string& name, bool lying);
+  void set_seconds_to_load(const std::string& name, double seconds);
+  void set_seconds_per_item(const std::string& name, double seconds);  // 0: never ends.
+  void set_engine_failing(const std::string& name, bool failing);
+  void set_objecting(const std::string& name,
+                     const std::string& to);  // "model", "items", "nothing".
+  void set_disk_full(const std::string& name, bool full);
+  void hang_disk(const std::string& name);  // What it is asked to write is never answered.
+  void rot(const std::string& name, uint64_t record);   // Alters a record on its disk.
+  void lose(const std::string& name, uint64_t record);  // It is not there any more.
+  void set_model_missing(const std::string& name, bool missing);
+  // Its numeric class from the next model it loads on; all are exact and give the very same
+  // answers.
+  void set_class(const std::string& name, const std::string& numeric_class);
+
+ private:
+  sim::World& pool_;
+};
+
+// Prepares the options and the database of a simulated server.
+class ServerSetup {
+ public:
+  explicit ServerSetup(sim::World& pool) : pool_(pool) {}
+
+  // Before the server starts: what it has committed about a machine that is still to join.
+  void know(const std::string& name, uint64_t agreed);
+  void trust(const std::string& name);  // Likewise: the operator has marked it.
+  void set_retain(Duration retain);     // Before the server starts.
+  void expect_no_other_worker();        // The same.
+
+ private:
+  sim::World& pool_;
+};
+
 // A simulated pool in which nothing goes wrong by itself, driven by the commands of a script.
 // Messages take no time and arrive in order unless a machine is cut off; a write is durable as soon
 // as it is asked for; an engine takes a second an item and answers by a hash of the question.
@@ -34,28 +73,9 @@ class Stage final : private sim::Observer {
   void restore(const std::string& unknown);
   void cut(const std::string& name);  // Silence, both ways.
   void heal(const std::string& name);
-  void set_lying(const std::string& name, bool lying);
-  void set_seconds_to_load(const std::string& name, double seconds);
-  void set_seconds_per_item(const std::string& name, double seconds);  // 0: never ends.
-  void set_engine_failing(const std::string& name, bool failing);
-  void set_objecting(const std::string& name,
-                     const std::string& to);  // "model", "items", "nothing".
-  void set_disk_full(const std::string& name, bool full);
-  void hang_disk(const std::string& name);  // What it is asked to write is never answered.
-  void rot(const std::string& name, uint64_t record);   // Alters a record on its disk.
-  void lose(const std::string& name, uint64_t record);  // It is not there any more.
-  void pause(const std::string& name);                  // Stands still, like by SIGSTOP.
+  void pause(const std::string& name);  // Stands still, like by SIGSTOP.
   void resume(const std::string& name);
-  void set_model_missing(const std::string& name, bool missing);
 
-  // Its numeric class from the next model it loads on; all are exact and give the very same
-  // answers.
-  void set_class(const std::string& name, const std::string& numeric_class);
-  // Before the server starts: what it has committed about a machine that is still to join.
-  void know(const std::string& name, uint64_t agreed);
-  void trust(const std::string& name);  // Likewise: the operator has marked it.
-  void set_retain(Duration retain);     // Before the server starts.
-  void expect_no_other_worker();        // The same.
   void pardon(const std::string& name);
   void why(const std::string& what);  // A node's name, or "job".
 
@@ -95,6 +115,8 @@ class Stage final : private sim::Observer {
   // A text with names in the place of machines' and the job's ids.
   [[nodiscard]] std::string with_names(std::string text) const;
 
+  NodeFaults faults{pool_};
+  ServerSetup setup{pool_};
   std::string transcript;
   enum class Told { kAll, kAllButLending, kNothing } told = Told::kAll;
 
