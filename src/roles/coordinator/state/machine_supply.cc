@@ -1,7 +1,5 @@
 #include "roles/coordinator/state/machine_supply.h"
 
-#include "roles/repeat.h"
-
 namespace muster::roles::coordinator {
 
 bool MachineSupply::hear(const pb::Lend& lend) {

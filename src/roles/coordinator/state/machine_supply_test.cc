@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "roles/repeat.h"
-
 namespace muster::roles::coordinator {
 namespace {
 
