@@ -27,8 +27,8 @@ from muster.engine.base.requests import Decoding, Generate, PoolGeneration, pars
 from muster.engine.engine import Engine
 from muster.engine.generation import continuation, sampling
 from muster.engine.model.tokenizer import load_tokenizer
+from tests.support.engine_loop import receive, send
 from tests.support.programs import ENGINE
-from tests.support.stand_in_engine import receive, send
 
 Fields = dict[str, Any]
 

@@ -4,19 +4,19 @@ Its first argument is a folder. It reads settings.json there for each lease, and
 """
 
 import json
-import socket
 import sys
 import zlib
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 import cbor2
 import numpy as np
 
+from tests.support.engine_loop import EngineLoop, Message
+
 from .words import decode, draw_tokens
 
 _SPREAD = 0.5
-_READY = {"type": "ready", "engine": "transformers", "device": "cpu", "numeric_class": "invented", "parameters": 1}
 
 
 def generate(request: dict[str, Any], median_tokens: int) -> dict[str, Any]:
@@ -49,27 +49,33 @@ def answer(requests: list[Any], settings: dict[str, Any]) -> dict[str, Any]:
     return {"type": "scores", "model_digest": "0" * 64, "results": results}
 
 
+class _Engine(EngineLoop):
+    def __init__(self, folder: Path, log: TextIO) -> None:
+        super().__init__(cbor2.dumps, cbor2.loads)
+        self.folder, self.log = folder, log
+        self.settings: dict[str, Any] = {}
+
+    def receive(self) -> Any:
+        message = super().receive()
+        self.settings = json.loads((self.folder / "settings.json").read_text())
+        return message
+
+    def load(self, message: Message) -> None:
+        self.log.write("loads 1\n")
+        self.send_ready(message, "invented", kinds=["loglikelihood", "generate"], max_texts=256)
+
+    def add(self, item: Message) -> None:
+        reply = answer(item["requests"], self.settings)
+        for result in reply.get("results", []):
+            if isinstance(result, dict) and result["draft"] < 0:
+                self.log.write(f"tokens {result['tokens']}\ntexts {int(result['ending'] != 'segment')}\n")
+        self.send(reply | {"id": item["id"]})
+
+
 def main() -> None:
     folder = Path(sys.argv[1])
-    worker = socket.socket(fileno=int(sys.argv[sys.argv.index("--fd") + 1]))
-
-    def send(message: dict[str, Any]) -> None:
-        body = cbor2.dumps(message)
-        worker.sendall(len(body).to_bytes(4, "big") + body)
-
-    with worker.makefile("rb") as frames, (folder / "work.txt").open("a", buffering=1) as log:
-        while header := frames.read(4):
-            message = cbor2.loads(frames.read(int.from_bytes(header, "big")))
-            settings = json.loads((folder / "settings.json").read_text())
-            if message["type"] == "load":
-                log.write("loads 1\n")
-                send(_READY | {"id": message["id"], "kinds": ["loglikelihood", "generate"], "max_texts": 256})
-            for item in message.get("items", []):
-                reply = answer(item["requests"], settings)
-                for result in reply.get("results", []):
-                    if isinstance(result, dict) and result["draft"] < 0:
-                        log.write(f"tokens {result['tokens']}\ntexts {int(result['ending'] != 'segment')}\n")
-                send(reply | {"id": item["id"]})
+    with (folder / "work.txt").open("a", buffering=1) as log:
+        _Engine(folder, log).serve()
 
 
 if __name__ == "__main__" and "--fd" in sys.argv:

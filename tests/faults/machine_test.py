@@ -6,8 +6,8 @@ import subprocess
 import sys
 import unittest
 
+from tests.support.engine_loop import receive, send
 from tests.support.programs import ENGINE, NEOX
-from tests.support.stand_in_engine import receive, send
 from tests.support.waiting import eventually
 
 PR_SET_NAME = 15

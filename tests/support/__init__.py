@@ -8,6 +8,7 @@
     mail_server      a mail server that refuses, stalls and drops
     connect_proxy    an HTTP proxy, and what such a one does to those who use it
     namespaces       another machine, in a network namespace of its own
+    engine_loop      the protocol and the main loop of every stand-in engine
     stand_in_engine  an engine that does what a test says
     formula_engine   an engine for every kind of request, whose answers a test can compute
     thinking_engine  the same, with samples that differ and texts that think

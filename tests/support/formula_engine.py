@@ -5,9 +5,12 @@ so a test can give the same answers to lm-eval. A worker finds it through MUSTER
 import itertools
 import json
 import os
-import socket
-import sys
 import zlib
+
+if __package__:
+    from .engine_loop import EngineLoop
+else:  # A worker starts this file as a script, which can import only from its own folder.
+    from engine_loop import EngineLoop
 
 PROGRAM = os.path.abspath(__file__)
 
@@ -38,22 +41,23 @@ def result_of(request):
     return {"text": generated(request["context"]), "ending": "stop_string", **tokens}
 
 
-def serve(answer):
-    # A worker starts this file as a script, which can import only from its own folder.
-    from stand_in_engine import receive, send
+class FormulaEngine(EngineLoop):
+    def __init__(self, answer):
+        super().__init__()
+        self.answer = answer
 
-    worker = socket.socket(fileno=int(sys.argv[sys.argv.index("--fd") + 1]))
-    ready = {"type": "ready", "engine": "transformers", "device": "cpu", "numeric_class": "formula", "parameters": 1}
-    while True:
-        message = receive(worker)
-        if message["type"] == "load":
-            send(worker, {**ready, "id": message["id"], "kinds": ["loglikelihood", "rolling", "generate"]})
-        for item in message.get("items", []):
-            for previous, request in itertools.pairwise(item["requests"]):
-                if isinstance(request, list) and request[0] is None:
-                    request[0] = previous[0]
-            results = [answer(request) for request in item["requests"]]
-            send(worker, {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results})
+    def load(self, message):
+        self.send_ready(message, "formula")
+
+    def add(self, item):
+        for previous, request in itertools.pairwise(item["requests"]):
+            if isinstance(request, list) and request[0] is None:
+                request[0] = previous[0]
+        self.send_scores(item, [self.answer(request) for request in item["requests"]])
+
+
+def serve(answer):
+    FormulaEngine(answer).serve()
 
 
 if __name__ == "__main__":

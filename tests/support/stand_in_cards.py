@@ -1,11 +1,11 @@
 """A machine with GPUs whose engines only sleep. The same module is the program of both GPU engines."""
 
 import collections
+import itertools
 import json
 import os
 import select
 import shlex
-import socket
 import subprocess
 import sys
 import time
@@ -13,10 +13,9 @@ import zlib
 from pathlib import Path
 from typing import Any, TypedDict
 
+from tests.support.engine_loop import EngineLoop, Message
 from tests.support.stand_in_driver import NAME, make_driver
-from tests.support.stand_in_engine import receive, send
 
-Message = dict[str, Any]
 BATCH_TEXTS = 16  # A card advances this many texts by one token per step.
 FREE_BYTES = 8_000_000_000
 KERNEL_BYTES = 60_000_000  # What vLLM compiles for each model.
@@ -93,8 +92,10 @@ def _result(item: Message) -> Any:
     return text | {"logprobs": [-1.0] * count, "loglikelihood": -1.0 * count}
 
 
-class _Engine:
+class _Engine(EngineLoop):
     def __init__(self, folder: Path, name: str, step_seconds: float) -> None:
+        super().__init__()
+        self.generated = 0
         self.folder, self.name, self.step_seconds = folder, name, step_seconds
         self.visible = os.environ.get("CUDA_VISIBLE_DEVICES", "0")
         cards: list[Card] = json.loads((folder / "cards").read_text())
@@ -106,20 +107,20 @@ class _Engine:
     def list_cards(self) -> Message:
         return {"runtime": "stand-in", "cards": [{"name": NAME, "free_bytes": FREE_BYTES, **c} for c in self.cards]}
 
-    def serve(self, worker: socket.socket) -> None:
-        device = receive(worker)["device"]
+    def load(self, message: Message) -> None:
+        device = message["device"]
         failed = {"type": "failed", "id": 0, "code": "failed"}
         if device == "cpu":
             self.visible, self.fault = "cpu", None
         elif self.name in self.cards[0].get("failing_engines", []):
-            send(worker, failed | {"message": f"the self-check failed in {Path.home()}/lib"})
-            return
+            self.send(failed | {"message": f"the self-check failed in {Path.home()}/lib"})
+            sys.exit()
         elif self.fault == "lost" and self.fault_marker.exists():
-            send(worker, failed | {"message": "no such device"})
-            return
+            self.send(failed | {"message": "no such device"})
+            sys.exit()
         elif self.cards[0].get("hangs"):
             self.fault_marker.touch()
-            receive(worker)
+            self.receive()
         if self.name == "vllm" and (cache := os.environ.get("MUSTER_ENGINE_CACHE")):
             (kernels := Path(cache, os.urandom(16).hex(), "compiled")).mkdir(parents=True)
             with (kernels / "kernels").open("wb") as file:
@@ -129,58 +130,52 @@ class _Engine:
             (self.folder / "grandchild").write_text(str(child.pid))
         numeric_class = f"approximate-{self.name}-{device}"
         sizes = {"room_tokens": self.room, "max_texts": BATCH_TEXTS}
-        send(worker, {"type": "ready", "id": 0, "numeric_class": numeric_class, **sizes})
+        self.send({"type": "ready", "id": 0, "numeric_class": numeric_class, **sizes})
         (self.folder / f"ready-{self.visible}").touch()
-        select.select([worker], [], [])
+        select.select([self.worker], [], [])
         (self.folder / f"busy-{self.name}-{self.visible}").touch()
         while len(list(self.folder.glob(f"busy-{self.name}-*"))) < self.cards[0].get("waits_for", 0):
             time.sleep(0.02)
         if self.fault and not (self.fault == "memory once" and self.fault_marker.exists()):
-            item = receive(worker)["items"][0]
+            item = self.receive()["items"][0]
             self.fault_marker.touch()
             words = "the card is lost" if self.fault == "lost" else "out of memory"
-            send(worker, failed | {"id": item["id"], "cause": "gpu fault", "message": words})
-            return
-        self.compute(worker)
+            self.send(failed | {"id": item["id"], "cause": "gpu fault", "message": words})
+            sys.exit()
 
-    def compute(self, worker: socket.socket) -> None:
-        queue: list[Message] = []
-        due, generated = 0.0, 0
-        while True:
-            while not queue or select.select([worker], [], [], 0)[0]:
-                message = receive(worker)
-                due = due if queue else time.monotonic()
-                queue = [item for item in queue if item["id"] not in message.get("ids", [])]
-                queue += [item | {"left": _steps(item)} for item in message.get("items", [])]
-            due += self.step_seconds
-            time.sleep(max(0, due - time.monotonic()))
-            scores = isinstance(queue[0]["requests"][0], list)
-            running = 0 if scores else min(len(queue), BATCH_TEXTS)
-            generated += running
-            load = {"running_texts": running, "generated_tokens": generated}
-            for item in queue[: running or 1]:
-                item["left"] -= 1
-                if item["left"] > 0:
-                    continue
-                queue.remove(item)
-                request = item["requests"][0]
-                if self.room and len(request.get("prefix", [])) > self.room:
-                    refusal = {"type": "failed", "code": "failed", "cause": "cache too small", "message": "no room"}
-                    send(worker, refusal | {"id": item["id"]})
-                    continue
-                prompt = request[0] if isinstance(request, list) else request["context"]
-                with (self.folder / "work").open("a") as log:
-                    log.write(json.dumps([f"{self.name} {self.visible}", prompt]) + "\n")
-                results = [_result(item)] * len(item["requests"])
-                answer = {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results}
-                send(worker, answer | load)
+    def add(self, item: Message) -> None:
+        super().add(item | {"left": _steps(item)})
+
+    def on_busy(self) -> None:
+        self.due = time.monotonic()
+
+    def step(self) -> None:
+        self.due += self.step_seconds
+        time.sleep(max(0, self.due - time.monotonic()))
+        batch = list(itertools.islice(self.queue.values(), BATCH_TEXTS))
+        running = 0 if isinstance(batch[0]["requests"][0], list) else len(batch)
+        self.generated += running
+        for item in batch[: running or 1]:
+            item["left"] -= 1
+            if item["left"] > 0:
+                continue
+            del self.queue[item["id"]]
+            request = item["requests"][0]
+            if self.room and len(request.get("prefix", [])) > self.room:
+                self.send_failure(item, "failed", "no room", cause="cache too small")
+                continue
+            prompt = request[0] if isinstance(request, list) else request["context"]
+            with (self.folder / "work").open("a") as log:
+                log.write(json.dumps([f"{self.name} {self.visible}", prompt]) + "\n")
+            results = [_result(item)] * len(item["requests"])
+            self.send_scores(item, results, running_texts=running, generated_tokens=self.generated)
 
 
 def main() -> None:
     folder, name, step_seconds, command, *flags = sys.argv[1:]
     engine = _Engine(Path(folder), name, float(step_seconds))
     if command == "serve":
-        engine.serve(socket.socket(fileno=int(flags[flags.index("--fd") + 1])))
+        engine.serve()
     else:
         seen = {"visible": engine.visible, "order": os.environ.get("CUDA_DEVICE_ORDER"), "flags": flags}
         print(json.dumps(engine.list_cards() if command == "cards" else seen))

@@ -30,14 +30,17 @@ import ctypes
 import functools
 import itertools
 import os
-import select
 import signal
 import socket
-import struct
 import subprocess
 import sys
 import threading
 import time
+
+if __package__:
+    from .engine_loop import EngineLoop, receive, send
+else:  # A worker starts this file as a script, which can import only from its own folder.
+    from engine_loop import EngineLoop, receive, send
 
 PROGRESS_EVERY_S = 0.5
 PR_SET_PDEATHSIG = 1
@@ -141,69 +144,6 @@ def seconds_per_item():
     return float(told("sleep") or 0)
 
 
-def decode(data, at):
-    """The CBOR value at `at`, and where it ends; what muster writes of it."""
-    major, more = data[at] >> 5, data[at] & 31
-    at += 1
-    if major == 7 and more < 24:
-        return {20: False, 21: True, 22: None}[more], at
-    if major == 7:
-        form = {26: ">f", 27: ">d"}[more]
-        return struct.unpack_from(form, data, at)[0], at + struct.calcsize(form)
-    if more >= 24:
-        size = 1 << more - 24
-        more, at = int.from_bytes(data[at:at + size], "big"), at + size
-    if major == 0:
-        return more, at
-    if major == 1:
-        return -1 - more, at
-    if major == 3:
-        return data[at:at + more].decode(), at + more
-    if major == 4:
-        items = []
-        for _ in range(more):
-            item, at = decode(data, at)
-            items.append(item)
-        return items, at
-    assert major == 5, data
-    pairs = {}
-    for _ in range(more):
-        key, at = decode(data, at)
-        pairs[key], at = decode(data, at)
-    return pairs, at
-
-
-def head(major, number):
-    return struct.pack(">BQ", major << 5 | 27, number)
-
-
-def encode(value):
-    if isinstance(value, bool):
-        return b"\xf5" if value else b"\xf4"
-    if isinstance(value, int):
-        return head(0, value) if value >= 0 else head(1, -1 - value)
-    if isinstance(value, float):
-        return b"\xfb" + struct.pack(">d", value)
-    if isinstance(value, str):
-        return head(3, len(value.encode())) + value.encode()
-    if isinstance(value, list):
-        return head(4, len(value)) + b"".join(map(encode, value))
-    return head(5, len(value)) + b"".join(encode(key) + encode(item) for key, item in value.items())
-
-
-def send(line, message):
-    body = encode(message)
-    line.sendall(struct.pack(">I", len(body)) + body)
-
-
-def receive(line):
-    """The next message; the program ends where the line does."""
-    size = line.recv(4, socket.MSG_WAITALL)
-    if len(size) < 4:
-        sys.exit(0)
-    return decode(line.recv(struct.unpack(">I", size)[0], socket.MSG_WAITALL), 0)[0]
-
-
 @contextlib.contextmanager
 def progress_said(worker, item):
     over = threading.Event()
@@ -288,6 +228,27 @@ def start_engine(worker):
     return ours
 
 
+class ToldEngine(EngineLoop):
+    """Its queue holds a load, or items as messages of their own."""
+
+    def __init__(self):
+        super().__init__()
+        self.engine = start_engine(self.worker) if is_there("engine") else None
+
+    def load(self, message):
+        self.queue["load"] = message
+
+    def step(self):
+        message = {"type": "score", **self.queue.pop(next(iter(self.queue)))}
+        words = hold_back(message, self.worker)
+        if message["type"] == "load" and (model := told("model")):
+            message["model"] = model
+        if self.engine:
+            send(self.engine, message if message["type"] == "load" else {"type": "score", "items": [message]})
+        else:
+            self.send(answer(message, words))
+
+
 def main():
     if sys.argv[1] == "installed":
         return print("{}")
@@ -299,24 +260,7 @@ def main():
         starts.write("start\n")
     with open(os.path.join(os.environ["MUSTER_STAND_IN"], "engines"), "a") as engines:
         engines.write((sys.argv[-1] if "--engine" in sys.argv else "native") + "\n")
-    worker = socket.socket(fileno=int(sys.argv[sys.argv.index("--fd") + 1]))
-    engine = start_engine(worker) if is_there("engine") else None
-    queue = []  # A load, or items as messages of their own.
-    while True:
-        while not queue or select.select([worker], [], [], 0)[0]:
-            message = receive(worker)
-            if message["type"] == "withdraw":
-                queue = [item for item in queue if item["id"] not in message["ids"]]
-            else:  # A `score` message of release 1 is one item.
-                queue += [{"type": "score", **item} for item in message["items"]] if "items" in message else [message]
-        message = queue.pop(0)
-        words = hold_back(message, worker)
-        if message["type"] == "load" and (model := told("model")):
-            message["model"] = model
-        if engine:
-            send(engine, message if message["type"] == "load" else {"type": "score", "items": [message]})
-        else:
-            send(worker, answer(message, words))
+    ToldEngine().serve()
 
 
 if __name__ == "__main__":

@@ -6,17 +6,14 @@ the folder $MUSTER_STAND_IN. The files `loads` and `items` there get a line for 
 """
 
 import os
-import select
-import socket
-import sys
+import time
 from pathlib import Path
 from typing import Any
 
 import formula_engine  # A worker starts this file as a script, which can import only from its own folder.
-from stand_in_engine import receive, send
+from engine_loop import EngineLoop, Message
 
 FOLDER = Path(os.environ["MUSTER_STAND_IN"])
-READY = {"type": "ready", "engine": "transformers", "device": "cpu", "numeric_class": "formula", "parameters": 1}
 
 
 def note(name: str) -> None:
@@ -31,32 +28,28 @@ def result_of(request: Any) -> Any:
     return result | {"text": str(formula_engine.checksum(request["context"])), "ending": "end_token"}
 
 
-def reply_to(item: dict[str, Any]) -> dict[str, Any]:
-    if "IMPOSSIBLE" in str(item["requests"]):
-        return {"type": "failed", "id": item["id"], "code": "unsupported", "message": "the model refuses this prompt"}
-    results = [result_of(request) for request in item["requests"]]
-    return {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results}
+class StreamEngine(EngineLoop):
+    def load(self, message: Message) -> None:
+        note("loads")
+        self.send_ready(message, "formula")
 
+    def add(self, item: Message) -> None:
+        note("items")
+        super().add(item)
+        self.due = 0
 
-def serve(worker: socket.socket) -> None:
-    queue: list[dict[str, Any]] = []
-    while True:
-        if select.select([worker], [], [], 0.1 if queue else None)[0]:
-            message = receive(worker)
-            if message["type"] == "load":
-                note("loads")
-                send(worker, {**READY, "id": message["id"], "kinds": ["loglikelihood", "rolling", "generate"]})
-            queue = [item for item in queue if item["id"] not in message.get("ids", [])]
-            for item in message.get("items", []):
-                note("items")
-                queue.append(item)
-        for item in list(queue):
+    def step(self) -> None:
+        for item in list(self.queue.values()):
             if "SLOW" in str(item["requests"]) and (FOLDER / "hold").exists():
-                send(worker, {"type": "progress", "id": item["id"]})
+                self.send({"type": "progress", "id": item["id"]})
+                continue
+            del self.queue[item["id"]]
+            if "IMPOSSIBLE" in str(item["requests"]):
+                self.send_failure(item, "unsupported", "the model refuses this prompt")
             else:
-                queue.remove(item)
-                send(worker, reply_to(item))
+                self.send_scores(item, [result_of(request) for request in item["requests"]])
+        self.due = time.monotonic() + 0.1
 
 
 if __name__ == "__main__":
-    serve(socket.socket(fileno=int(sys.argv[sys.argv.index("--fd") + 1])))
+    StreamEngine().serve()

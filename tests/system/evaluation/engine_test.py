@@ -11,10 +11,10 @@ import tempfile
 import unittest
 
 from tests.support import status
+from tests.support.engine_loop import receive, send
 from tests.support.evaluation import score, score_command, write_requests
 from tests.support.processes import free_port
 from tests.support.programs import DATASETS, ENGINE, NEOX, SMOL
-from tests.support.stand_in_engine import receive, send
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
