@@ -9,6 +9,9 @@ const [mode, link, name, text] = process.argv.slice(2) as [string, string, strin
 const browser = await launch();
 const { page, complaints, foreign } = await open(browser, mode === 'view' ? link : new URL(link).origin, '', { width: 1280, height: 900, dark: false });
 page.setDefaultTimeout(30_000);
+// Up to 2 s after the rename, the page is told to read the run again. That request can arrive after the removal.
+let is_removed = false;
+const is_late_read = (complaint: string) => is_removed && /status of 404 .*\/api\/v1\/jobs\/\w+/.test(complaint);
 const press = (label: string) => page.getByRole('button', { name: label, exact: true }).click();
 
 async function check_page(): Promise<void> {
@@ -39,6 +42,8 @@ async function manage_local_run(): Promise<void> {
   await press('Save name');
   await page.getByRole('heading', { name: '<i>better</i>', level: 1 }).waitFor();
   await press('Remove');
+  assert.deepEqual(complaints, []);
+  is_removed = true;
   await press('Remove run');
   await page.getByText('No runs are kept yet').waitFor();
   assert.deepEqual(await page.context().cookies(), []);
@@ -56,7 +61,7 @@ async function read_linked_run(): Promise<void> {
 try {
   await page.goto(link);
   await (mode === 'view' ? manage_local_run() : read_linked_run());
-  assert.deepEqual([...complaints, ...foreign], []);
+  assert.deepEqual([...complaints.filter((one) => !is_late_read(one)), ...foreign], []);
 } finally {
   await browser.close();
 }

@@ -61,15 +61,18 @@ class CommitRelay:
     def __init__(self, port):
         self.relay = Relay(port, self._heed)
         self.cut, self.was_cut, self.answered = None, threading.Event(), set()
-        self.meanwhile = None
+        self.meanwhile, self.behind = None, b""
 
-    def cut_next_commit(self, when, meanwhile=None):
-        """`meanwhile` is called just before the cut, while the client waits for its answer."""
+    def cut_next_commit(self, when, meanwhile=None, behind=b""):
+        """`meanwhile` is called just before the cut, while the client waits for its answer. Commits pass until a
+        client has sent the bytes `behind`."""
         self.was_cut.clear()
-        self.meanwhile, self.cut = meanwhile, when
+        self.meanwhile, self.behind, self.cut = meanwhile, behind, when
 
     def _heed(self, connection, upwards, piece):
-        if upwards and b"COMMIT" in piece and self.cut:
+        if upwards and self.cut and self.behind in piece:
+            self.behind = b""
+        if upwards and b"COMMIT" in piece and self.cut and not self.behind:
             when, self.cut = self.cut, None
             if when == "before":
                 self._cut(connection)

@@ -64,6 +64,11 @@ class Gate:
             # For both ways, since to open it for writing alone would wait for an engine.
             self._let_through(os.open(self.path, os.O_RDWR))
 
+    def pass_one(self):
+        """An engine that waits at it now goes on. It stays closed."""
+        with contextlib.suppress(OSError):
+            os.close(os.open(self.path, os.O_WRONLY | os.O_NONBLOCK))
+
     def crash_one(self):
         """Waits until an engine is at it, which then ends. Nobody is held any more."""
         self._let_through(os.open(self.path, os.O_WRONLY), b"crash")

@@ -61,7 +61,7 @@ def reply_to(step, request, folder):
         while not (shared / "go").exists():
             time.sleep(0.02)
     if f"{step}_toils" in tasks:  # For longer than the timeout, but with progress.
-        for size in range(30):
+        for size in range(15):
             (folder / "progress").write_text("." * size)
             time.sleep(0.2)
     if {"unsafe", f"{step}_needs_client"} & set(tasks) and request["stock_only"]:

@@ -100,9 +100,9 @@ class PostgresTest(PoolTest):
     def submit(self, limit):
         """The name of the job, once it is accepted, and its command's exit code when it was not."""
         run = self.begin_run("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", str(limit), "--json")
-        eventually(lambda: run.printed or not run.alive(), "neither accepted nor refused")
-        accepted = [line for line in run.printed if '"accepted"' in line]
+        eventually(lambda: '"accepted"' in "".join(run.printed) or not run.alive(), "neither accepted nor refused")
         code = run.kill()
+        accepted = [line for line in run.printed if '"accepted"' in line]
         return (json.loads(accepted[0])["job"], 0) if accepted else (None, code)
 
     def assert_accepted(self, limit):

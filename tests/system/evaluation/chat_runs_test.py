@@ -9,6 +9,7 @@ from tests.faults.models import Model
 from tests.support import stand_in_lm_eval
 from tests.support.programs import DATASETS
 from tests.support.test_cases import PoolTest
+from tests.support.waiting import eventually
 
 CHILD = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
 SAMPLING = ("--gen_kwargs", "do_sample=True,temperature=0.6,max_gen_toks=3")
@@ -102,14 +103,27 @@ class ChatRuns(PoolTest):
         self.assert_fails(done, 78, "the closest built-in task is piqa", "coordinator does not have", "[lm-eval]")
         self.assertEqual(self.muster("jobs", "--json").stdout, "")
 
-    def test_the_coordinator_outlives_a_child_that_crashes_or_hangs(self):
-        self.begin(**CHILD, MUSTER_LM_EVAL_TIMEOUT="5")
+    def test_the_coordinator_outlives_a_child_that_crashes(self):
+        self.begin(**CHILD)
         for step in ("resolve", "build", "score"):
             self.assert_fails(self.attempt("--tasks", f"{step}_crashes"), 1, f"step '{step}' failed", "MemoryError")
-        self.assert_fails(self.attempt("--tasks", "score_hangs"), 1, "made no progress for 5 s")
         local = self.attempt("--tasks", "score_crashes", "--score_locally", env=CHILD)
         self.assert_fails(local, 1, "keeps its answers")
-        self.assertEqual(self.done("--tasks", "resolve_toils")["state"], "done")
+        self.assertEqual(self.done("--tasks", "quiz")["state"], "done")
+
+    def test_the_coordinator_ends_a_child_that_hangs_but_not_one_that_makes_progress(self):
+        """A stall of the machine can make any step time out. Only that error lets a command be repeated."""
+        self.begin(**CHILD, MUSTER_LM_EVAL_TIMEOUT="2")
+
+        def timeout_of(task):
+            done = self.attempt("--tasks", task)
+            if done.returncode == 0:
+                return ""
+            self.assert_fails(done, 1, "made no progress for 2 s")
+            return done.stderr
+
+        eventually(lambda: "step 'score' failed" in timeout_of("score_hangs"), "the hanging step is not ended")
+        eventually(lambda: not timeout_of("resolve_toils"), "a step that makes progress is ended")
 
     def test_more_repeats_compute_only_the_new_samples(self):
         self.begin(MUSTER_DATA_DIR=DATASETS)

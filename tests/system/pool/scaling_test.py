@@ -1,5 +1,7 @@
 """Who computes and who checks in a pool with default flags, and what a researcher sees of it."""
 
+import contextlib
+import functools
 import json
 import re
 import shutil
@@ -10,6 +12,7 @@ from pathlib import Path
 from tests.support.descendants import flags_of, processes_with
 from tests.support.programs import NEOX
 from tests.support.sleeping import FAILS, HANGS, SleepingPool
+from tests.support.waiting import eventually
 
 QUICK = 0.01
 
@@ -27,6 +30,21 @@ class Scaling(unittest.TestCase):
         self.pool.server.wait_for("copies 2 of 2")
         return made
 
+    @contextlib.contextmanager
+    def held(self, engines):
+        """These engines keep their leases, and answer nothing."""
+        for engine in engines:
+            engine.say_progress()
+            engine.scores.close()
+        yield
+        for engine in engines:
+            engine.scores.open()
+
+    def why_after(self, run):
+        code, _, complaints = run.end()
+        self.assertEqual(code, 0, complaints)
+        return self.pool.muster("why", re.search(r"job (\w{16})", complaints)[1]).stdout
+
     def machines(self, owner):
         return [machine for machine in self.pool.ask("machine", "ls")["machines"] if machine["owner"] == owner]
 
@@ -43,14 +61,15 @@ class Scaling(unittest.TestCase):
         pool.server.wait_for("copies 2 of 2")
         workers = [machine for machine in pool.ask("machine", "ls")["machines"] if machine["role"] == "auto"]
         self.assertEqual([machine["trusted"] for machine in workers], [True] * 4)
-        for engine in pool.engines:
-            engine.scores.close()
-        run = pool.begin_job(300)
-        pool.server.wait_for(r"worker: lease \d+: ")
-        for worker in pool.workers:
-            worker.wait_for(r"lease \d+: ")
-        for engine in pool.engines:
-            engine.scores.open()
+
+        def has_answered(process, engine):
+            engine.scores.pass_one()
+            return process.count(r"lease \d+ done and stored")
+
+        with self.held(pool.engines):  # Otherwise three machines could finish the job before the fourth answers.
+            run = pool.begin_job(300)
+            for machine in zip([pool.server, *pool.workers], pool.engines, strict=True):
+                eventually(functools.partial(has_answered, *machine), "a machine does not compute")
         self.assertEqual(run.end()[0], 0, run.lines)
         link = rf"http://{pool.website}/jobs/(\w+)/1#key=\w+"
         summary = re.fullmatch(rf"finished in \d+ s on 4 machines: {link}", run.lines[-1])
@@ -91,13 +110,19 @@ class Scaling(unittest.TestCase):
     def test_a_broken_machine_is_set_aside_and_named(self):
         self.lab(2)
         self.pool.add(FAILS, self.pool.token("volunteer"))
-        why = self.pool.muster("why", self.pool.run_job(10).job).stdout
+        with self.held(self.pool.engines[:2]):
+            run = self.pool.begin_job(10)
+            self.pool.workers[2].wait_for(r"lease \d+: ")
+        why = self.why_after(run)
         self.assertRegex(why, self.machines("volunteer")[0]["machine"][:8] + ".*set aside after failing")
 
     def test_a_hung_machine_is_named(self):
         self.lab(2, "--trusted")
         self.pool.add(HANGS, self.pool.token("volunteer"))
-        why = self.pool.muster("why", self.pool.run_job(400).job).stdout
+        with self.held(self.pool.engines[:2]):
+            run = self.pool.begin_job(40)
+            self.pool.coordinator.wait_for("no progress")
+        why = self.why_after(run)
         self.assertRegex(why, self.machines("volunteer")[0]["machine"][:8] + ".*(returned no answer|no progress)")
 
     def test_the_pools_redundancy_is_only_a_default(self):

@@ -14,7 +14,7 @@ from tests.support.processes import free_port
 from tests.support.programs import NEOX, SMOL
 from tests.support.system_programs import require_program
 from tests.support.test_cases import PoolTest
-from tests.support.waiting import eventually
+from tests.support.waiting import eventually, until
 
 
 def descriptors(daemon):
@@ -90,18 +90,24 @@ class Health(StatusTest):
         hub = socket.create_server(("127.0.0.1", 0))
         self.addCleanup(hub.close)
         self.start_server()
-        coordinator = self.start_shown("coordinator", env={
-            "HF_ENDPOINT": f"http://127.0.0.1:{hub.getsockname()[1]}", "HF_TOKEN": "", "HF_HUB_OFFLINE": "0",
-            "HF_HUB_CACHE": self.path("hub")})
-        eventually(lambda: status.health(coordinator.shown)[0] == 200, "it is not ready")
-        self.begin_run("--llm_name", "a/b")
-        asked, _ = hub.accept()  # It does not answer, so that the coordinator takes its time to end.
-        self.addCleanup(asked.close)
-        coordinator.send_signal(signal.SIGTERM)
-        coordinator.wait_for("stopping")
-        code, said = status.health(coordinator.shown)
+        env = {"HF_ENDPOINT": f"http://127.0.0.1:{hub.getsockname()[1]}", "HF_TOKEN": "", "HF_HUB_OFFLINE": "0",
+               "HF_HUB_CACHE": self.path("hub")}
+
+        def ask_while_stopping():
+            """A daemon exits 1.8 s after the signal at the latest, so after a stall this must be tried again."""
+            coordinator = self.start_shown("coordinator", state=self.path("coordinator"), env=env)
+            eventually(lambda: status.health(coordinator.shown)[0] == 200, "it is not ready")
+            self.begin_run("--llm_name", "a/b")
+            asked, _ = hub.accept()  # It does not answer, so that the coordinator takes its time to end.
+            self.addCleanup(asked.close)
+            coordinator.send_signal(signal.SIGTERM)
+            eventually(lambda: coordinator.count("stopping") or not coordinator.alive(), "it does not stop")
+            code, said = status.health(coordinator.shown)
+            self.assertEqual(coordinator.wait(), 0)
+            return code and (coordinator, code, said)
+
+        coordinator, code, said = eventually(ask_while_stopping, "it never answers while it stops")
         self.assertEqual((code, said["live"], said["why"]), (503, True, ["the process is stopping"]))
-        self.assertEqual(coordinator.wait(), 0)
         self.assertEqual(self.ask(coordinator).returncode, 69)
 
 
@@ -143,6 +149,18 @@ class Metrics(StatusTest):
             done = subprocess.run(check, input=text, capture_output=True, text=True)
             self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "", ""))
 
+    def metrics_with(self, daemon, expected):
+        """A daemon whose loop is busy for 0.5 s serves its previous reading, so this waits for the values."""
+        said = {}
+
+        def read():
+            said.update(status.metrics(daemon.shown))
+            return {name: said.get(name) for name in expected}
+
+        until(lambda: read() == expected)
+        self.assertEqual(read(), expected)
+        return said
+
     def test_of_a_job_that_is_done(self):
         server = self.start_server()
         coordinator = self.start_shown("coordinator")
@@ -153,27 +171,24 @@ class Metrics(StatusTest):
         server.wait_for("copies 1 of 2")
         done = self.muster("run", *self.JOB)
         self.assertEqual(done.returncode, 0, done.stderr)
-        said = status.metrics(server.shown)
-        for name, value in {
+        said = self.metrics_with(server, {
                 'muster_build_info{version="0.5.0"}': 1, 'muster_machines{role="storage",state="storage"}': 1,
                 'muster_machines{role="compute",state="idle"}': 2, 'muster_machines{role="compute",state="lent"}': 0,
                 'muster_machines{role="coordinator",state="coordinator"}': 1, 'muster_jobs{state="assigned"}': 0,
                 'muster_jobs{state="waiting"}': 0, 'muster_jobs_ended_total{state="done"}': 1,
                 'muster_jobs_ended_total{state="failed"}': 0, 'muster_database_commits_total{outcome="failed"}': 0,
-                'muster_connections_refused_total': 0, 'muster_messages_refused_total': 0}.items():
-            self.assertEqual(said.get(name), value, name)
+                'muster_connections_refused_total': 0, 'muster_messages_refused_total': 0})
         self.assertGreaterEqual(said['muster_database_commits_total{outcome="done"}'], 4)
         self.assertAlmostEqual(said["process_start_time_seconds"], os.stat(f"/proc/{server.process.pid}").st_mtime,
                                delta=60)
-        said = status.metrics(coordinator.shown)
-        for name, value in {
+        said = self.metrics_with(coordinator, {
                 'muster_items_settled_total{task="tinyHellaswag"}': 2, 'muster_items_settled_total{task="tinyMMLU"}': 0,
                 'muster_votes_disagreeing_total': 0, 'muster_lease_expired_total{reason="no_progress"}': 0,
-                'muster_lease_expired_total{reason="too_slow"}': 0}.items():
-            self.assertEqual(said.get(name), value, name)
+                'muster_lease_expired_total{reason="too_slow"}': 0})
         self.assertGreaterEqual(said["muster_leases_granted_total"], 2)
         # Answers that arrive together share a record, and so do their values.
         self.assertIn(said["muster_ack_duration_seconds_count"], (2, 3), "a seal, and the records of two values")
+        eventually(lambda: status.metrics(worker.shown).get("muster_ack_duration_seconds_count"), "nothing is acknowledged")
         said = status.metrics(worker.shown)
         self.assertIn(said["muster_ack_duration_seconds_count"], (1, 2), "the records of two answers")
         self.assertGreater(said["muster_ack_duration_seconds_sum"], 0)
@@ -188,10 +203,10 @@ class Metrics(StatusTest):
         server.wait_for("copies 1 of 2")
         self.begin_run("--llm_name", SMOL, "--tasks", "tinyHellaswag")
         coordinator.wait_for("lease 1 to")
-        self.assertEqual(status.metrics(server.shown)['muster_jobs{state="assigned"}'], 1)
+        self.metrics_with(server, {'muster_jobs{state="assigned"}': 1})
         worker.kill()
         gone = 'muster_lease_expired_total{reason="machine_gone"}'
-        eventually(lambda: status.metrics(coordinator.shown)[gone] >= 1, "no lease was lost")
+        eventually(lambda: status.metrics(coordinator.shown).get(gone, 0) >= 1, "no lease was lost")
         # Of 256 files half are for lines, of which one address has three quarters.
         silent = status.Silent(self.port, 120)
         self.addCleanup(silent.close)

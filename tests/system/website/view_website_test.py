@@ -18,7 +18,7 @@ from tests.support.programs import NEOX, ROOT
 from tests.support.relay import Relay
 from tests.support.system_programs import NODE, require_browser, require_program
 from tests.support.test_cases import PoolTest
-from tests.support.waiting import WAIT_S, eventually
+from tests.support.waiting import WAIT_S, eventually, until
 
 QUESTION = "The capital of Zubrowka is"
 PASSWORD = "correct Horse 7 staple"
@@ -170,6 +170,8 @@ class OwnPool(OwnRunsTest):
         link, site, job, key = re.search(r"((http://\S+/)jobs/(\w+)/1#key=(\w+))", done.stderr).groups()
         item = f"{site}api/v1/jobs/{job}/runs/1/items/questions/0"
 
+        # Until its first poll of the server succeeds, the website answers 503, which the browser logs as an error.
+        self.assertTrue(until(lambda: request(f"{site}api/v1/pool")[0] == 200, every_s=0.5))
         stranger = self.account(site, "Eve")
         for headers in ({}, stranger, {"X-Muster-Link-Keys": "0" * len(key)}):
             status, _, text = request(item, headers=headers)
