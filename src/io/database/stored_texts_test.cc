@@ -31,6 +31,7 @@ pb::ItemResult generated_item(int tokens, Rng& rng) {
   pb::Response& response = *item.add_responses();
   response.set_loglikelihood(-1.0 / static_cast<double>(rng.next()));
   for (int i = 0; i < tokens; ++i) {
+    // With 900 words the text compresses 2.6 times, as the test of the stored size requires.
     Rng word(
         static_cast<uint64_t>(std::pow(900, static_cast<double>(rng.below(1 << 20)) / (1 << 20))));
     response.add_token_ids(static_cast<uint32_t>(word.below(150'000)));
@@ -188,6 +189,8 @@ TEST_P(StoredTextsTest, ATokenTakesAtMostFiveBytesUnlessTextsAreShort) {
   EXPECT_LT(bytes_per_token('a', 20'000, 1), 5);
   EXPECT_LT(bytes_per_token('b', 20'000, 1), 0.3) << "a second run with the same texts";
   EXPECT_LT(bytes_per_token('c', 2000, 5), 5);
+  // Each item also has votes, a reuse key and index entries, which weigh more beside a short text.
+  // PostgreSQL has larger row headers than SQLite, and takes 5.3 and 8.3 bytes per token here.
   EXPECT_LT(bytes_per_token('d', 400, 10), is_postgres() ? 5.5 : 5);
   EXPECT_LT(bytes_per_token('e', 100, 25), is_postgres() ? 8.5 : 6.5);
 }

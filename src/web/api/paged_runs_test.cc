@@ -277,7 +277,8 @@ TEST_P(PagedRunsTest, CountedSamplesShowThePromptOfTheirDocument) {
   task.items = task.items.repeated(2);
   save(done_run(kFirst), {{task, generated("#### 18")}});
   for (size_t number = 0; number < 6; ++number) {
-    const Json item = of_run("/items/gsm8k/" + std::to_string(number));
+    const Json item = of_run("/items/gsm8k/" + std::to_string(number) + "?whole=true");
+    EXPECT_TRUE(get_or_null(item, "prompt") == documents[number / 2].context) << number;
     EXPECT_EQ(item.at("prompt_characters"), documents[number / 2].context.size()) << number;
   }
 }
