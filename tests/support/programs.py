@@ -3,6 +3,7 @@ CMake sets them; without them they are those of the release build, seen from the
 import atexit
 import os
 import shutil
+import sys
 import tempfile
 from pathlib import Path
 
@@ -16,6 +17,9 @@ WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(
 WITH_LM_EVAL = {"MUSTER_LM_EVAL": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-lm-eval")}
 os.environ["MUSTER_LM_EVAL"] = ""
 os.environ["MUSTER_TRANSFORMERS_ENGINE"] = os.environ["MUSTER_VLLM_ENGINE"] = ""
+# Stand-ins start with `env python3`. A version manager's wrapper would take ten times as long as Python's own start.
+if Path(shutil.which("python3") or "").parent.name == "shims":
+    os.environ["PATH"] = os.path.dirname(os.path.realpath(sys.executable)) + os.pathsep + os.environ["PATH"]
 # Engines at low priority would starve beside a build. Workers of release 1 ignore the variable.
 os.environ["MUSTER_PRIORITY"] = "normal"
 # A program that is started outside a Pool must not read or write the user's kept runs either.

@@ -6,7 +6,6 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 
 from .processes import Pool, Process, free_port
 from .programs import BIN, NEOX
@@ -22,8 +21,6 @@ class SleepingPool(Pool):
         os.mkdir(self.path("bin"))
         self.with_stand_in = shutil.copy2(self.program, self.path("bin", "muster"))
         StandInEngine.install(self.path("bin"))
-        # A version manager's wrapper of python3 would add to each engine's start.
-        self.environment["PATH"] = os.path.dirname(os.path.realpath(sys.executable)) + ":" + os.environ["PATH"]
         self.engines, self.workers, self.jobs = [], [], 0
 
     def engine(self, seconds):

@@ -65,9 +65,11 @@ class Gate:
             self._let_through(os.open(self.path, os.O_RDWR))
 
     def pass_one(self):
-        """An engine that waits at it now goes on. It stays closed."""
+        """The engines that wait at it now go on, and it stays closed. Returns whether there were any."""
         with contextlib.suppress(OSError):
             os.close(os.open(self.path, os.O_WRONLY | os.O_NONBLOCK))
+            return True
+        return False
 
     def crash_one(self):
         """Waits until an engine is at it, which then ends. Nobody is held any more."""

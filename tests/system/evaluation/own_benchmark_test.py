@@ -25,6 +25,7 @@ PROMPTS = ["1, 2, 3, 4, 5,", "a b a b a b a", "The United States of"]
 
 # The oracle uses transformers alone. It also writes the Parquet file, to save a second start.
 ORACLE = """
+import gc; gc.disable()  # Imports take twice as long with it.
 import json, sys, pyarrow, pyarrow.parquet, torch, transformers
 path, parquet, quiz, texts, prompts = json.loads(sys.argv[1])
 pyarrow.parquet.write_table(pyarrow.Table.from_pylist(quiz), parquet)

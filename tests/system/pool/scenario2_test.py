@@ -1,24 +1,38 @@
 """Scenario 2 of the manual with real processes: a worker, the coordinator and a storage node are killed
 while a job runs, and the table of the undisturbed run arrives."""
 import json
+import os
+import shutil
 import unittest
 
 from tests.support.evaluation import scores_alone
-from tests.support.programs import SMOL
+from tests.support.programs import ENGINE, MODELS
+from tests.support.stand_in_engine import StandInEngine
 from tests.support.test_cases import PoolTest
+from tests.support.waiting import eventually
+
+PYTHIA = os.path.join(MODELS, "pythia-14m")
 
 
 class Scenario2(PoolTest):
     def test_three_failures_and_the_same_numbers(self):
-        self.start_pool([["--owner", f"owner-{number}"] for number in range(6)])
+        # The real engine computes, but only the items that the test lets through. The job so outlasts the failures.
+        engine = StandInEngine(self.path("engine"), real=ENGINE)
+        engine.say_progress()
+        engine.scores.close()
+        StandInEngine.install(self.folder)
+        self.program = shutil.copy2(self.program, self.folder)
+        self.start_pool([["--owner", f"owner-{number}"] for number in range(6)], env=engine.env)
         self.server.wait_for("copies 2 of 2")
-        run = self.begin_run("--llm_name", SMOL, "--tasks", "tinyMMLU", "--limit", "6", "--json")
+        run = self.begin_run("--llm_name", PYTHIA, "--tasks", "tinyMMLU", "--limit", "6", "--json")
 
         worker = self.workers[5]
         worker.wait_for(r"lease \d+: ")
         worker.kill()
         self.server.wait_for("machine .* is gone: its connection closed")
 
+        eventually(engine.scores.pass_one, "no engine has an item")
+        eventually(lambda: any(one.count("done and stored") for one in self.workers), "no answer is stored")
         state = self.coordinator.state
         self.coordinator.kill()
         self.server.wait_for(r"machine .* is gone: its connection closed", count=2)
@@ -28,6 +42,7 @@ class Scenario2(PoolTest):
         self.workers[0].wait_for(r"storage: \d+ records? of .* stored")
         self.workers[1].kill()
         self.server.wait_for("storage node .* is down and no longer stores answers")
+        engine.scores.open()
         self.server.wait_for("becomes a storage node", count=3)
 
         code, out, err = run.end()
@@ -35,7 +50,7 @@ class Scenario2(PoolTest):
         self.assertIn("coordinator lost, waiting", err)
         results = json.loads(out.splitlines()[-1])["results"]
         got = results["results"]["tinyMMLU"]
-        self.assertEqual((got["acc,none"], got["acc_norm_raw,none"]), scores_alone(SMOL, "tinyMMLU", 6))
+        self.assertEqual((got["acc,none"], got["acc_norm_raw,none"]), scores_alone(PYTHIA, "tinyMMLU", 6))
         self.assertEqual(results["muster"]["votes"]["tinyMMLU"]["items_below"], 0)
 
 
