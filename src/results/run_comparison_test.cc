@@ -320,6 +320,23 @@ TEST(RunComparison, DifferentScorersAreNotCompared) {
   EXPECT_EQ(compare_runs(a, a, by_metric("muster_acc")).size(), 1U);
 }
 
+TEST(RunComparison, TheScorerLeadsWhereBothRunsHaveTheSameCompleteGrading) {
+  CompareSources sources = by_metric("");
+  sources.lead = wire::Lead::kScorer;
+  const RunItems a = scored_run("number", "", 0);
+  RunItems b = scored_run("number", "letter", 1);
+  const auto all = compare_runs(a, b, sources);
+  EXPECT_EQ(all.at(0).result.value().difference, 1);
+  EXPECT_EQ(all.at(1).result.value().difference, 0);
+  EXPECT_TRUE(all.at(1).settings_difference.starts_with("Only run B has muster_acc"));
+  pb::TaskResult& task = *b.row.mutable_result()->mutable_tasks(0);
+  task.mutable_misses()->Resize(pb::Miss_ARRAYSIZE, 1);
+  EXPECT_TRUE(compare_runs(a, b, sources).at(0).obstacle.ends_with("ungraded"));
+  task.mutable_grading()->set_version("2");
+  EXPECT_TRUE(
+      compare_runs(a, b, sources).at(0).obstacle.starts_with("the runs were graded by different"));
+}
+
 TEST(RunComparison, ATaskThatWasNotReadStillCountsAmongTheTests) {
   CompareSources sources = by_metric("muster_acc");
   sources.values = [read = sources.values](const RunItems& run, const pb::TaskResult& task,

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/printable.h"
 #include "eval/files/benchmark.h"
+#include "eval/files/responses.h"
 #include "eval/files/workbook.h"
 #include "eval/tasks/evaluate.h"
 #include "eval/tasks/item_flaws.h"
@@ -27,7 +28,7 @@ Result<files::FileDocuments> documents_of(std::string_view bytes, const files::S
 void check_round_trip(const files::FileDocuments& file) {
   std::string lines;
   for (const eval::Document& document : file.documents) lines.append(document.doc.dump()) += '\n';
-  files::Settings settings;
+  files::Settings settings{.use = {.needs_no_targets = file.lacks_targets}};
   if (file.gold_format) settings.gold_format = files::GoldFormat::kIndex0;
   if (file.type == eval::Output::kGenerate) settings.target_format = files::TargetFormat::kText;
   const auto again = documents_of(lines, settings);
@@ -38,9 +39,21 @@ void check_round_trip(const files::FileDocuments& file) {
   }
 }
 
+void check_as_responses(std::string_view bytes, files::Settings settings) {
+  settings.has_responses = true;
+  const auto table = files::read_table(bytes, files::Extension::kOther, settings);
+  if (!table) return;
+  const auto read = files::read_response_table(*table, settings);
+  MUSTER_CHECK(read || exit_code(read.error().code) == 78);
+  if (!read) return;
+  for (const files::ResponseRow& row : read->rows) MUSTER_CHECK(!row.problem.targets.empty());
+}
+
 Status read_and_check(std::string_view task_file, std::string_view bytes) {
   MUSTER_TRY(auto settings, files::parse_task_file(task_file).and_then(files::to_settings));
   settings.has_chat_template = bytes.size() % 2 == 0;
+  settings.use.keeps_all = true;
+  check_as_responses(bytes, settings);
   MUSTER_TRY(const auto file, documents_of(bytes, settings));
   // An empty prompt gives empty contexts, which a file cannot have.
   if (settings.prompt != "") check_round_trip(file);
@@ -82,6 +95,8 @@ std::vector<std::string> seeds() {
       "context,choices,gold\n\"a,\n\"\"b\"\"\",\"['x', \"\"\\u00e9\"\"]\",0\nc,['y' 'z'],1.0\n",
       "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
       "question\tanswer\n\"a\" b\t12\n",
+      "id,prompt\n1,a\n",
+      "prompt;choices;answer;prediction;correct\nq;x|y;0;A;1\nr;;['a', 'b'];['b'];0\n",
       utf16,
       std::string("\x1F\x8B\x08\x00\x00\x00\x00\x00\x02\x03\x2B\x49\xAD\x28\xE1\x4A\xE4\x02\x00\x44"
                   "\x1F\x29\x61\x07\x00\x00\x00",

@@ -80,6 +80,18 @@ TEST(EarlyScores, EachScoreIsAnnouncedOnceWithItsCaveat) {
           "score of t2: acc 0.4000 to 0.6000; incomplete, 1 of 5 items failed (no memory)"));
 }
 
+TEST(EarlyScores, FollowTheLeadingVerdict) {
+  pb::JobRow row = running_job(2);
+  pb::Metric& metric = *score_next(row).add_metrics();
+  metric.set_name("muster_acc,number");
+  metric.set_value(0.8);
+  metric.mutable_traits()->set_is_of_scorer(true);
+  EXPECT_THAT(EarlyScores().take(row, false),
+              ElementsAre("score of t0: muster_acc (number) 0.8000"));
+  EXPECT_THAT(EarlyScores().take(row, false, wire::Lead::kLmEval),
+              ElementsAre("score of t0: acc 0.5000"));
+}
+
 TEST(EarlyScores, ThousandsOfTasksTakeFewLines) {
   pb::JobRow row = running_job(2500);
   EarlyScores early;

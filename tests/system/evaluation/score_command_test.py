@@ -81,6 +81,13 @@ class ScoreCommand(unittest.TestCase):
         lines = self.lines("rows.csv")
         self.assertEqual([(line["scorer"], line["correct"]) for line in lines], [("letter", True), ("letter", False)])
 
+    def test_flags_name_the_columns_and_their_formats(self):
+        name = self.write([{"options": ["1", "4", "2"], "key": 1, "said": letter} for letter in "AB"])
+        columns = ("--gold_column", "key", "--response_column", "said")
+        self.assert_refused(self.score(name, *columns), "--gold_format")
+        lines = self.lines(name, *columns, "--gold_format", "index0")
+        self.assertEqual([line["correct"] for line in lines], [False, True])
+
     def test_a_samples_file_of_lm_eval_gives_each_text_once(self):
         def sample(doc_id, texts, filter_name, metric="exact_match"):
             return {
@@ -109,9 +116,9 @@ class ScoreCommand(unittest.TestCase):
     def test_bad_input_is_named(self):
         good = {"response": "Paris", "target": "Paris"}
         self.assert_refused(self.score("absent.csv"), "absent.csv")
-        self.assert_refused(self.score(self.write([{"output": "7", "target": "7"}])), "response", "output")
+        self.assert_refused(self.score(self.write([{"said": "7", "target": "7"}])), "--response_column", "said")
         self.assert_refused(self.score(self.write([good, good | {"target": " "}])), "line 2", "target is empty")
-        self.assert_refused(self.score(self.write([good | {"response": ["a"]}])), "line 1", "response")
+        self.assert_refused(self.score(self.write([good | {"response": ["a", "b"]}])), "line 1", "response")
         name = self.write([good])
         self.assert_refused(self.score(name, "--scorer", "number"), "cannot use", "line 1")
         self.assert_refused(self.score(name, "--scorer", "numbers"), "letter", "FILE.py:NAME")

@@ -1,0 +1,92 @@
+"""The leading verdict, a file's own columns and questions without targets, from the run to the comparison."""
+
+import json
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.support.chat_pool import ChatPoolTest
+from tests.support.programs import NEOX, ROOT
+
+QUIZ = "id,question,answer,topic,secret\n1,France?,Paris,old,s1\n2,Peru?,Lima,\x1b[2Jnew,s2\n3,Italy?,Rome,old,s3\n"
+FIRST = {"France": "It is Paris.", "Peru": "It is Cusco.", "Italy": "It is Milan."}
+SECOND = FIRST | {"Peru": "It is Lima.", "Italy": "It is Turin."}
+
+
+class OwnColumns(ChatPoolTest):
+    def write(self, name: str, text: str) -> str:
+        Path(path := self.path(name)).write_text(text)
+        return path
+
+    def out(self, *words: str) -> str:
+        done = self.muster(*words, env=self.env)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("\x1b", done.stdout)
+        return done.stdout
+
+    def last_line(self, *words: str) -> Any:
+        return json.loads(self.out(*words, "--json").splitlines()[-1])
+
+    def samples(self, folder: str) -> list[Any]:
+        (file,) = Path(self.path(folder)).rglob("samples_*.jsonl")
+        return [json.loads(line) for line in file.read_text().splitlines()]
+
+    def run_model(self, name: str, replies: dict[str, str], *flags: str) -> Any:
+        self.write("replies.json", json.dumps(replies))
+        self.hub.others[f"lab/{name}"] = self.hub.others["lab/chat"]
+        return self.last_line("run", "--llm_name", f"lab/{name}", "--name", name, "-so", self.path(name), *flags)
+
+    def test_on_a_pool(self) -> None:
+        self.publish_model("lab/chat")
+        engine = {"MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"), "MUSTER_STAND_IN": self.folder}
+        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
+        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.check_columns()
+        self.check_leading_verdict()
+        self.check_questions_without_targets()
+
+    def check_columns(self) -> None:
+        quiz = ("--tasks", self.write("quiz.csv", QUIZ))
+        done = self.run_model("one", FIRST, *quiz, "--group_by", "topic", "--keep_columns", "id")
+        self.run_model("two", SECOND, *quiz)
+        grouped = done["results"]["muster"]["group_by"]["quiz"]["topic"]
+        self.assertEqual([(one["n"], one["score"]) for one in grouped["values"]], [(1, 0), (2, 0.5)])
+        self.assertRegex(self.out("results", "one", "--group_by", "topic"), r"old *\| *2\| *0.5000\|0.0945 to 0.9055")
+        self.assertRegex(self.out("results", "one", "--group_by", "topic", "--verdict", "lm_eval"), r"old *\| *2\| *0.0000")
+        self.assert_fails(self.muster("results", "one", "--group_by", "secret"), 78, "no column 'secret'")
+        one, two = self.samples("one")[0], self.samples("two")[0]
+        self.assertEqual(one.pop("columns"), {"id": "1", "topic": "old"})
+        self.assertEqual(one, two)
+        self.assertEqual([column["name"] for column in self.last_line("results", "one", "two")["columns"]], ["quiz"])
+
+    def check_leading_verdict(self) -> None:
+        text = self.out("compare", "one", "two", "--show", "changed")
+        for part in ("B answers 1 more correctly", "document 1: A wrong, B right", "It is »Lima«.", "id=2"):
+            self.assertIn(part, text)
+        self.assertNotRegex(text, "same correct answers|Turin")
+        self.assertNotIn("Lima", self.out("compare", "one", "two", "--show", "worse"))
+        self.assertIn("same correct answers", self.out("compare", "one", "two", "--verdict", "lm_eval"))
+        self.assertEqual(self.last_line("compare", "one", "two")["tasks"][0]["metric"], "exact_match")
+
+    def check_questions_without_targets(self) -> None:
+        flags = ("--tasks", self.write("open.csv", "prompt,note\nFrance?,a\nPeru?,b\n"), "--repeats", "2")
+        flags += ("--gen_kwargs", "do_sample=True,temperature=1")
+        self.assert_fails(self.muster("run", "--llm_name", "lab/chat", *flags), 78, "--predict_only")
+        self.run_model("three", FIRST, *flags, "--predict_only")
+        self.run_model("four", SECOND, *flags, "--predict_only")
+        self.assertEqual([(line["resps"], line["metrics"]) for line in self.samples("four")], [([[SECOND[land]] * 2], []) for land in ("France", "Peru")])
+        self.assertRegex(self.out("compare", "three", "four", "--show", "changed"), r"differ on 1 of 2 [\s\S]*A: +It is Cusco.\n +B: +It is Lima.\n$")
+        (task,) = self.last_line("compare", "three", "four", "--show", "all")["tasks"]
+        self.assertEqual([answer["question"] for answer in task["answers"]], ["France?", "Peru?"])
+
+    def test_a_local_run_keeps_every_column(self) -> None:
+        file = self.write("texts.csv", "id,text,source\n7,One two three.,web\n8,Four.,web\n")
+        self.out("run", "--local", "--llm_name", NEOX, "--tasks", file, "--name", "texts", "-so", self.path("out"))
+        self.assertEqual(self.samples("out")[1]["columns"], {"id": "8", "source": "web"})
+        results = self.last_line("results", "--local", "texts", "--group_by", "source")["results"]
+        (web,) = results["muster"]["group_by"]["texts"]["source"]["values"]
+        self.assertAlmostEqual(web["score"] / results["results"]["texts"]["word_perplexity,none"], 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
