@@ -104,6 +104,7 @@ Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) 
                                     .probe = logging_probe(probe),
                                     .unload_after = options.idle_time(low_priority)};
   engine.keeps_slow_model = options.unload_after.empty();
+  engine.max_models = options.max_models;
   engine.warn = [](const std::string& text) { spdlog::warn("{}", text); };
   MUSTER_TRY(engine.probe_interval, probe_interval());
   engine.abilities = engine.probe({});

@@ -107,6 +107,7 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
                 "Bound on the native engine's KV cache, such as 512MB or 2GiB (default: it "
                 "keeps 1GiB, and one long input may use more)");
   add_lender_limits(command, options);
+  command.add_option("--max_models", options.max_models)->group("");
   command.add_flag("--safetensors_only", options.safetensors_only,
                    "Refuse models whose weights are in PyTorch's pickle format");
   command.add_option("--model_dir", options.model_dir,

@@ -77,11 +77,12 @@ bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
   return status && status->jobs().empty() && status->left_out() == 0;
 }
 
-void print_closing_notes() {
+void print_closing_notes(const LocalRunTarget& target) {
   std::fflush(stdout);
   if (computes_alone()) std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
   if (!runs_are_kept() || !has_kept_runs()) return;
-  std::fprintf(stderr, "kept on this machine; 'muster view' shows the scores and answers\n");
+  std::fprintf(stderr, "kept on this machine; 'muster view' shows the %s\n",
+               target.served_models > 0 ? "conversations" : "scores and answers");
   if (const std::string warning = large_store_warning(); !warning.empty())
     std::fprintf(stderr, "muster: %s\n", printable(warning, 4000).c_str());
 }
@@ -119,7 +120,7 @@ Status submit_to_own_pool(LocalPool::Options options,
   target.server.proxy = proxy;
   own_pool.running = pool.get();
   Status done = submit();
-  if (done) print_closing_notes();
+  if (done) print_closing_notes(target);
   const bool is_finished = done || has_nothing_to_resume(*pool, done.error());
   own_pool.running = nullptr;
   pool.reset();
@@ -134,6 +135,8 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
   LocalPool::Options options{.worker_flags = {"--device=" + device.kind},
                              .variables = {{"MUSTER_PRIORITY", "normal"}}};
   options.variables.insert(device.variables.begin(), device.variables.end());
+  if (target.served_models > 1)
+    options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
   own_pool.kind = kLocalKind;
   const auto find_setup = [&] { return local_setup(device); };
   return submit_to_own_pool(std::move(options), find_setup, target, input_digest, submit);

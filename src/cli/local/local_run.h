@@ -26,6 +26,7 @@ struct LocalRunTarget {
   bool& share_weights;
   // `submit` starts before the worker has connected, and calls prepare_local_job() for each job.
   bool prepares_each_job = false;
+  size_t served_models = 0;  // Of `muster serve`. They take turns, and their runs have no scores.
 };
 
 // Calls `submit`. If the parsed `command` has --local, a LocalPool runs meanwhile, and `target`

@@ -83,6 +83,11 @@ bool EngineGroup::has_loading_copy() const {
 
 bool EngineGroup::has_ready_copy() const { return std::ranges::any_of(copies_, &Copy::is_ready); }
 
+bool EngineGroup::has_items() const {
+  return !unassigned_.empty() ||
+         std::ranges::any_of(copies_, [](const Copy& copy) { return !copy.items.empty(); });
+}
+
 std::vector<int> EngineGroup::busy_cards() const {
   std::vector<int> cards;
   for (const Copy& copy : copies_) {

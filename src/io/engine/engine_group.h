@@ -76,6 +76,7 @@ class EngineGroup {
   // is_loaded() waits only a minute for slow copies, and stays true while copies restart.
   [[nodiscard]] bool has_loading_copy() const;
   [[nodiscard]] bool has_ready_copy() const;
+  [[nodiscard]] bool has_items() const;
   // The cards of the copies that are loading or have items.
   [[nodiscard]] std::vector<int> busy_cards() const;
   // The tokens that a copy has room for, once it got a text that may grow longer. Otherwise 0.

@@ -24,6 +24,17 @@ void clear_event(int event_fd) {
   (void)::eventfd_read(event_fd, &count);
 }
 
+// Of a model on the CPU, with the KV cache that the native engine keeps by default.
+uint64_t resident_bytes(const pb::Abilities& abilities, const pb::ModelPin& pin,
+                        const std::string& engine) {
+  constexpr uint64_t kCacheBytes = uint64_t{1} << 30;
+  for (const pb::Engine& offer : abilities.offers()) {
+    if (offer.name() == engine && !offer.on_gpu())
+      return wire::memory_needed(pin, offer) + kCacheBytes;
+  }
+  return abilities.memory_bytes();
+}
+
 }  // namespace
 
 EngineProcess::EngineProcess(Options options, ModelSource& models, host::Inbox& inbox)
@@ -122,6 +133,7 @@ void EngineProcess::run() {
     if (!served && group_) give_up(served.error());
   }
   group_.reset();
+  parked_.clear();
 }
 
 // Carries out a requested load or unload. Returns whether there was one.
@@ -130,12 +142,13 @@ bool EngineProcess::take_model_change() {
   const bool unload = std::exchange(must_unload_, false);
   const auto next = std::exchange(next_model_, std::nullopt);
   lock.unlock();
+  if (next && !unload) park_model();
   if (unload || next) {
     group_.reset();
     model_.reset();
   }
   release_files();
-  if (next) do_load(*next);
+  if (next && !resume_parked(*next)) do_load(*next);
   return unload || next;
 }
 
@@ -143,6 +156,51 @@ bool EngineProcess::take_model_change() {
 bool EngineProcess::is_cancelled() {
   std::lock_guard lock(mutex_);
   return stopped_ || must_unload_ || next_model_;
+}
+
+// ---- Models that stay loaded beside the current one.
+
+// A GPU engine sizes its cache by the free memory, and shared weights are deleted with their run.
+void EngineProcess::park_model() {
+  if (options_.max_models < 2 || !group_ || group_->on_gpu() || model_->pin.has_shared() ||
+      !group_->has_ready_copy() || group_->has_items())
+    return;
+  parked_.push_back({std::move(*model_), std::move(*group_), busy_at_});
+}
+
+bool EngineProcess::resume_parked(const pb::ModelPin& pin) {
+  const auto found = std::ranges::find_if(parked_, [&](const ParkedModel& parked) {
+    return parked.model.pin.SerializeAsString() == pin.SerializeAsString();
+  });
+  if (found == parked_.end()) return false;
+  model_ = std::move(found->model);
+  group_.emplace(std::move(found->group));
+  parked_.erase(found);
+  is_unloaded_ = false;
+  model_->reported.reset();
+  report_loaded();
+  return true;
+}
+
+// A quarter of the memory is left to other programs.
+void EngineProcess::make_room() {
+  const pb::Abilities& abilities = abilities_.current();
+  const auto bytes_of = [&](const Model& model) {
+    return resident_bytes(abilities, model.pin, model.plan->current().engine);
+  };
+  for (; !parked_.empty(); parked_.pop_front()) {
+    uint64_t bytes = bytes_of(*model_);
+    for (const ParkedModel& parked : parked_) bytes += bytes_of(parked.model);
+    if (parked_.size() < options_.max_models && bytes <= abilities.memory_bytes() / 4 * 3) return;
+  }
+}
+
+void EngineProcess::end_idle_parked() {
+  std::erase_if(parked_, [this](const ParkedModel& parked) {
+    const auto idle =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - parked.busy_at);
+    return idle >= options_.unload_after || !options_.check_available();
+  });
 }
 
 // ---- Loading.
@@ -203,6 +261,7 @@ Status EngineProcess::obtain_files() {
 }
 
 void EngineProcess::start_group() {
+  make_room();
   const EnginePlan& plan = *model_->plan;
   const bool must_generate =
       wire::needs_of(model_->pin).features[pb::FEATURE_GENERATION] && !plan.is_last();
@@ -254,6 +313,7 @@ Status EngineProcess::check_files() {
 
 void EngineProcess::serve() {
   take_items();
+  end_idle_parked();
   if (group_) free_memory_if_due();
   const bool may_hold_gpus = group_ && group_->on_gpu() && !is_unloaded_;
   if (!may_hold_gpus && options_.check_available()) abilities_.refresh();

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -32,6 +33,9 @@ namespace muster::io {
 // most kMostWaiting items per copy of the model are pending, or eight of its batches if that is
 // more; further ones fail with kTryLater.
 //
+// With `max_models` above 1, an idle model on the CPU keeps its child while another one runs, if
+// there is memory for both. Its next load then ends at once, and its KV cache is still there.
+//
 // Yielding to the machine's owner (wire/yielding.h): the children exit when they have been idle for
 // `unload_after`, and whenever the machine is not available. Each is reported by a failed
 // ModelLoaded that no load asked for.
@@ -47,6 +51,7 @@ class EngineProcess final : public host::Engine {
     std::chrono::milliseconds unload_after = std::chrono::milliseconds::max();
     std::chrono::milliseconds slow_load = std::chrono::seconds(10);
     bool keeps_slow_model = false;  // Whether such a model stays loaded until the loan ends.
+    size_t max_models = 1;
     std::function<void(const std::string&)> warn = [](const auto&) {};
     // Fails while the machine is not lent. Called about once a second on the engine's thread.
     std::function<Status()> check_available = [] { return Status(); };
@@ -74,6 +79,11 @@ class EngineProcess final : public host::Engine {
     std::optional<roles::ModelLoaded> reported;
     bool is_slow = false, has_reported_reload = false;
   };
+  struct ParkedModel {
+    Model model;
+    EngineGroup group;
+    Clock::time_point busy_at;
+  };
 
   void run();
   void wake() const;
@@ -81,6 +91,11 @@ class EngineProcess final : public host::Engine {
   void drop_items();
   bool take_model_change();
   [[nodiscard]] bool is_cancelled();
+
+  void park_model();
+  bool resume_parked(const pb::ModelPin& pin);
+  void make_room();
+  void end_idle_parked();
 
   void do_load(const pb::ModelPin& pin);
   Status obtain_files();
@@ -105,7 +120,8 @@ class EngineProcess final : public host::Engine {
   AbilityWatch abilities_;
   std::optional<Model> model_;
   std::optional<EngineGroup> group_;
-  bool is_unloaded_ = false;  // The group was idle, and has no children.
+  std::list<ParkedModel> parked_;  // The least recently used is first.
+  bool is_unloaded_ = false;       // The group was idle, and has no children.
   uint64_t generated_tokens_ = 0;
   Clock::time_point started_at_, busy_at_, waiting_reported_at_;
 

@@ -117,6 +117,27 @@ class EngineProcessTest : public ::testing::Test {
   std::unique_ptr<EngineProcess> engine;
 };
 
+TEST_F(EngineProcessTest, ModelsStayLoadedWhileMemoryAllows) {
+  options.max_models = 2;
+  options.abilities.set_memory_bytes(uint64_t{16} << 30);
+  restart();
+  uint64_t id = 0;
+  const auto starts_after = [&](const std::vector<std::string>& commits) {
+    for (const std::string& commit : commits) {
+      load(commit);
+      EXPECT_TRUE(wait<roles::ModelLoaded>().commit.starts_with(commit));
+      score(++id);
+      EXPECT_TRUE(wait<roles::ItemScored>().scores);
+    }
+    return starts();
+  };
+  EXPECT_EQ(starts_after({"a", "b", "a", "b"}), 2u);
+  EXPECT_EQ(starts_after({"c", "b"}), 3u);
+  EXPECT_EQ(starts_after({"a"}), 4u);
+  pin.set_bytes(uint64_t{6} << 30);
+  EXPECT_EQ(starts_after({"d", "e", "d"}), 7u);
+}
+
 TEST_F(EngineProcessTest, AfterACrashTheModelIsLoadedAgainAndWhoeverWaitsHearsSo) {
   load_first();
   hold("load");
