@@ -70,4 +70,18 @@ TOKEN_LIMITS = (
     "max_completion_tokens",
 )
 
+# By the marker that ends the thinking: its opening, and the marker without special tokens.
+THINKING_FORMATS = {
+    "<|channel|>final<|message|>": ["<|channel|>analysis<|message|>","assistantfinal"],
+    "[/THINK]": ["[THINK]",""],
+    "<channel|>": ["<|channel>thought",""],
+    "</think>": ["<think>","</think>"],
+    "</seed:think>": ["<seed:think>","</seed:think>"],
+    "</mm:think>": ["<mm:think>","</mm:think>"],
+    "</thinking>": ["<thinking>","</thinking>"],
+    "<|end_of_thought|>": ["<|begin_of_thought|>","<|end_of_thought|>"],
+    "</thought>": ["<thought>","</thought>"],
+    "◁/think▷": ["◁think▷","◁/think▷"],
+}
+
 UNSUPPORTED_SETTING = "'{}' is not supported; the pool applies until, max_gen_toks, suppress_tokens, do_sample, temperature, top_k, top_p, repetition_penalty, min_p, presence_penalty and frequency_penalty"

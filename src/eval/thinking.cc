@@ -10,12 +10,13 @@
 namespace muster::eval {
 namespace {
 
-constexpr std::array<ThinkingFormat, 9> kThinkingFormats{{
+constexpr std::array<ThinkingFormat, 10> kThinkingFormats{{
     {"<|channel|>analysis<|message|>", "<|channel|>final<|message|>", "analysis", "assistantfinal"},
     {"[THINK]", "[/THINK]", "", ""},
     {"<|channel>thought", "<channel|>", "thought\n", ""},
     {"<think>", "</think>", "<think>", "</think>"},
     {"<seed:think>", "</seed:think>", "<seed:think>", "</seed:think>"},
+    {"<mm:think>", "</mm:think>", "<mm:think>", "</mm:think>"},
     {"<thinking>", "</thinking>", "<thinking>", "</thinking>"},
     {"<|begin_of_thought|>", "<|end_of_thought|>", "<|begin_of_thought|>", "<|end_of_thought|>"},
     {"<thought>", "</thought>", "<thought>", "</thought>"},

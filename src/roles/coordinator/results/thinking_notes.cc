@@ -9,6 +9,7 @@
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
+#include "wire/route.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -63,13 +64,15 @@ void check_separated_text(const Item& item, std::optional<uint32_t> end_id,
 
 ThinkingFindings find_thinking(const pb::JobRow& row, std::span<const Item> items) {
   ThinkingFindings found;
+  // The client of a stream, such as `muster serve`, separates the thinking itself.
+  const bool is_streamed = wire::route_of(row.request()).streams_answers();
   for (const Item& item : items) {
     if (item.value.responses.empty()) continue;
     if (!item.generates()) {
       found.choices.add(item.facts->likely_thinking_end);
     } else if (item.facts->thinks || !row.request().think_end_token().empty()) {
       check_separated_text(item, eval::think_end_id_of(row.request().think_end_token()), found);
-    } else {
+    } else if (!is_streamed) {
       found.unmarked.add(likely_thinking_end(item));
     }
   }
