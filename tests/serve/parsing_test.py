@@ -29,11 +29,11 @@ process.prepare()
 from muster.serve import endpoint  # noqa: F401
 from muster.serve.codec import Codec
 from muster.serve.errors import ApiError, FatalError
+from muster.serve.formats.parsing import Parsed, ReplyParser
+from muster.serve.formats.response_templates import RESPONSE_TEMPLATES
 from muster.serve.json_text import parse_json
 from muster.serve.parents import Parents
-from muster.serve.parsing import Parsed, ReplyParser
 from muster.serve.request import Chat, read_request
-from muster.serve.response_templates import RESPONSE_TEMPLATES
 from muster.serve.settings import ModelSettings
 
 FOLDER = tempfile.TemporaryDirectory()

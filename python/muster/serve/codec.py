@@ -4,11 +4,11 @@ import re
 from dataclasses import dataclass, replace
 
 from muster.chat.prompt import awaits_thinking
-from muster.serve.conversation import render_chat
 from muster.serve.errors import ApiError, unsupported
+from muster.serve.formats.conversation import render_chat
+from muster.serve.formats.parsing import Parsed
+from muster.serve.formats.reply_format import ReplyFormat, find_reply_format
 from muster.serve.model_files import ModelFiles
-from muster.serve.parsing import Parsed
-from muster.serve.reply_format import ReplyFormat, find_reply_format
 from muster.serve.request import Chat, Text
 from muster.serve.settings import Json, ModelSettings
 

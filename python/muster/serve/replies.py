@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from muster.serve.parsing import Parsed
+from muster.serve.formats.parsing import Parsed
 from muster.serve.settings import Json
 
 

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from muster.serve.errors import FatalError
-from muster.serve.parsing import ReplyParser
-from muster.serve.response_templates import RESPONSE_TEMPLATES, reasoning_only
+from muster.serve.formats.parsing import ReplyParser
+from muster.serve.formats.response_templates import RESPONSE_TEMPLATES, reasoning_only
 from muster.serve.settings import Json
 from muster.tasks.errors import TaskError
 from muster.tasks.template import ChatTemplate

@@ -1,0 +1,1 @@
+"""How models write thinking and calls, and how their templates want conversations."""
