@@ -1,21 +1,26 @@
 """Turns a client's input into a request of `muster ask`, and the answer into a reply. It runs in a child process."""
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from muster.chat.prompt import awaits_thinking
 from muster.serve.errors import ApiError, unsupported
-from muster.serve.formats.conversation import render_chat
+from muster.serve.formats import forcing
+from muster.serve.formats.conversation import Renderer
+from muster.serve.formats.detection import find_reply_format
 from muster.serve.formats.parsing import Parsed
-from muster.serve.formats.reply_format import ReplyFormat, find_reply_format
+from muster.serve.formats.reply_format import Start
 from muster.serve.model_files import ModelFiles
-from muster.serve.request import Chat, Text
+from muster.serve.request import Chat, Demand, Text
 from muster.serve.settings import Json, ModelSettings
 
 _DEFAULTS = {"temperature": 1, "top_k": 0, "max_tokens": 32_768, "until": []}
 _MAX_GENERATED_TOKENS = 131_072  # As in src/eval/generation_settings.h.
 _MAX_PROMPT_BYTES = 8 << 20  # As in src/wire/job_limits.h.
-_USUAL_THINK_END = "</think>"
+_ADDED_TOKENS = (
+    "the engines add the tokenizer's BOS token to a prompt that lacks it, as in 'muster run'; to leave it out, as "
+    "vLLM does, add add_bos_token=False to --model_args"
+)
 
 
 @dataclass(frozen=True)
@@ -23,11 +28,14 @@ class Reading:
     """What `Codec.read` needs to know of the request."""
 
     stops: list[str]
-    think_end: str = ""  # Stop strings count only after it.
-    keeps_special_tokens: bool = False
-    opening: str | None = None  # See ReplyParser.opening. None: the reply is not parsed.
-    tools: list[Json] | None = None
+    start: Start
+    awaits_thinking: bool  # Stop strings count only after it.
+    keeps_special_tokens: bool
+    tools: list[Json] | None = None  # None: it is a text completion, which is not parsed.
     max_calls: int | None = None
+    demand: Demand | None = None
+    written: str = ""  # The start of a forced reply, which was part of the context.
+    unforced: Json | None = None  # The client's request, while the opening has yet to be written.
 
 
 @dataclass(frozen=True)
@@ -35,6 +43,7 @@ class Prepared:
     request: Json  # Without `repeat`.
     prompt_tokens: int
     reading: Reading
+    warnings: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -45,7 +54,7 @@ class Description:
 
 class Codec:
     def __init__(self, settings: ModelSettings, pin: Json) -> None:
-        self._name = settings.name
+        self._settings = settings
         self._files = ModelFiles(settings, pin)
         self._tokenizer = tokenizer = self._files.tokenizer
         # The pool applies the model's other settings itself, but its fallbacks for these are those of transformers.
@@ -53,32 +62,109 @@ class Codec:
         if limit := self._files.max_new_tokens():
             own["max_tokens"] = limit
         self._defaults = _DEFAULTS | own | settings.defaults
-        self._template, self._tool_template = (self._files.chat_template(with_tools) for with_tools in (False, True))
-        self._enables_thinking = settings.template_arguments.get("enable_thinking")
+        added = {token.content: token.special for token in tokenizer.added_tokens_decoder.values()}
+        templates = (self._files.chat_template(with_tools) for with_tools in (False, True))
+        self._renderer, self._tool_renderer = (Renderer(one, added) if one else None for one in templates)
         marker = settings.think_end_token
-        if not marker and self._template and _USUAL_THINK_END in self._template.text:
-            marker = _USUAL_THINK_END
-        self._think_end_token = int(marker) if marker.isdecimal() else marker
-        self._think_end: str = tokenizer.decode([int(marker)]) if marker.isdecimal() else marker
-        self._format = ReplyFormat()
-        if self._tool_template:
-            own_format = getattr(tokenizer, "response_template", None)
-            self._format = find_reply_format(
-                self._tool_template, settings.response_template, own_format, self._think_end
-            )
-        self._turn_end = self._template.turn_end if self._template else None
-        special = [token.content for token in tokenizer.added_tokens_decoder.values() if token.special]
+        self._think_end_id = int(marker) if marker.isdecimal() else None
+        marker = tokenizer.decode([int(marker)]) if marker.isdecimal() else marker
+        own_format = getattr(tokenizer, "response_template", None)
+        self.format = find_reply_format(self._tool_renderer, settings.response_template, own_format, marker, added)
+        self._turn_end = self._renderer.template.turn_end if self._renderer else None
+        special = [token for token, is_special in added.items() if is_special]
         self._special_token = re.compile("|".join(map(re.escape, sorted(special, key=len, reverse=True))))
 
     def describe(self) -> Description:
-        notes = [self._format.warning] if self._format.warning else []
-        if not self._template:
-            notes.append("it has no chat template, so only /v1/completions works")
-        return Description(self._files.context_tokens, notes)
+        form = self.format
+        note = f"format of calls: {form.name or 'none found'}"
+        if not self._renderer:
+            note = "it has no chat template, so only /v1/completions works"
+        if form.thinking:
+            note += f"; thinking ends at {form.thinking.end}"
+        return Description(self._files.context_tokens, [form.warning, note] if form.warning else [note])
 
     def prepare(self, given: Chat | Text, settings: Json) -> Prepared:
-        prompt = self._render(given) if isinstance(given, Chat) else given.prompt
-        param = "messages" if isinstance(given, Chat) else "prompt"
+        return self._prepare_chat(given, settings) if isinstance(given, Chat) else self._prepare_text(given, settings)
+
+    def read(self, reading: Reading, response: Json) -> Parsed | Prepared:
+        """`response` is that of a line `answer`. A forced reply may need a further request."""
+        if context := response.get("cut_to"):
+            message = f"This model's maximum context length is {context} tokens, so an engine had to cut the prompt"
+            raise ApiError(f"{message}; set max_length={context} in --model_args", None, "context_length_exceeded")
+        whole, ids, ending = response["text"], response["token_ids"], response["ending"]
+        # `text` has no special tokens, and has an ordinary token that ended it.
+        if ids:
+            skips = reading.tools is None and not (reading.keeps_special_tokens or reading.awaits_thinking)
+            ids = ids[:-1] if ending == "end_token" else ids
+            whole = self._tokenizer.decode(ids, skip_special_tokens=skips, clean_up_tokenization_spaces=False)
+        text = self._before_stop(whole, reading)
+        parsed = self._parse(reading.written + text, reading, ending == "end_token" and text == whole)
+        parsed = replace(parsed, is_cut=ending == "limit" and text == whole)
+        if not reading.demand:
+            return parsed
+        parsed = forcing.checked(parsed, reading.demand)
+        if not (parsed.misfit and reading.unforced) or (parsed.is_cut and parsed.has_only_thinking):
+            return parsed
+        thought = forcing.finished_thinking(self.format, reading.start, text)
+        return self._force(reading.unforced, reading, thought) or replace(parsed, is_cut=True)
+
+    def _prepare_text(self, given: Text, settings: Json) -> Prepared:
+        prompt = given.prompt if isinstance(given.prompt, str) else self._files.text_of(given.prompt)
+        request, tokens = self._request(prompt, settings, "prompt")
+        start = Start(bool(self.format.thinking and self.format.thinking.is_left_open(prompt)))
+        is_enabled = self._settings.template_arguments.get("enable_thinking") is not False
+        awaits = self._await_thinking(request, prompt, start, is_enabled and bool(self._settings.think_end_token))
+        reading = Reading(request["until"], start, awaits, given.keeps_special_tokens)
+        if isinstance(given.prompt, str):
+            differs = not given.adds_special_tokens and self._files.adds_tokens_to(prompt)
+        else:
+            differs = tokens != len(given.prompt)
+        return Prepared(request, tokens, reading, [_ADDED_TOKENS] if differs else [])
+
+    def _prepare_chat(self, chat: Chat, settings: Json) -> Prepared:
+        renderer, thinking = self._renderer_for(chat), self.format.thinking
+        if chat.demand:
+            forcing.check_demand(chat.demand, self.format)
+        prompt = renderer.prompt(forcing.with_instruction(chat))
+        request, tokens = self._request(prompt, settings, "messages")
+        if end := self._turn_end:
+            key, value = ("until", end.text) if end.id is None else ("end_tokens", end.id)
+            request[key] = [*dict.fromkeys([*request.get(key, []), value])]
+        unforced = dict(request) if chat.demand else None
+        start = self.format.start_of(prompt, chat.messages[-1]["content"] if chat.continues else "")
+        switch = (self._settings.template_arguments | chat.arguments).get("enable_thinking")
+        is_off = switch is False and renderer.reads("enable_thinking")
+        # Magistral thinks if its system prompt asks for that.
+        is_expected = self.format.expects_thinking or switch is True or bool(thinking and thinking.opening in prompt)
+        awaits = self._await_thinking(request, prompt, start, is_expected and not is_off and not chat.continues)
+        tools = chat.tools if chat.max_calls != 0 else []
+        reading = Reading(
+            request["until"], start, awaits, chat.keeps_special_tokens, tools, chat.max_calls, chat.demand
+        )
+        reading = replace(reading, unforced=unforced)
+        # A model that may choose between a call and a JSON answer first replies freely.
+        if unforced and chat.demand and (chat.demand.calls or not tools):
+            if thinking and awaits:
+                request = unforced | {"until": [thinking.closing]}
+            elif forced := self._force(unforced, reading, ""):
+                request, reading = forced.request, forced.reading
+        warnings = [
+            f"the chat template ignores {name[:40]}, so it changes no prompt"
+            for name in renderer.ignored_arguments(chat, self._settings.template_arguments)
+        ]
+        return Prepared(request, tokens, reading, warnings + [_ADDED_TOKENS] * self._files.adds_tokens_to(prompt))
+
+    def _renderer_for(self, chat: Chat) -> Renderer:
+        renderer, name = self._tool_renderer if chat.tools else self._renderer, self._settings.name
+        if not renderer:
+            raise ApiError(f"{name} has no chat template; use /v1/completions", "model", "unsupported_model")
+        if chat.tools and not self.format.name:
+            reason = f"the chat template of {name} has no format of calls that muster can read"
+            raise unsupported("tools", f"{reason}; describe one with --response_template")
+        return renderer
+
+    def _request(self, prompt: str, settings: Json, param: str) -> tuple[Json, int]:
+        """Also returns the number of the prompt's tokens."""
         if len(prompt.encode()) > _MAX_PROMPT_BYTES:
             raise ApiError(f"the prompt is longer than {_MAX_PROMPT_BYTES} bytes", param, "context_length_exceeded")
         tokens, context = self._files.count_tokens(prompt), self._files.context_tokens
@@ -87,52 +173,51 @@ class Codec:
                 f"This model's maximum context length is {context} tokens. However, the prompt has {tokens} tokens"
             )
             raise ApiError(f"{message}, which leaves no room for a reply.", param, "context_length_exceeded")
-        request = {"kind": "generate_until", "context": str(prompt), **self._defaults, **settings}
+        request: Json = {"kind": "generate_until", "context": prompt}
+        # To the pool, 1 and 1.0 are the same setting, so their samples must be numbered together.
+        for name, value in (self._defaults | settings).items():
+            request[name] = int(value) if isinstance(value, float) and value.is_integer() else value
         # Otherwise an engine would cut the prompt to make room.
         request["max_tokens"] = min(request["max_tokens"], context - tokens, _MAX_GENERATED_TOKENS)
         request["do_sample"] = request["temperature"] != 0
-        is_enabled = isinstance(given, Chat) and given.template_arguments.get("enable_thinking", self._enables_thinking)
-        thinks = bool(self._think_end) and awaits_thinking(prompt, self._think_end, is_enabled is True)
-        if thinks:
-            request["think_end_token"] = self._think_end_token
-        if isinstance(given, Chat) and (end := self._turn_end):
-            key, value = ("until", end.text) if end.id is None else ("end_tokens", end.id)
-            request[key] = [*dict.fromkeys([*request.get(key, []), value])]
-        reading = Reading(request["until"], self._think_end if thinks else "")
-        if isinstance(given, Text):
-            reading = replace(reading, keeps_special_tokens=given.keeps_special_tokens)
-        elif parser := self._format.parser:
-            tools = given.tools if given.max_calls != 0 else []
-            reading = Reading(reading.stops, reading.think_end, True, parser.opening(prompt), tools, given.max_calls)
-        return Prepared(request, tokens, reading)
+        return request, tokens
 
-    def read(self, reading: Reading, response: Json) -> Parsed:
-        """`response` is that of a line `answer`."""
-        if context := response.get("cut_to"):
-            message = f"This model's maximum context length is {context} tokens, so an engine had to cut the prompt"
-            raise ApiError(f"{message}; set max_length={context} in --model_args", None, "context_length_exceeded")
-        text, ids, is_complete = response["text"], response["token_ids"], response["ending"] == "end_token"
-        if reading.keeps_special_tokens and ids:  # `text` lacks them.
-            text = self._tokenizer.decode(ids[:-1] if is_complete else ids, clean_up_tokenization_spaces=False)
-        text = _before_stop(text, reading)
-        if reading.opening is None or not self._format.parser:
-            return Parsed(text)
-        parsed = self._format.parser.parse(reading.opening, text, reading.tools or [], is_complete)
-        content = parsed.content if parsed.is_malformed else self._special_token.sub("", parsed.content)
-        return replace(parsed, content=content, calls=parsed.calls[: reading.max_calls])
+    def _await_thinking(self, request: Json, prompt: str, start: Start, is_enabled: bool) -> bool:
+        """Gives the request the marker, if the model has yet to write it."""
+        thinking = self.format.thinking
+        if not thinking or not (start.is_thinking or awaits_thinking(prompt, thinking.end, is_enabled)):
+            return False
+        request["think_end_token"] = thinking.end if self._think_end_id is None else self._think_end_id
+        return True
 
-    def _render(self, chat: Chat) -> str:
-        template = self._tool_template if chat.tools else self._template
-        if not template:
-            raise ApiError(f"{self._name} has no chat template; use /v1/completions", "model", "unsupported_model")
-        if chat.tools and not self._format.has_calls:
-            reason = f"the chat template of {self._name} has no format of calls that muster can read"
-            raise unsupported("tools", f"{reason}; describe one with --response_template")
-        return render_chat(template, chat)
+    def _force(self, request: Json, reading: Reading, thought: str) -> Prepared | None:
+        """The request that continues after the thinking and the required opening. None if no token is left."""
+        assert reading.demand
+        prompt = request["context"]
+        written = thought + forcing.opening_after(prompt + thought, reading.demand, self.format)
+        tokens, used = self._files.count_tokens(prompt + written), self._files.count_tokens(thought) if thought else 0
+        room = min(request["max_tokens"] - used, self._files.context_tokens - tokens)
+        reading = replace(reading, awaits_thinking=False, written=written, unforced=None)
+        return (
+            Prepared(request | {"context": prompt + written, "max_tokens": room}, tokens, reading) if room > 0 else None
+        )
 
+    def _before_stop(self, text: str, reading: Reading) -> str:
+        start = self.format.answer_start(reading.start, text) if reading.awaits_thinking else 0
+        if start is None:
+            return text
+        if start:  # The engines skip the blank lines after the thinking.
+            start = len(text) - len(text[start:].lstrip())
+        found = [position for stop in reading.stops if (position := text.find(stop, start)) >= 0]
+        return text[: min(found, default=len(text))]
 
-def _before_stop(text: str, reading: Reading) -> str:
-    thinking, marker, answer = text.partition(reading.think_end) if reading.think_end else ("", "", text)
-    start = len(answer) - len(answer.lstrip()) if marker else 0  # The engines skip the blank lines after the thinking.
-    found = [position for stop in reading.stops if (position := answer.find(stop, start)) >= 0]
-    return thinking + marker + answer[: min(found, default=len(answer))]
+    def _parse(self, text: str, reading: Reading, is_complete: bool) -> Parsed:
+        if reading.tools is None:
+            parsed = Parsed(text, has_only_thinking=self.format.answer_start(reading.start, text) is None)
+        else:
+            parsed = self.format.parse(reading.start, text, reading.tools, is_complete, len(reading.written))
+            has_only_thinking = bool(parsed.reasoning) and not (parsed.content or parsed.calls)
+            parsed = replace(parsed, calls=parsed.calls[: reading.max_calls], has_only_thinking=has_only_thinking)
+        if parsed.is_malformed or reading.keeps_special_tokens:
+            return parsed
+        return replace(parsed, content=self._special_token.sub("", parsed.content))

@@ -5,18 +5,21 @@ import contextlib
 import ipaddress
 import os
 import resource
-import secrets
 import shlex
 import signal
 import socket
+from collections.abc import Coroutine, Iterable
 from typing import Any
 
 from aiohttp import web
 
+from muster.serve.access import Access
 from muster.serve.errors import EXIT_INTERRUPTED, EXIT_UNAVAILABLE, FatalError
 from muster.serve.harness import endpoint_variables, start_harness
 from muster.serve.model import ServedModel
+from muster.serve.names import Names
 from muster.serve.routes import MAX_OPEN_REQUESTS, Routes
+from muster.serve.sample_ledger import SampleLedger
 from muster.serve.settings import Settings
 from muster.serve.summary import counted
 from muster.serve.terminal import say
@@ -30,9 +33,11 @@ class Endpoint:
         self._command = harness
         self._harness: asyncio.subprocess.Process | None = None
         self._environment = dict(os.environ)
-        self._key = secrets.token_urlsafe(32).replace("-", "_")  # A flag's value must not begin with a hyphen.
-        self._models = [ServedModel(model) for model in settings.models]
-        self._routes = Routes(self._models, self._key)
+        self._listener = _listen(settings.host, settings.port)
+        self._access = Access(os.environ.get("MUSTER_API_KEY", ""), self._listener.getsockname()[0])
+        self._ledger = SampleLedger(settings.ledger, settings.replays)
+        self._models = [ServedModel(model, self._ledger) for model in settings.models]
+        self._routes = Routes(Names(self._models, settings.aliases), self._access, settings.ignored_fields)
         self._runner = web.AppRunner(
             self._routes.application(),
             handler_cancellation=True,
@@ -82,18 +87,17 @@ class Endpoint:
         return stopped
 
     async def _serve(self) -> int:
-        listener = _listen(self._settings.host, self._settings.port)
-        try:
-            async with asyncio.TaskGroup() as opening:
-                for model in self._models:
-                    opening.create_task(model.open())
-        except ExceptionGroup as errors:
-            raise errors.exceptions[0] from None
+        await _together(model.open() for model in self._models)
+        for model in self._models:
+            for note in model.notes:
+                say(f"{model.name}: {note}")
+        if self._command:  # A harness gives up sooner than a queue or a download may last.
+            await _together(map(_wait_for, self._models))
         await self._runner.setup()
-        await web.SockSite(self._runner, listener, backlog=MAX_OPEN_REQUESTS).start()
+        await web.SockSite(self._runner, self._listener, backlog=MAX_OPEN_REQUESTS).start()
         with contextlib.suppress(BrokenPipeError):
             os.write(self._settings.control_fd, b"s")
-        variables = self._announce(*listener.getsockname()[:2])
+        variables = self._announce(*self._listener.getsockname()[:2])
         if self._command:
             self._harness = await start_harness(self._command, self._environment | variables)
         else:
@@ -109,15 +113,17 @@ class Endpoint:
         address = ipaddress.ip_address(host)
         if not address.is_loopback:
             say("warning: the endpoint uses plain HTTP, so the network can read its key and all texts")
+        if not self._access.needs_key:
+            say("warning: the endpoint has no key, so any user of this machine can send it requests")
         if address.is_unspecified:
             host = "::1" if address.version == 6 else "127.0.0.1"
         url = f"http://[{host}]:{port}/v1" if address.version == 6 else f"http://{host}:{port}/v1"
         say(f"serving {', '.join(model.name for model in self._models)} at {url}")
         if self._settings.has_lenders:
             say("the pool's operators and those who lend it machines can read all prompts and tool output")
-        variables = endpoint_variables(url, host, self._key, self._environment)
+        variables = endpoint_variables(url, host, self._access.key, self._environment)
         if "OPENAI_API_KEY" not in variables:
-            say("OPENAI_API_KEY is set and stays as it is; only VLLM_BASE_URL and VLLM_API_KEY lead to this endpoint")
+            say("OPENAI_API_KEY is set and stays as it is; VLLM_BASE_URL and VLLM_API_KEY lead to this endpoint")
         return variables
 
     async def _close(self) -> None:
@@ -128,15 +134,35 @@ class Endpoint:
         has_served = self._runner.server is not None
         await self._runner.cleanup()
         await asyncio.gather(*(model.close() for model in self._models))
+        self._ledger.close()
         if not has_served:
             return
         for model in self._models:
             say(f"{model.name}: {model.summary}")
             for job in model.stream.jobs:
                 say(f"{model.name}: job {job['job']}" + (f", {job['page']}" if job.get("page") else ""))
+        if any(model.summary.sampled for model in self._models):
+            if self._settings.replays:
+                say("--replay delivers earlier samples again, so do not count them as further samples")
+            else:
+                say("the next run gets new samples; with --replay, it gets the earlier ones and reuses their answers")
         refused, failed = self._routes.refused, self._routes.failed
         if refused or failed:
             say(f"{counted(refused, 'request was', 'requests were')} refused, and {failed} got an error to retry")
+
+
+async def _together(steps: Iterable[Coroutine[Any, Any, None]]) -> None:
+    try:
+        async with asyncio.TaskGroup() as group:
+            for step in steps:
+                group.create_task(step)
+    except ExceptionGroup as errors:
+        raise errors.exceptions[0] from None
+
+
+async def _wait_for(model: ServedModel) -> None:
+    say(f"{model.name}: the harness starts when this model is ready")
+    await model.wait_until_ready()
 
 
 def _listen(host: str, port: int) -> socket.socket:

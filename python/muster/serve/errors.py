@@ -3,12 +3,13 @@
 from muster.serve.settings import Json
 
 EXIT_FAILED = 1
+EXIT_USAGE = 2
 EXIT_UNAVAILABLE = 69
 EXIT_UNSUPPORTED = 78
 EXIT_INTERRUPTED = 130
 
 _MAX_MESSAGE_CHARACTERS = 1000
-_TYPES = {401: "authentication_error", 429: "rate_limit_error"}
+_TYPES = {401: "authentication_error", 403: "permission_error", 429: "rate_limit_error"}
 
 
 class ApiError(Exception):

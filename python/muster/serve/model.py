@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import hashlib
 import json
+import secrets
 import string
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
@@ -11,23 +12,27 @@ from dataclasses import dataclass
 from muster.api.program import Event
 from muster.serve.codec import Codec, Prepared
 from muster.serve.codec_process import CodecProcess
-from muster.serve.errors import ApiError
+from muster.serve.errors import ApiError, FatalError
+from muster.serve.formats.parsing import Parsed
 from muster.serve.messages import transcript
 from muster.serve.parents import Parents
-from muster.serve.repeats import Repeats
+from muster.serve.repeats import Repeats, Sample
 from muster.serve.replies import Choice, Completion
 from muster.serve.request import Chat, Request, Text
+from muster.serve.sample_ledger import SampleLedger
 from muster.serve.settings import Json, ModelSettings
 from muster.serve.stream import AskStream
 from muster.serve.summary import Summary
 from muster.serve.terminal import say
 
 MAX_WAITING_ITEMS = 4096
+MAX_ATTEMPTS = 4  # For a sampled reply that must be a call or fit a schema.
 
 # By the `code` of a line `missing`. The others cannot succeed.
 _TEMPORARY_STATUSES = {"quota": 429, "pool": 503}
 _ID_ALPHABET = string.ascii_letters + string.digits
 _ID_CHARACTERS = 9  # Mistral's templates accept no other length.
+_MAX_WARNINGS = 20
 
 
 @dataclass(frozen=True)
@@ -40,32 +45,58 @@ class _Item:
 
 
 @dataclass(frozen=True)
-class _Sample:
+class _Order:
+    """One choice of a request."""
+
     given: Chat | Text
     prepared: Prepared
-    key: bytes
-    repeat: int
+    sample: Sample[_Item]
+
+    @property
+    def text(self) -> str:
+        return transcript(self.given.messages) if isinstance(self.given, Chat) else self.prepared.request["context"]
+
+    def derived(self, purpose: str) -> bytes:
+        """Bytes that belong to this sample alone, and that are the same in a replay."""
+        return hashlib.sha256(self.sample.key + f"{self.sample.repeat} {purpose}".encode()).digest()
+
+    def derived_id(self, purpose: str) -> str:
+        return "".join(_ID_ALPHABET[byte % len(_ID_ALPHABET)] for byte in self.derived(purpose)[:_ID_CHARACTERS])
 
 
 class ServedModel:
-    def __init__(self, settings: ModelSettings) -> None:
+    def __init__(self, settings: ModelSettings, ledger: SampleLedger) -> None:
         self.name = settings.name
         self.context_tokens = 0
+        self.notes: list[str] = []
         self.stream = AskStream(settings)
         self.summary = Summary()
         self._codec = CodecProcess(settings)
         self._parents = Parents()
-        self._repeats = Repeats[_Item](2 * MAX_WAITING_ITEMS)
+        self._repeats = Repeats[_Item](ledger, 2 * MAX_WAITING_ITEMS)
+        self._replays = ledger.replays
+        self._weights: list[str | None] = []
+        self._warnings: set[str] = set()
 
     async def open(self) -> None:
         await self._codec.start()
-        await self._codec.load(await self.stream.open())
+        pin = await self.stream.open()
+        self._weights = [part["commit"] or part["name"] for part in (pin, pin.get("adapter")) if part]
+        self._weights += [pin.get("subfolder"), pin.get("gguf_file")]
+        await self._codec.load(pin)
         description = await self._codec.call(Codec.describe)
-        self.context_tokens = description.context_tokens
-        for note in description.notes:
-            say(f"{self.name}: {note}")
+        self.context_tokens, self.notes = description.context_tokens, description.notes
+
+    async def wait_until_ready(self) -> None:
+        """Asks for one new token, because a busy pool lends no machine to a job without items."""
+        request = {"kind": "generate_until", "context": "muster checks that the model is ready.", "max_tokens": 1}
+        request |= {"until": [], "do_sample": True, "temperature": 1, "seed": secrets.randbits(63), "repeat": 0}
+        event = await asyncio.shield(self.stream.send({"requests": [request]})[1])
+        if event["type"] == "missing" and event["code"] not in _TEMPORARY_STATUSES:
+            raise FatalError(f"{self.name} cannot generate text: {event['cause']}")
 
     async def close(self) -> None:
+        self._repeats.close()
         await self._codec.close()
         await self.stream.close()
 
@@ -74,69 +105,96 @@ class ServedModel:
         """Yields once the pool has the items. The block sends the reply, or raises if the client did not get it."""
         prompts = [(given, await self._codec.call(Codec.prepare, given, request.settings)) for given in request.inputs]
         with contextlib.ExitStack() as claims:
-            samples = []
+            orders = []
             for given, prepared in prompts:
-                key = hashlib.sha256(json.dumps(prepared.request, sort_keys=True).encode()).digest()
-                repeats = claims.enter_context(self._repeats.claim(key, request.n, prepared.request["do_sample"]))
-                samples += [_Sample(given, prepared, key, repeat) for repeat in repeats]
-            items = self._send(samples)
-            prompt_tokens = sum(prepared.prompt_tokens for _, prepared in prompts)
-            completion = asyncio.create_task(self._collect(samples, items, prompt_tokens))
+                for warning in prepared.warnings:
+                    self._warn(warning)
+                key = _digest([self._weights, prepared.request])
+                samples = claims.enter_context(self._repeats.claim(key, request.n, prepared.request["do_sample"]))
+                orders += [_Order(given, prepared, sample) for sample in samples]
+            self._admit([order.sample for order in orders])
+            for order in orders:
+                self._send(order, order.prepared.request)
+            completion = asyncio.create_task(self._collect(orders, sum(one.prompt_tokens for _, one in prompts)))
             try:
                 yield completion
             finally:
                 completion.cancel()
-            for item, choice in zip(items, completion.result().choices, strict=True):
-                self.summary.add(item.outcome.result(), choice.parsed.is_malformed)
+            for order, choice in zip(orders, completion.result().choices, strict=True):
+                self.summary.add(choice, order.prepared.request["do_sample"])
+                if misfit := choice.parsed.misfit:
+                    self._warn("a reply does not fit its tool_choice or response_format", f": {misfit}")
 
-    def _send(self, samples: list[_Sample]) -> list[_Item]:
-        """A sample that an earlier attempt has sent keeps its item, unless that has failed."""
-        known = self._repeats.items
-        by_name = {(sample.key, sample.repeat): sample for sample in samples}
-        new = [name for name in by_name if name not in known or known[name].has_failed()]
-        if self.stream.waiting_items + len(new) > MAX_WAITING_ITEMS:
-            message = (
-                f"{self.stream.waiting_items} texts of {self.name} are waiting, and the limit is {MAX_WAITING_ITEMS}"
-            )
+    def _warn(self, warning: str, detail: str = "") -> None:
+        if warning not in self._warnings and len(self._warnings) < _MAX_WARNINGS:
+            self._warnings.add(warning)
+            say(f"warning: {self.name}: {warning}{detail}")
+
+    def _admit(self, samples: list[Sample[_Item]]) -> None:
+        """Forgets the items that failed for an earlier client, and checks that the new ones have room."""
+        for sample in samples:
+            sample.items = {name: item for name, item in sample.items.items() if not item.has_failed()}
+        waiting = self.stream.waiting_items
+        if waiting + len({sample for sample in samples if not sample.items}) > MAX_WAITING_ITEMS:
+            message = f"{waiting} texts of {self.name} are waiting, and the limit is {MAX_WAITING_ITEMS}"
             raise ApiError(f"{message}; try again later", code="rate_limit_exceeded", status=429)
-        for name in new:
-            sample = by_name[name]
-            line: Json = {"requests": [sample.prepared.request | {"repeat": sample.repeat}]}
-            if isinstance(sample.given, Chat):
-                line["messages"] = sample.given.messages
-            text = _text_of(sample.given)
-            if (parent := self._parents.find(text)) is not None:
+
+    def _send(self, order: _Order, request: Json) -> _Item:
+        """A request that was already sent for this sample keeps its item."""
+        items, name = order.sample.items, b"" if request is order.prepared.request else _digest(request)
+        if name not in items:
+            line: Json = {"requests": [request | {"repeat": order.sample.repeat}]}
+            if isinstance(order.given, Chat):
+                line["messages"] = order.given.messages
+            parent = next(reversed(items.values())).index if items else self._parents.find(order.text)
+            if parent is not None:
                 line["parent"] = parent
-            known[name] = _Item(*self.stream.send(line))
-        return [known[sample.key, sample.repeat] for sample in samples]
+            items[name] = _Item(*self.stream.send(line))
+        return items[name]
 
-    async def _collect(self, samples: list[_Sample], items: list[_Item], prompt_tokens: int) -> Completion:
-        choices = [await self._choice(sample, item) for sample, item in zip(samples, items, strict=True)]
-        return Completion(_derived_id(samples[0], "reply"), choices, prompt_tokens)
-
-    async def _choice(self, sample: _Sample, item: _Item) -> Choice:
-        event = await asyncio.shield(item.outcome)
+    async def _answer(self, order: _Order, request: Json) -> Event:
+        event = await asyncio.shield(self._send(order, request).outcome)
         if event["type"] == "missing":
             status = _TEMPORARY_STATUSES.get(event["code"], 400)
             raise ApiError(f"the pool did not answer: {event['cause']}", code=event["code"], status=status)
-        (response,) = event["responses"]
-        parsed = await self._codec.call(Codec.read, sample.prepared.reading, response)
-        call_ids = [_derived_id(sample, str(number)) for number in range(len(parsed.calls))]
+        return event
+
+    async def _collect(self, orders: list[_Order], prompt_tokens: int) -> Completion:
+        try:
+            async with asyncio.TaskGroup() as group:
+                choices = [group.create_task(self._choice(order)) for order in orders]
+        except ExceptionGroup as errors:
+            raise errors.exceptions[0] from None
+        return Completion(orders[0].derived_id("reply"), [choice.result() for choice in choices], prompt_tokens)
+
+    async def _choice(self, order: _Order) -> Choice:
+        is_sampled = order.prepared.request["do_sample"]
+        # The ledger does not know what the user's other machines have delivered, but the pool does.
+        while is_sampled and not self._replays and (await self._answer(order, order.prepared.request))["reused"]:
+            self._repeats.skip(order.sample)
+        for attempt in range(MAX_ATTEMPTS if is_sampled else 1):
+            parsed, answers = await self._attempt(order, attempt)
+            if not parsed.misfit or parsed.is_cut:  # Another attempt would favour short texts.
+                break
+        call_ids = [order.derived_id(str(number)) for number in range(len(parsed.calls))]
         # The longer text tells the samples of one prompt apart, unless the client changes the reply.
-        text = _text_of(sample.given)
+        text, index = order.text, answers[-1]["index"]
         reply = {"role": "assistant", "content": parsed.content, "tool_calls": [{"id": one} for one in call_ids]}
-        self._parents.add(text, item.index)
-        self._parents.add(
-            text + (transcript([reply]) if isinstance(sample.given, Chat) else parsed.content), item.index
-        )
-        return Choice(parsed, call_ids, response["ending"] == "limit", response["tokens"])
+        self._parents.add(text, index)
+        self._parents.add(text + (transcript([reply]) if isinstance(order.given, Chat) else parsed.content), index)
+        return Choice(parsed, call_ids, answers, attempt)
+
+    async def _attempt(self, order: _Order, attempt: int) -> tuple[Parsed, list[Event]]:
+        step: Prepared | Parsed = order.prepared
+        answers: list[Event] = []
+        while isinstance(step, Prepared):
+            request = step.request
+            if request["do_sample"] and (attempt or answers):  # Another `repeat` would be another client's sample.
+                request = request | {"seed": int.from_bytes(order.derived(f"attempt {attempt}")[:8])}
+            answers.append(await self._answer(order, request))
+            step = await self._codec.call(Codec.read, step.reading, answers[-1]["responses"][0])
+        return step, answers
 
 
-def _text_of(given: Chat | Text) -> str:
-    return transcript(given.messages) if isinstance(given, Chat) else given.prompt
-
-
-def _derived_id(sample: _Sample, purpose: str) -> str:
-    """A call's id can enter the next prompt, so a repeated evaluation must get the same one."""
-    digest = hashlib.sha256(sample.key + f"{sample.repeat} {purpose}".encode()).digest()
-    return "".join(_ID_ALPHABET[byte % len(_ID_ALPHABET)] for byte in digest[:_ID_CHARACTERS])
+def _digest(value: object) -> bytes:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).digest()

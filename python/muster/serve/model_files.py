@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from muster.serve.errors import FatalError
+from muster.serve.errors import ApiError, FatalError
 from muster.serve.settings import Json, ModelSettings
 from muster.tasks.errors import failures_of
 from muster.tasks.request import Request, TokenizerSource
@@ -32,6 +32,7 @@ class ModelFiles:
                 "max_length= to --model_args"
             )
         self.tokenizer = self._load_tokenizer()
+        self._adds_tokens = self._add_bos_token is not False and bool(self.tokenizer.encode(""))
         self.context_tokens: int = pin.get("max_length") or self._context_tokens()
 
     def chat_template(self, with_tools: bool) -> ChatTemplate | None:
@@ -49,9 +50,27 @@ class ModelFiles:
 
     def count_tokens(self, prompt: str) -> int:
         """By the engines' rule. They replace an empty prompt with one token."""
+        return len(self._encode(prompt)) or 1
+
+    def adds_tokens_to(self, prompt: str) -> bool:
         begin = self.tokenizer.bos_token
-        adds_special = self._add_bos_token is not False and not (begin and prompt.startswith(begin))
-        return len(self.tokenizer.encode(prompt, add_special_tokens=adds_special)) or 1
+        return self._adds_tokens and not (begin and prompt.startswith(begin))
+
+    def text_of(self, ids: list[int]) -> str:
+        """A prompt that the engines encode as these tokens, apart from any that they add. Raises ApiError."""
+        if max(ids) >= len(self.tokenizer):
+            raise ApiError(f"the token ids in 'prompt' must be below {len(self.tokenizer)}", "prompt")
+        whole, rest = (self.tokenizer.decode(part, clean_up_tokenization_spaces=False) for part in (ids, ids[1:]))
+        for text in (whole, rest):  # SentencePiece decodes a space after the BOS token.
+            if self._encode(text) == ids:
+                return str(text)
+        if self.tokenizer.encode(whole, add_special_tokens=False) == ids:
+            return str(whole)
+        message = "the pool takes text, and the token ids in 'prompt' are not how this model's tokenizer encodes theirs"
+        raise ApiError(f"{message}; send text, or use the model's tokenizer", "prompt")
+
+    def _encode(self, prompt: str) -> list[int]:
+        return list(self.tokenizer.encode(prompt, add_special_tokens=self.adds_tokens_to(prompt)))
 
     def _load_tokenizer(self) -> Any:
         source = self._source

@@ -5,6 +5,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from muster.api.program import Event
 from muster.serve.formats.parsing import Parsed
 from muster.serve.settings import Json
 
@@ -13,18 +14,18 @@ from muster.serve.settings import Json
 class Choice:
     parsed: Parsed
     call_ids: list[str]
-    is_cut: bool
-    tokens: int
+    answers: list[Event]  # The lines of `muster ask` that it was made from.
+    retries: int
 
     @property
     def finish_reason(self) -> str:
-        return "length" if self.is_cut else "tool_calls" if self.parsed.calls else "stop"
+        return "length" if self.parsed.is_cut else "tool_calls" if self.parsed.calls else "stop"
 
     def message(self) -> Json:
         parsed = self.parsed
         message: Json = {"role": "assistant", "content": parsed.content or (None if parsed.calls else "")}
         if parsed.reasoning:
-            message["reasoning_content"] = parsed.reasoning
+            message["reasoning"] = message["reasoning_content"] = parsed.reasoning
         if parsed.calls:
             functions = (
                 call | {"arguments": json.dumps(call["arguments"], ensure_ascii=False)} for call in parsed.calls
@@ -69,7 +70,7 @@ class Completion:
         return {"id": f"{prefix}-{self.id}", "object": kind, "created": int(time.time()), "model": model}
 
     def _usage(self) -> Json:
-        generated = sum(choice.tokens for choice in self.choices)
+        generated = sum(answer["responses"][0]["tokens"] for choice in self.choices for answer in choice.answers)
         total = self.prompt_tokens + generated
         return {"prompt_tokens": self.prompt_tokens, "completion_tokens": generated, "total_tokens": total}
 

@@ -1,19 +1,18 @@
-"""The HTTP routes, the key, and the limits on requests."""
+"""The HTTP routes, and the limits on requests."""
 
 import asyncio
 import contextlib
-import hmac
 import json
-import os
 import time
 from collections.abc import Iterator
 
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
+from muster.serve.access import Access
 from muster.serve.errors import ApiError
 from muster.serve.json_text import parse_json
-from muster.serve.model import ServedModel
+from muster.serve.names import Names
 from muster.serve.replies import Completion
 from muster.serve.request import read_request
 from muster.serve.settings import Json
@@ -33,17 +32,19 @@ _OTHER_ROUTES = {
 
 
 class Routes:
-    def __init__(self, models: list[ServedModel], key: str) -> None:
+    def __init__(self, names: Names, access: Access, ignored_fields: list[str]) -> None:
         self.refused = 0  # Requests that cannot succeed.
         self.failed = 0  # Those that may.
-        self._models = models
-        self._authorization = f"Bearer {key}".encode()
+        self._names = names
+        self._access = access
+        self._ignored_fields = ignored_fields
         self._created = int(time.time())
         self._open_requests = self._open_bytes = 0
         self._shown_errors: set[tuple[str, str | None]] = set()
 
     def application(self) -> web.Application:
         app = web.Application(middlewares=[self._guard], client_max_size=MAX_BODY_BYTES + 1)
+        app.router.add_get("/health", self._show_health)
         app.router.add_get("/v1/models", self._list_models)
         app.router.add_get("/v1/models/{name:.+}", self._show_model)
         app.router.add_post(_CHAT_PATH, self._complete)
@@ -53,10 +54,8 @@ class Routes:
     @web.middleware
     async def _guard(self, request: web.Request, handler: Handler) -> web.StreamResponse:
         try:
-            given = request.headers.get("Authorization", "").encode(errors="replace")
-            if not hmac.compare_digest(given, self._authorization):
-                message = "the API key is missing or wrong; use the one that 'muster serve' put into VLLM_API_KEY"
-                raise ApiError(message, code="invalid_api_key", status=401)
+            is_status = request.match_info.handler in (self._show_health, self._list_models, self._show_model)
+            self._access.check(request.headers, is_status)
             return await handler(request)
         except web.HTTPRequestEntityTooLarge:
             error = _too_large()
@@ -73,17 +72,20 @@ class Routes:
         headers = {"Retry-After": str(_RETRY_SECONDS)} if error.status in (429, 503) else {}
         return web.json_response(error.body(), status=error.status, headers=headers)
 
+    async def _show_health(self, _: web.Request) -> web.Response:
+        return web.Response()
+
     async def _list_models(self, _: web.Request) -> web.Response:
-        return web.json_response({"object": "list", "data": [self._card(model) for model in self._models]})
+        return web.json_response({"object": "list", "data": [self._card(name) for name in self._names.listed]})
 
     async def _show_model(self, request: web.Request) -> web.Response:
-        return web.json_response(self._card(self._find(request.match_info["name"])))
+        return web.json_response(self._card(request.match_info["name"]))
 
     async def _complete(self, request: web.Request) -> web.StreamResponse:
         is_chat = request.path == _CHAT_PATH
         with self._admission(request.content_length):
-            asked = read_request(parse_json(await request.read()), is_chat)
-            model = self._find(asked.model)
+            asked = read_request(parse_json(await request.read()), is_chat, self._ignored_fields)
+            model = self._names.find(asked.model)
             name = asked.model or model.name
             events = web.StreamResponse(headers={"Content-Type": "text/event-stream", "Cache-Control": "no-cache"})
             try:
@@ -122,19 +124,10 @@ class Routes:
             self._open_requests -= 1
             self._open_bytes -= size
 
-    def _find(self, name: str | None) -> ServedModel:
-        """A name may lack the revision, the organization or a directory's parents, if only one model fits."""
-        found = [model for model in self._models if model.name == name]
-        found = found or [model for model in self._models if name is None or name in _short_names(model.name)]
-        if len(found) == 1:
-            return found[0]
-        names = ", ".join(model.name for model in self._models)
-        problem = "no model was named" if name is None else f"the model '{name[:200]}' is not served"
-        raise ApiError(f"{problem}; use one of: {names}", "model", "model_not_found", 404)
-
-    def _card(self, model: ServedModel) -> Json:
-        card = {"id": model.name, "object": "model", "created": self._created, "owned_by": "muster"}
-        return card | {"max_model_len": model.context_tokens}
+    def _card(self, name: str) -> Json:
+        model = self._names.find(name)
+        card = {"id": name if name in self._names.listed else model.name, "object": "model", "created": self._created}
+        return card | {"owned_by": "muster", "root": model.name, "max_model_len": model.context_tokens}
 
     def _count(self, error: ApiError) -> None:
         """A harness may score an error as a wrong answer, so the first of each kind is also printed."""
@@ -161,10 +154,6 @@ async def _keep_alive(
 
 def _event(data: Json) -> bytes:
     return f"data: {json.dumps(data)}\n\n".encode()
-
-
-def _short_names(name: str) -> set[str]:
-    return {short for whole in (name.rstrip("/"), name.partition("@")[0]) for short in (whole, os.path.basename(whole))}
 
 
 def _too_large() -> ApiError:

@@ -25,6 +25,10 @@ class Settings:
     port: int  # 0: any free one.
     control_fd: int  # A socket that ends when `muster serve` is interrupted or dies. A byte reports the start.
     has_lenders: bool
+    aliases: list[str]
+    ignored_fields: list[str]
+    replays: bool
+    ledger: str  # The file of SampleLedger.
 
 
 def read_settings(text: str) -> Settings:

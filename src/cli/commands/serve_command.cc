@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/address.h"
+#include "base/file.h"
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/flag_checks.h"
@@ -29,6 +30,9 @@ struct ServeOptions {
   SlurmRunFlags slurm;
   bool share_weights = false;
   std::string listen = "127.0.0.1";
+  std::string api_key;
+  std::vector<std::string> aliases, ignored_fields;
+  bool replays = false;
   std::string harness;  // A JSON list; see canonical_arguments().
   // The flags that each `muster ask` gets as they were typed.
   std::vector<const CLI::Option*> job_flags, server_flags;
@@ -93,7 +97,13 @@ Result<Json> endpoint_settings(const ServeOptions& options,
                                const std::vector<ServedModel>& models) {
   MUSTER_TRY(const Address listen, parse_address(options.listen));
   const std::vector<std::string> pool_flags = pool_flags_for_ask(options);
-  Json settings = {{"host", listen.host}, {"port", listen.port}, {"has_lenders", !runs_locally()}};
+  Json settings = {{"host", listen.host},
+                   {"port", listen.port},
+                   {"has_lenders", !runs_locally()},
+                   {"aliases", options.aliases},
+                   {"ignored_fields", options.ignored_fields},
+                   {"replays", options.replays},
+                   {"ledger", (state_home() / "serve" / "samples.db").string()}};
   std::vector<std::string> typed;
   for (const ServedModel& model : models) typed.push_back(model.run.model);
   const std::vector<std::string> names = sweep_run_names(options.run.name, typed, 1);
@@ -122,11 +132,14 @@ Result<int> serve_models(const CLI::App& command, ServeOptions& options) {
       MUSTER_TRY_STATUS(download_served_models(options, models));
     }
     MUSTER_TRY(Json settings, endpoint_settings(options, models));
-    MUSTER_TRY(code, run_endpoint(program, std::move(settings), harness));
+    MUSTER_TRY(code, run_endpoint(program, std::move(settings), options.api_key, harness));
     return {};
   };
-  const LocalRunTarget target{options.server, options.run, options.models.lm_eval,
-                              options.share_weights};
+  const LocalRunTarget target{.server = options.server,
+                              .run = options.run,
+                              .lm_eval = options.models.lm_eval,
+                              .share_weights = options.share_weights,
+                              .served_models = models.size()};
   MUSTER_TRY_STATUS(uses_slurm ? submit_to_slurm_pool(options.slurm, target, serve)
                                : submit_to_chosen_pool(command, target, "", serve));
   return code;
@@ -153,10 +166,44 @@ void add_served_model_flags(CLI::App& command, ServedModelFlags& flags) {
       ->group(kGroup);
   command
       .add_option("--response_template", flags.response_templates,
-                  "How a model writes calls and reasoning: auto, qwen-json, qwen-xml, gemma4, "
-                  "llama3, gpt-oss, or a JSON file in transformers' format. Give one for all "
-                  "models, or one for each (default: auto)")
+                  "How a model writes calls and reasoning: auto, the name of a format such as "
+                  "qwen-json, mistral or glm, or a JSON file in transformers' format. Give one for "
+                  "all models, or one for each (default: auto)")
       ->type_name("FORMAT")
+      ->group(kGroup);
+}
+
+void add_endpoint_flags(CLI::App& command, ServeOptions& options) {
+  constexpr const char* kGroup = "Endpoint";
+  command
+      .add_option("--listen", options.listen,
+                  "The endpoint's address, as HOST[:PORT] (default: a free port of 127.0.0.1)")
+      ->type_name("ADDRESS")
+      ->check(host_with_port())
+      ->group(kGroup);
+  command
+      .add_option(
+          "--api_key", options.api_key,
+          "The key that clients must send, or none on a loopback address. Other users can see a "
+          "flag, so put a secret into the variable (default: MUSTER_API_KEY, or a random key)")
+      ->type_name("KEY")
+      ->group(kGroup);
+  command
+      .add_option("--alias", options.aliases,
+                  "Further names that requests may use, each as NAME=MODEL, or as NAME if there is "
+                  "one model")
+      ->type_name("ALIAS")
+      ->group(kGroup);
+  command
+      .add_option("--ignore_fields", options.ignored_fields,
+                  "Fields to remove from every request, separated by commas")
+      ->delimiter(',')
+      ->type_name("FIELDS")
+      ->group(kGroup);
+  command
+      .add_flag("--replay", options.replays,
+                "Deliver the samples of earlier runs again, instead of new ones. Do not use it to "
+                "resume an evaluation")
       ->group(kGroup);
 }
 
@@ -168,12 +215,7 @@ void add_serve_command(CLI::App& app, Commands& commands, client::HubDownload do
   auto* command = app.add_subcommand(
       "serve", "Offer models through OpenAI's API, and run the harness that follows --");
   add_served_model_flags(*command, options->models);
-  command
-      ->add_option("--listen", options->listen,
-                   "The endpoint's address, as HOST[:PORT] (default: a free port of 127.0.0.1)")
-      ->type_name("ADDRESS")
-      ->check(host_with_port())
-      ->group("Endpoint");
+  add_endpoint_flags(*command, *options);
   command->add_option(kHarnessFlag, options->harness)->group("");
   options->job_flags = flags_declared_by(*command, [&] {
     add_job_flags(*command, options->run);

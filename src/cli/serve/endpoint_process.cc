@@ -66,7 +66,7 @@ void watch_signals_for_endpoint() {
   }).detach();
 }
 
-Result<int> run_endpoint(const Path& program, Json settings,
+Result<int> run_endpoint(const Path& program, Json settings, const std::string& api_key,
                          const std::vector<std::string>& harness) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
@@ -78,6 +78,7 @@ Result<int> run_endpoint(const Path& program, Json settings,
   ChildOptions options{
       .arguments = {program.string(), settings.dump(-1, ' ', true, Json::error_handler_t::replace)},
       .descriptors = {{kEndpointControlFd, theirs.fd}}};
+  if (!api_key.empty()) options.variables["MUSTER_API_KEY"] = api_key;
   options.arguments.insert(options.arguments.end(), harness.begin(), harness.end());
   MUSTER_TRY(ChildProcess child, ChildProcess::start(options));
   endpoint_control().set(ours.fd);

@@ -21,7 +21,8 @@ void watch_signals_for_endpoint();
 // fails, usually without a message, if the program ends before it has served.
 //
 // The program also stops if this process dies, and then ends the harness and its jobs.
-Result<int> run_endpoint(const Path& program, Json settings,
+// `api_key` replaces MUSTER_API_KEY unless it is empty.
+Result<int> run_endpoint(const Path& program, Json settings, const std::string& api_key,
                          const std::vector<std::string>& harness);
 
 }  // namespace muster::cli

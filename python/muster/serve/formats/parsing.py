@@ -2,8 +2,10 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
+from muster.serve.formats.arguments import ArgumentTypes
+from muster.serve.formats.response_templates import CallFormat
 from muster.serve.json_text import check_json
 from muster.serve.settings import Json
 from muster.tasks import process
@@ -12,7 +14,6 @@ from muster.tasks import process
 _PIECE_CHARACTERS = 1024
 _MAX_CPU_SECONDS = 10.0
 _REASONING_FIELDS = ("reasoning_content", "reasoning", "thinking")
-_OPEN_TAG_AT_END = re.compile(r"(?:<[^<>/\s]{1,40}>|\[\w{1,40}\])\s*\Z")
 
 
 @dataclass(frozen=True)
@@ -20,34 +21,40 @@ class Parsed:
     content: str
     reasoning: str = ""
     calls: list[Json] = field(default_factory=list)  # Each has a `name` and an object of `arguments`.
-    is_malformed: bool = False  # `content` is then the reply as the model wrote it, without its reasoning.
+    is_malformed: bool = False  # `content` then has the call as the model wrote it.
+    is_mistyped: bool = False  # An argument does not have its declared type.
+    is_cut: bool = False
+    has_only_thinking: bool = False
+    misfit: str = ""  # Why it is not the call or the JSON that the request requires.
 
 
 class ReplyParser:
-    def __init__(self, template: Json) -> None:
+    def __init__(self, form: CallFormat) -> None:
         """Raises ValueError for an invalid template."""
         from transformers.utils.chat_parsing.response_templates import load_response_template
 
-        self._with_calls = load_response_template(template)
-        others = {name: value for name, value in template["fields"].items() if name != "tool_calls"}
-        self._without_calls = load_response_template(template | {"fields": others or {"content": {}}})
-
-    def last_turn(self, conversation: str) -> str:
-        """The text after the last header of the assistant, or all of it if there is none."""
-        return str(self._with_calls.truncate_past_last_anchor(conversation))
+        self.form = form
+        self._with_calls = load_response_template(form.template)
+        others = {name: value for name, value in form.template["fields"].items() if name != "tool_calls"}
+        self._without_calls = load_response_template(form.template | {"fields": others or {"content": {}}})
+        self.reads_reasoning = any(name in others for name in _REASONING_FIELDS)
+        calls = self._with_calls.fields.get("tool_calls")
+        self.marker: re.Pattern[str] | None = re.compile(form.marker) if form.marker else calls and calls.open_re
+        has_foreign_tags = not form.marker and calls and calls.content != "json"
+        self._has_text_values = form.has_text_values or has_foreign_tags
 
     def opening(self, prompt: str) -> str:
-        """The part of the reply that the prompt has already written, such as <think>."""
-        if len(turn := self.last_turn(prompt)) < len(prompt):
-            return turn
-        tag = _OPEN_TAG_AT_END.search(prompt[-_PIECE_CHARACTERS:])
-        return tag[0] if tag else ""
+        """The part of the reply that the prompt has already written. It is empty if no header is found."""
+        turn = str(self._with_calls.truncate_past_last_anchor(prompt))
+        return turn if len(turn) < len(prompt) else ""
 
     def parse(self, opening: str, text: str, tools: list[Json], is_complete: bool = True) -> Parsed:
         """Without `tools`, calls stay text. `is_complete`: the model ended the text itself. It never raises."""
+        if not tools and self.form.marker and not self.reads_reasoning:
+            return Parsed(text)
         try:
             with process.cpu_limit(_MAX_CPU_SECONDS):
-                return self._parse(opening, text, tools, is_complete)
+                return self._typed(self._parse(opening, text, tools, is_complete), tools)
         except (Exception, process.OutOfTime):
             rest = self.parse(opening, text, [], is_complete) if tools else Parsed(text)
             return Parsed(rest.content, rest.reasoning, is_malformed=True)
@@ -57,7 +64,7 @@ class ReplyParser:
         reasoning: list[str] = []
         call_text: list[str] = []
         calls: list[Json] = []
-        for event in self._events(opening, text, tools):
+        for event in self._events(opening, text, bool(tools)):
             kind, name = event["type"], event["field"]
             if name != "tool_calls":
                 # The values would lack white space, and a later region would replace an earlier one.
@@ -68,16 +75,31 @@ class ReplyParser:
             elif kind == "region_open":
                 call_text.clear()
             else:
-                calls += map(_checked_call, event["value"] if isinstance(event["value"], list) else [event["value"]])
+                parts = self.form.reader(event["value"])
+                calls += [_checked_call(part) for part in parts if not isinstance(part, str)]
+                content += [part for part in parts if isinstance(part, str)]
                 if not is_complete and text.endswith("".join(call_text)):
                     raise ValueError("the call was cut, and may lack arguments")
-        answer = "".join(content).lstrip("\n" if reasoning else "")
-        return Parsed(answer.strip() if calls else answer, "".join(reasoning).strip(), calls)
+        answer, thought = "".join(content).lstrip("\n" if reasoning else ""), "".join(reasoning)
+        marker = self.marker if tools else None
+        if marker and not calls and marker.search(text.replace(thought, "", 1)):
+            raise ValueError("the text has the marker of a call, and no call")
+        has_further_marker = bool(marker and marker.search(answer))
+        return Parsed(answer.strip() if calls else answer, thought.strip(), calls, has_further_marker)
 
-    def _events(self, opening: str, text: str, tools: list[Json]) -> Iterator[Json]:
+    def _typed(self, parsed: Parsed, tools: list[Json]) -> Parsed:
+        schemas = {tool["function"]["name"]: tool["function"].get("parameters") for tool in tools}
+        calls, do_fit = [], True
+        for call in parsed.calls:
+            types = ArgumentTypes(schemas.get(call["name"]) or {})
+            calls.append(call | {"arguments": types.convert(call["arguments"])} if self._has_text_values else call)
+            do_fit &= types.fit(calls[-1]["arguments"])
+        return replace(parsed, calls=calls, is_mistyped=not do_fit)
+
+    def _events(self, opening: str, text: str, with_calls: bool) -> Iterator[Json]:
         from transformers.utils.chat_parsing import ResponseParser
 
-        parser = ResponseParser(self._with_calls if tools else self._without_calls, prefix=opening, tools=tools)
+        parser = ResponseParser(self._with_calls if with_calls else self._without_calls, prefix=opening)
         for start in range(0, len(text), _PIECE_CHARACTERS):
             yield from parser.feed(text[start : start + _PIECE_CHARACTERS])
         yield from parser.finalize()[1]

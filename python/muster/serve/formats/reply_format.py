@@ -1,83 +1,74 @@
-"""Finds the response template that fits a model, by rendering a known call and parsing it back."""
+"""The layout of one model's replies: its thinking, and then an answer or calls."""
 
-import contextlib
-import json
-from dataclasses import dataclass
-from pathlib import Path
+import re
+from dataclasses import dataclass, field, replace
 
-from muster.serve.errors import FatalError
-from muster.serve.formats.parsing import ReplyParser
-from muster.serve.formats.response_templates import RESPONSE_TEMPLATES, reasoning_only
+from muster.serve.formats.parsing import Parsed, ReplyParser
+from muster.serve.formats.thinking import Thinking
 from muster.serve.settings import Json
-from muster.tasks.errors import TaskError
-from muster.tasks.template import ChatTemplate
 
-_QUESTION = {"role": "user", "content": "Question7x"}
-_PROPERTIES = {"code": {"type": "string", "description": "Code"}, "seconds": {"type": "integer", "description": "Time"}}
-_TOOL = {
-    "type": "function",
-    "function": {
-        "name": "run_code",
-        "description": "Description7x",
-        "parameters": {"type": "object", "properties": _PROPERTIES, "required": ["code"]},
-    },
-}
-# Some response templates strip the indentation.
-_CALL = {"name": "run_code", "arguments": {"code": '    if x:\n        print("é\\n")\n', "seconds": 5}}
-_REPLY = {
-    "role": "assistant",
-    "content": "",
-    "tool_calls": [{"id": "A1b2C3d4E", "type": "function", "function": _CALL}],
-}
+
+@dataclass(frozen=True)
+class Start:
+    """What the prompt has already written of a reply."""
+
+    is_thinking: bool = False
+    opening: str = ""  # See ReplyParser.opening.
 
 
 @dataclass(frozen=True)
 class ReplyFormat:
-    parser: ReplyParser | None = None  # None: a reply is plain content.
-    has_calls: bool = False
+    name: str = ""  # Of the format of calls. Empty: calls cannot be read.
+    parsers: list[ReplyParser] = field(default_factory=list)  # A later one may find a call that an earlier one missed.
+    thinking: Thinking | None = None
+    expects_thinking: bool = False  # Otherwise the model merely could think.
+    # What the chat template writes between the thinking and an answer, and around the name of the first call.
+    before_answer: str = ""
+    before_name: str = ""
+    after_name: str = ""
     warning: str = ""
 
+    @property
+    def call_marker(self) -> re.Pattern[str] | None:
+        return self.parsers[-1].marker if self.parsers else None
 
-def find_reply_format(template: ChatTemplate, chosen: str, of_tokenizer: object, think_end: str) -> ReplyFormat:
-    """`chosen` is the value of --response_template. `think_end` is empty for a model that does not think."""
-    known = _known_call(template)
+    def start_of(self, prompt: str, prefilled: str = "") -> Start:
+        opening = self.parsers[0].opening(prompt) if self.parsers else ""
+        if self.thinking and self.thinking.is_left_open(prompt, prefilled):
+            return Start(True, opening or self.thinking.opening)
+        return Start(False, opening)
 
-    def fits(parser: ReplyParser) -> bool:
-        return parser.parse("", parser.last_turn(known), [_TOOL]).calls == [_CALL]
+    def answer_start(self, start: Start, text: str) -> int | None:
+        """As Thinking.answer_start."""
+        return self.thinking.answer_start(text, start.is_thinking, self.call_marker) if self.thinking else 0
 
-    if chosen != "auto":
-        parser = _chosen_parser(chosen)
-        warning = f"--response_template {chosen} does not read back a call that the chat template wrote"
-        return ReplyFormat(parser, True, "" if fits(parser) else warning)
-    own = []
-    if isinstance(of_tokenizer, dict):
-        with contextlib.suppress(ValueError, TypeError):
-            own.append(ReplyParser(of_tokenizer))
-    for parser in (*own, *map(ReplyParser, RESPONSE_TEMPLATES.values())):
-        if fits(parser):
-            return ReplyFormat(parser, True)
-    if own:
-        return ReplyFormat(own[0])
-    return ReplyFormat(ReplyParser(reasoning_only(think_end)) if "/" in think_end else None)
+    def parse(self, start: Start, text: str, tools: list[Json], is_complete: bool = True, known: int = 0) -> Parsed:
+        """As ReplyParser.parse. With `known`, the thinking ends within so many characters."""
+        at = self.answer_start(start, text[:known] if known else text)
+        thought, answer = (text, "") if at is None else (text[:at], text[at:].lstrip() if at else text)
+        results = []
+        for parser in self.parsers:
+            if parser.reads_reasoning:
+                parsed = parser.parse(start.opening, text, tools, is_complete)
+            if not parser.reads_reasoning or (self.thinking and thought and self.thinking.end in parsed.content):
+                parsed = self._parse_parts(parser, thought, answer, tools, is_complete)
+            if parsed.calls or not tools:
+                return parsed
+            results.append(parsed)
+        return max(results, key=lambda one: one.is_malformed, default=Parsed(answer, self._reasoning(thought)))
 
+    def _parse_parts(
+        self, parser: ReplyParser, thought: str, answer: str, tools: list[Json], is_complete: bool
+    ) -> Parsed:
+        parsed = replace(parser.parse("", answer, tools, is_complete), reasoning=self._reasoning(thought))
+        early = parser.marker.search(thought) if tools and parser.marker else None
+        if not (early and self.thinking) or parsed.calls or parsed.is_malformed:
+            return parsed
+        # The model began its call without ending its thinking.
+        rest = parser.parse("", thought[early.start() :].removesuffix(self.thinking.end) + answer, tools, is_complete)
+        if rest.calls:
+            return replace(rest, reasoning=self._reasoning(thought[: early.start()]))
+        return replace(parsed, is_malformed=not answer)
 
-def _known_call(template: ChatTemplate) -> str:
-    """The conversation after the question. It is empty if the template does not show the model its tools."""
-    conversation: list[Json] = [_QUESTION, _REPLY]
-    try:
-        text = template.render(conversation, None, {"tools": [_TOOL]})
-    except TaskError:
-        return ""
-    return text.rpartition(_QUESTION["content"])[2] if "Description7x" in text else ""
-
-
-def _chosen_parser(chosen: str) -> ReplyParser:
-    try:
-        return ReplyParser(RESPONSE_TEMPLATES.get(chosen) or json.loads(Path(chosen).expanduser().read_bytes()))
-    except OSError as error:
-        names = ", ".join(("auto", *RESPONSE_TEMPLATES))
-        raise FatalError(
-            f"--response_template {chosen}: {error.strerror}; give a JSON file or one of {names}"
-        ) from None
-    except (ValueError, TypeError, RecursionError) as error:
-        raise FatalError(f"--response_template {chosen}: {error}") from None
+    def _reasoning(self, thought: str) -> str:
+        return self.thinking.without_markers(thought) if self.thinking else ""

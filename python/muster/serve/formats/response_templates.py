@@ -1,126 +1,219 @@
-"""muster's own descriptions of how models write reasoning and calls, in transformers' `response_template` format.
+"""How families of models write calls, as response templates for transformers' parser.
 
 A pattern never begins with white space, because the parser would try it at each character of a long run.
+
+transformers has templates of its own for Qwen and Gemma 4 (`transformers/cli/serving/utils.py`, Apache License 2.0),
+which were the model for those here. They are private to its server, strip the indentation of Qwen's arguments, and
+read no hyphen in the name of a Gemma tool.
 """
 
 import re
+from dataclasses import dataclass
 
+from muster.serve.formats import call_readers
+from muster.serve.formats.thinking import HARMONY_ANSWER, Thinking, thinking_that_ends_at
 from muster.serve.settings import Json
 
-_NAMED_CALL = {"type": "function", "function": {"name": "{name}", "arguments": "{content}"}}
-_CHATML_ANCHOR = "<|im_start|>assistant\n"
+
+@dataclass(frozen=True)
+class CallFormat:
+    template: Json  # Without a field for reasoning, it describes only what follows the thinking.
+    marker: str = ""  # A pattern for the start of a reply's calls, even of malformed ones.
+    reader: call_readers.Reader = call_readers.listed_calls
+    has_text_values: bool = False  # Only a tool's schema tells 5 from "5".
+    thinking: Thinking | None = None  # For a model whose files name no marker.
 
 
-def _thinking(opening: str, closing: str) -> Json:
-    """It counts only at the start of a reply, so that an answer can quote the tag."""
-    tag = re.escape(opening)
-    return {"open_pattern": rf"{tag}(?<=\A\s*{tag})", "close": closing}
+def _calls(opening: str, closing: str, body: Json, skipped: str = "") -> Json:
+    """The patterns enclose one call, and `opening` may capture its name. `skipped` is markup outside the calls."""
+    calls = {"open_pattern": opening, "repeats": True, **body} | ({"close_pattern": closing} if closing else {})
+    if "(?P<name>" in opening:
+        calls["transform"] = {"name": "{name}", "arguments": "{content}"}
+    fields = {"tool_calls": calls, "content": {"close_pattern": skipped} if skipped else {}}
+    return {"start_anchor_pattern": r"\A", "fields": fields}
 
 
-def reasoning_only(marker: str) -> Json:
-    """For a model without calls, whose thinking ends at a marker such as </think>."""
-    fields = {"reasoning_content": _thinking(marker.replace("/", ""), marker), "content": {}}
-    return {"start_anchor": _CHATML_ANCHOR, "fields": fields}
+def _tags(start: str, key: str, end: str) -> Json:
+    """Text outside an argument matches without a key, which makes the call malformed instead of losing a value."""
+    pattern = rf"{start}{key}(?P<value>.*?){end}(?=\s*(?:{start}|\Z))|\S"
+    return {"content": "xml-inline", "content_args": {"tag_pattern": pattern}}
 
 
-_QWEN_JSON = {
-    "start_anchor": _CHATML_ANCHOR,
-    "fields": {
-        "reasoning_content": _thinking("<think>", "</think>"),
-        "tool_calls": {
-            "open": "<tool_call>",
-            "close_pattern": r"</tool_call>(?<=\}\s*</tool_call>)",
-            "repeats": True,
-            "content": "json",
-            "transform": {"type": "function", "function": "{content}"},
-        },
-        "content": {"close": "<|im_end|>"},
-    },
-}
+def _with_reasoning(template: Json, header: str, opening: str, closing: str) -> Json:
+    """For a family whose whole reply consists of sections."""
+    return {"start_anchor": header, "fields": template["fields"] | {"reasoning": {"open": opening, "close": closing}}}
 
-# Only one line break on each side belongs to the tags. Text outside a parameter matches without a key, which makes
-# the call malformed instead of losing an argument.
-_XML_PARAMETER = r"<parameter=(?P<key>[^>\n]+)>\n?(?P<value>.*?)\n?</parameter>(?=\s*(?:<parameter=|\Z))|\S"
-_QWEN_XML = {
-    "start_anchor": _CHATML_ANCHOR,
-    "fields": {
-        "reasoning_content": _thinking("<think>", "</think>"),
-        "tool_calls": {
-            "open_pattern": r"<tool_call>\s*<function=(?P<name>[^>\n]+)>",
-            "close_pattern": r"</function>\s*</tool_call>",
-            "repeats": True,
-            "content": "xml-inline",
-            "content_args": {"tag_pattern": _XML_PARAMETER},
-            "transform": _NAMED_CALL,
-        },
-        "content": {"close": "<|im_end|>"},
-    },
-}
 
-_GEMMA_4 = {
-    "start_anchor": ["<|turn>model\n", "<tool_response|>"],
-    "fields": {
-        "reasoning_content": {"open": "<|channel>thought\n", "close": "<channel|>"},
-        "tool_calls": {
-            "open_pattern": r"<\|tool_call>call:(?P<name>[^{\s]+)(?=\{)",
-            "close": "<tool_call|>",
-            "repeats": True,
-            "content": "json",
-            "content_args": {"unquoted_keys": True, "string_delims": [['<|"|>', '<|"|>']]},
-            "transform": _NAMED_CALL,
-        },
-        "content": {"close": ["<turn|>", "<|tool_response>"]},
-    },
-}
+_JSON = {"content": "json"}
+_TEXT = {"content": "text"}
+_THINK = thinking_that_ends_at("</think>")
+_TYPED_KEY = r'(?P<key>[^"\n]+" \w+="\w+)"'
 
-# A call is a whole reply. Other JSON is content.
-_LLAMA_3 = {
-    "start_anchor": "<|start_header_id|>assistant<|end_header_id|>\n\n",
-    "fields": {
-        "tool_calls": {
-            "open_pattern": (
-                r"\A\s*(?:<\|python_tag\|>)?"
-                r'(?=\{\s*(?:"type":\s*"function",\s*)?"name":\s*"[^"]*",\s*"parameters")'
-            ),
-            "close": ["<|eot_id|>", "<|eom_id|>"],
-            "repeats": True,
-            "content": "json",
-            "transform": {
-                "type": "function",
-                "function": {"name": "{content.name}", "arguments": "{content.parameters}"},
-            },
-        },
-        "content": {"close": ["<|eot_id|>", "<|eom_id|>"]},
-    },
-}
+_QWEN_JSON = CallFormat(
+    _calls("<tool_call>", r"</tool_call>(?<=\}\s*</tool_call>)", _JSON), "<tool_call>", thinking=_THINK
+)
+
+# Only one line break on each side of a value belongs to the tags.
+_QWEN_XML = CallFormat(
+    _calls(
+        r"(?:<(?:seed:)?tool_call>\s*)?<function=(?P<name>[^>\n]+)>",
+        r"</function>(?<=(?:</parameter>|<function=[^>\n]+>)\s*</function>)",
+        _tags("<parameter=", r"(?P<key>[^>\n]+)>\n?", r"\n?</parameter>"),
+        "</(?:seed:)?tool_call>",
+    ),
+    "<(?:seed:)?tool_call>|<function=",
+    has_text_values=True,
+    thinking=_THINK,
+)
+
+# The arguments are JSON with bare keys, and with a token in place of quotation marks.
+_GEMMA_4 = CallFormat(
+    _calls(
+        r"<\|tool_call>call:(?P<name>[^{\s]+)(?=\{)",
+        r"<tool_call\|>",
+        {"content": "json", "content_args": {"unquoted_keys": True, "string_delims": [['<|"|>'] * 2]}},
+    ),
+    r"<\|tool_call>",
+    thinking=thinking_that_ends_at("<channel|>"),
+)
+
+# A call begins the reply or follows its token. Other JSON is content.
+_LLAMA_CALL = r'(?=\{\s*(?:"type":\s*"function",\s*)?"name":\s*"[^"]*",\s*"(?:parameters|arguments)")'
+_LLAMA_3 = CallFormat(
+    _calls(rf"(?:\A|<\|python_tag\|>)\s*{_LLAMA_CALL}", "", _TEXT),
+    rf"<\|python_tag\|>|(?:\A\s*|(?<=<\|end_header_id\|>\n\n)){_LLAMA_CALL}",
+    call_readers.joined_objects,
+)
 
 # The recipient of a call stands before or after the channel.
-_HARMONY_RECIPIENT = r" to=functions\.(?P<name>[^\s<]+)"
-_HARMONY_CHANNEL = r"<\|channel\|>\w+"
-_HARMONY_BODY = r" ?(?:<\|constrain\|>)?\w*<\|message\|>"
-_HARMONY_ANSWER = rf"<\|channel\|>(?:final|commentary){_HARMONY_BODY}"
-_GPT_OSS = {
-    "start_anchor": "<|start|>assistant",
-    "fields": {
-        "reasoning_content": {"open": "<|channel|>analysis<|message|>", "close": "<|end|>"},
-        "tool_calls": {
-            "open_pattern": (
-                f"(?:{_HARMONY_RECIPIENT}{_HARMONY_CHANNEL}|{_HARMONY_CHANNEL}{_HARMONY_RECIPIENT}){_HARMONY_BODY}"
-            ),
-            "close": ["<|call|>", "<|end|>"],
-            "repeats": True,
-            "content": "json",
-            "transform": _NAMED_CALL,
-        },
-        "content": {"close_pattern": rf"<\|(?:end|return)\|>|<\|start\|>assistant|{_HARMONY_ANSWER}"},
-    },
-}
+_RECIPIENT = r" to=(?:functions\.)?(?P<name>[^\s<]+)"
+_CHANNEL = r"<\|channel\|>\w+"
+_BODY = r" ?(?:<\|constrain\|>)?\w*<\|message\|>"
+_ANALYSIS = thinking_that_ends_at(HARMONY_ANSWER)
+_GPT_OSS = CallFormat(
+    _with_reasoning(
+        _calls(
+            f"(?:{_RECIPIENT}{_CHANNEL}|{_CHANNEL}{_RECIPIENT}(?:{_CHANNEL})?){_BODY}",
+            r"<\|(?:call|end)\|>",
+            _JSON,
+            rf"<\|(?:end|return)\|>|<\|start\|>assistant|<\|channel\|>(?:final|commentary){_BODY}",
+        ),
+        "<|start|>assistant",
+        _ANALYSIS.opening,
+        "<|end|>",
+    ),
+    rf"{_CHANNEL} to=| to=[^\s<]+<\|channel\|>",
+    thinking=_ANALYSIS,
+)
+
+_MISTRAL = CallFormat(_calls(r"\[TOOL_CALLS\]", "", _TEXT), r"\[TOOL_CALLS\]", call_readers.mistral_calls)
+
+_GLM = CallFormat(
+    _calls(
+        r"<tool_call>\s*(?P<name>[^\s<{]+)",
+        r"</tool_call>(?<=(?:</arg_value>|<tool_call>\s*[^\s<]+)\s*</tool_call>)",
+        _tags("<arg_key>", r"(?P<key>[^<]+)</arg_key>\s*<arg_value>", "</arg_value>"),
+    ),
+    "<tool_call>",
+    has_text_values=True,
+)
+
+_KIMI_K2 = CallFormat(
+    _calls(
+        r"<\|tool_call_begin\|>\s*(?:functions\.)?(?P<name>[^\s<]+):\d+\s*<\|tool_call_argument_begin\|>",
+        r"<\|tool_call_end\|>",
+        _JSON,
+        r"<\|tool_calls_section_(?:begin|end)\|>",
+    ),
+    r"<\|tool_call(?:s_section)?_begin\|>",
+)
+
+_KIMI_THINK = Thinking("<|open|>think<|sep|>", "<|close|>think<|sep|>")
+_KIMI_K3 = CallFormat(
+    _with_reasoning(
+        _calls(
+            r'<\|open\|>call tool="(?P<name>[^"\n]+)"[^<]*<\|sep\|>',
+            r"<\|close\|>call<\|sep\|>",
+            _tags(r'<\|open\|>argument key="', rf"{_TYPED_KEY}<\|sep\|>", r"<\|close\|>argument<\|sep\|>"),
+            r"<\|(?:open|close)\|>(?:response|tools|message)<\|sep\|>",
+        ),
+        '<|open|>message role="assistant"<|sep|>',
+        _KIMI_THINK.opening,
+        _KIMI_THINK.end,
+    ),
+    r"<\|open\|>(?:tools|call)",
+    call_readers.typed_arguments,
+    thinking=_KIMI_THINK,
+)
+
+# V3 and R1 put the arguments into a code block, and V3.1 does not.
+_DEEPSEEK_V3 = CallFormat(
+    _calls(
+        r"<｜tool▁call▁begin｜>(?:function<｜tool▁sep｜>(?P<name>[^\s<]+)\s*```json|(?P<name>[^\s<]+)<｜tool▁sep｜>(?=\s*\{))",
+        r"(?:```\s*)?<｜tool▁call▁end｜>",
+        _JSON,
+        "<｜tool▁calls▁(?:begin|end)｜>",
+    ),
+    "<｜tool▁calls?▁begin｜>",
+)
+
+_DSML = "｜DSML｜ ?"
+_DEEPSEEK_DSML = CallFormat(
+    _calls(
+        rf'<{_DSML}invoke name="(?P<name>[^"\n]+)">',
+        f"</{_DSML}invoke>",
+        _tags(f'<{_DSML}parameter name="', f"{_TYPED_KEY}>", f"</{_DSML}parameter>"),
+        rf"</?{_DSML}\w*calls>",
+    ),
+    f"<{_DSML}",
+    call_readers.typed_arguments,
+)
+
+_MINIMAX_M1 = CallFormat(
+    _calls("<tool_calls>", r"</tool_calls>(?<=\}\s*</tool_calls>)", _TEXT),
+    "<tool_calls>",
+    call_readers.joined_objects,
+    thinking=_THINK,
+)
+
+_MINIMAX_M2 = CallFormat(
+    _calls(
+        r'<invoke name="?(?P<name>[^">\n]+)"?>',
+        r"</invoke>(?<=(?:</parameter>|<invoke name=[^>\n]+>)\s*</invoke>)",
+        _tags("<parameter name=", r'"?(?P<key>[^">\n]+)"?>', "</parameter>"),
+        "</?minimax:tool_call>",
+    ),
+    "<minimax:tool_call>",
+    has_text_values=True,
+)
+
+_MINIMAX = re.escape(call_readers.MINIMAX_TOKEN)
+_MINIMAX_M3 = CallFormat(
+    _calls(rf'{_MINIMAX}<invoke name="(?P<name>[^"\n]+)">', f"{_MINIMAX}</invoke>", _TEXT, f"{_MINIMAX}</?tool_call>"),
+    _MINIMAX,
+    call_readers.nested_tags,
+    has_text_values=True,
+)
+
+_LFM_2 = CallFormat(
+    _calls(r"<\|tool_call_start\|>", r"<\|tool_call_end\|>", _TEXT), r"<\|tool_call_start\|>", call_readers.python_calls
+)
 
 # By their names for --response_template, in the order in which they are tried.
-RESPONSE_TEMPLATES: dict[str, Json] = {
+CALL_FORMATS = {
     "qwen-json": _QWEN_JSON,
     "qwen-xml": _QWEN_XML,
     "gemma4": _GEMMA_4,
     "llama3": _LLAMA_3,
     "gpt-oss": _GPT_OSS,
+    "mistral": _MISTRAL,
+    "glm": _GLM,
+    "kimi-k2": _KIMI_K2,
+    "kimi-k3": _KIMI_K3,
+    "deepseek-v3": _DEEPSEEK_V3,
+    "deepseek-dsml": _DEEPSEEK_DSML,
+    "minimax-m1": _MINIMAX_M1,
+    "minimax-m2": _MINIMAX_M2,
+    "minimax-m3": _MINIMAX_M3,
+    "lfm2": _LFM_2,
 }

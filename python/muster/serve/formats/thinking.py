@@ -1,0 +1,57 @@
+"""Finds a model's thinking, with the markers of src/eval/thinking.cc.
+
+That file reads stored texts. The texts here still have their special tokens, so both markers are always visible.
+"""
+
+import re
+from collections.abc import Container
+from dataclasses import dataclass
+
+from muster.option_tables import THINKING_FORMATS
+
+HARMONY_ANSWER = "<|channel|>final<|message|>"
+
+
+@dataclass(frozen=True)
+class Thinking:
+    opening: str  # Empty if it is unknown.
+    end: str
+
+    @property
+    def closing(self) -> str:
+        """What ends the thinking before a call, too. The end marker of gpt-oss already opens its answer."""
+        return "<|end|><|start|>assistant" if self.end == HARMONY_ANSWER else self.end
+
+    def opens(self, text: str) -> bool:
+        return bool(self.opening) and text.lstrip().startswith(self.opening)
+
+    def is_left_open(self, prompt: str, prefilled: str = "") -> bool:
+        """`prefilled` is the part of the reply that the client wrote."""
+        is_in_reply = self.opening in prefilled and self.end not in prefilled
+        return bool(self.opening) and (is_in_reply or prompt.rstrip().endswith(self.opening))
+
+    def answer_start(self, text: str, is_open: bool, call: re.Pattern[str] | None = None) -> int | None:
+        """The position after the last marker that precedes any `call`. None: the thinking began and never ended."""
+        has_begun, first = is_open or self.opens(text), text.find(self.end)
+        if first < 0:
+            return None if has_begun else 0
+        if not has_begun and ((self.opening and self.opening in text[:first]) or (call and call.search(text[:first]))):
+            return 0  # An answer or an argument quotes the markers.
+        found = call.search(text, first) if call else None
+        return max(first, text.rfind(self.end, 0, found.start() if found else None)) + len(self.end)
+
+    def without_markers(self, thought: str) -> str:
+        return thought.lstrip().removeprefix(self.opening).removesuffix(self.end).removesuffix(self.closing).strip()
+
+
+def thinking_that_ends_at(marker: str) -> Thinking:
+    for end, (opening, end_in_text) in THINKING_FORMATS.items():
+        if marker in (end, end_in_text):
+            return Thinking(opening, end)
+    return Thinking(marker.replace("/", "") if "/" in marker else "", marker)
+
+
+def thinking_named_in(source: Container[str]) -> Thinking | None:
+    """`source` is a chat template or a set of tokens."""
+    known = (Thinking(opening, end) for end, (opening, _) in THINKING_FORMATS.items())
+    return next((one for one in known if one.end in source or one.opening in source), None)
