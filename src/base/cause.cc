@@ -56,6 +56,10 @@ std::string to_string(Cause cause) {
       return "model changed";
     case Cause::kReplyHeld:
       return "reply held";
+    case Cause::kCommandRunning:
+      return "command running";
+    case Cause::kCommandInterrupted:
+      return "command interrupted";
   }
   return "";
 }

@@ -37,6 +37,9 @@ enum class Cause : uint8_t {
   kCacheTooSmall,     // A request exceeds the KV cache of sound cards.
   kModelChanged,      // The files of a loaded model were overwritten.
   kReplyHeld,         // An open job's answer lacks votes, and no voter is trusted or the user's.
+  // Of a snapshot of a local run.
+  kCommandRunning,
+  kCommandInterrupted,
 };
 
 // The cause's name on the wire, which never changes and is never empty.

@@ -5,6 +5,7 @@
 #include "wire/job_state.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::results {
 namespace {
@@ -44,7 +45,7 @@ Json partial_json(const pb::JobRow& run) {
   for (const pb::TaskResult& task : run.partial().tasks()) {
     if (task.provisional()) provisional.push_back(task.task());
   }
-  return {{"state", wire::to_word(run.state())},
+  return {{"state", wire::state_word(run)},
           {"reason", run.reason()},
           {"incomplete", incomplete_json(run.partial())},
           {"provisional", std::move(provisional)},

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <future>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -26,6 +28,7 @@
 #include "web/website.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::apps {
 namespace {
@@ -81,6 +84,7 @@ Result<std::string> first_view_page(const std::string& text) {
     return wire::run_name(wire::JobViewer::all_seeing(), run) != text;
   };
   if (!std::ranges::all_of(runs, has_other_name)) std::erase_if(runs, has_other_name);
+  if (!std::ranges::all_of(runs, wire::is_snapshot)) std::erase_if(runs, wire::is_snapshot);
   const pb::JobRow& latest = runs.front();
   if (std::ranges::all_of(runs, [&](const pb::JobRow& run) { return run.job() == latest.job(); }))
     return "jobs/" + latest.job() + "/" + std::to_string(latest.run());
@@ -117,7 +121,8 @@ Status check_view_port(int port) {
 void announce_view(const std::string& link, int port) {
   if (const auto runs = search_kept_runs(""); runs && runs->empty()) {
     say_to_viewer(
-        "no runs are kept yet; they appear here when they end. Start one with: muster run --local "
+        "no runs are kept yet; they appear here when they start. Start one with: muster run "
+        "--local "
         "--llm_name MODEL --tasks TASK");
   }
   if (const std::string tunnel = ssh_tunnel_command(port); !tunnel.empty()) {
@@ -143,7 +148,10 @@ Status serve_view(const ViewOptions& options) {
   if (!options.no_browser && has_desktop()) browser.emplace(link);
   const auto stopped = stop.get_future();
   signal.on_stop([&stop] { stop.set_value(); });
-  stopped.wait();
+  // Any listing makes the server refresh its snapshots of unfinished runs.
+  while (stopped.wait_for(std::chrono::seconds(3)) != std::future_status::ready) {
+    if (source) std::ignore = client::PoolClient(source->access()).list("0000000000000000");
+  }
   website->say_bye();
   return {};
 }

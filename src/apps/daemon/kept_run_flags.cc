@@ -8,6 +8,7 @@
 
 #include "base/printable.h"
 #include "cli/local/kept_runs.h"
+#include "cli/local/resume_command.h"
 
 namespace muster::apps {
 namespace {
@@ -36,6 +37,8 @@ Result<std::unique_ptr<io::RunStore>> KeptRunFlags::open(const Path& folder,
         create_marker(used);
       }};
   if (!is_required) options.on_problem = warn;
+  options.shows_unfinished = is_required;
+  options.resume_command = cli::read_resume_command(folder.parent_path());
   auto store = io::RunStore::open(std::move(options));
   if (store) return store;
   if (is_required) return fail(store.error().in("the kept runs cannot be read"));

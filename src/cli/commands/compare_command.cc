@@ -25,6 +25,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/grades.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -55,7 +56,8 @@ Result<RunItems> finished_run(pb::ItemsReply reply) {
   RunItems run{.row = std::move(*reply.mutable_row()), .tasks = {}};
   if (run.row.state() != pb::JOB_STATE_DONE) {
     return fail(Code::kFailed, "run " + name_of(run) + " has no results to compare; its state is " +
-                                   std::string(wire::to_word(run.row.state())));
+                                   std::string(wire::state_word(run.row)) +
+                                   (wire::is_snapshot(run.row) ? ": " + run.row.reason() : ""));
   }
   run.tasks = {reply.tasks().begin(), reply.tasks().end()};
   if (!run.tasks.empty()) return run;

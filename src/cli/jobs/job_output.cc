@@ -15,6 +15,7 @@
 #include "results/samples_file.h"
 #include "wire/job_state.h"
 #include "wire/results/job_phase.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -100,8 +101,8 @@ std::string acceptance_text(const pb::SubmitReply& reply) {
 }
 
 Error job_failure(const pb::JobRow& row) {
-  return {Code::kFailed,
-          "job " + row.job() + " " + std::string(wire::to_word(row.state())) + ": " + row.reason()};
+  return {wire::is_running_snapshot(row) ? Code::kTryLater : Code::kFailed,
+          "job " + row.job() + " " + std::string(wire::state_word(row)) + ": " + row.reason()};
 }
 
 Json accepted_line(const pb::SubmitReply& reply) {
@@ -125,7 +126,7 @@ Json progress_line(const pb::JobRow& row) {
 }
 
 Json done_line(const pb::JobRow& row) {
-  return {{"type", "done"}, {"state", wire::to_word(row.state())}, {"reason", row.reason()}};
+  return {{"type", "done"}, {"state", wire::state_word(row)}, {"reason", row.reason()}};
 }
 
 Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,

@@ -9,6 +9,7 @@
 #include "wire/model/model_label.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -47,6 +48,20 @@ Result<NamedJobs> list_selected(client::PoolClient& pool, const std::string& tex
 int64_t last_named_ms(const pb::JobRow& row) {
   const int64_t recorded = row.submitters().empty() ? 0 : row.submitters(0).named_at_ms();
   return recorded > 0 ? recorded : row.accepted_at_ms();
+}
+
+// An unfinished local run never stands for a name that a finished run has.
+void drop_superseded_snapshots(client::PoolClient& pool, NamedJobs& rows) {
+  std::set<std::string> finished;
+  for (const pb::JobRow& row : rows) {
+    if (row.state() == pb::JOB_STATE_DONE) finished.insert(wire::own_run_name(row));
+  }
+  std::erase_if(rows, [&](const pb::JobRow& row) {
+    if (!wire::is_snapshot(row) || !finished.contains(wire::own_run_name(row))) return false;
+    pool.on_news("run " + std::to_string(row.run()) + " of " + job_with_name(row) + " is " +
+                 std::string(wire::state_word(row)) + "; using a finished run of that name");
+    return true;
+  });
 }
 
 std::string job_and_run(const pb::JobRow& row) {
@@ -90,6 +105,7 @@ Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const 
   const auto is_exact = [&](const pb::JobRow& row) { return wire::own_run_name(row) == text; };
   if (std::ranges::any_of(rows, is_exact))
     std::erase_if(rows, [&](const pb::JobRow& row) { return !is_exact(row); });
+  drop_superseded_snapshots(pool, rows);
   NamedJobs latest;
   for (auto row = rows.begin(); row != rows.end(); ++row) {
     const std::string name = wire::own_run_name(*row);

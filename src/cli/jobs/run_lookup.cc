@@ -18,6 +18,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/route.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -183,8 +184,7 @@ Result<std::vector<pb::JobRow>> find_model_runs(const pb::JobList& jobs, const s
   std::erase_if(rows, [](const auto& row) { return row.state() != pb::JOB_STATE_DONE; });
   if (rows.empty()) {
     return fail(Code::kFailed, "'" + text + "' has no finished job; the state of its latest, " +
-                                   latest.job() + ", is " +
-                                   std::string(wire::to_word(latest.state())));
+                                   latest.job() + ", is " + std::string(wire::state_word(latest)));
   }
   prefer_rows(rows, [](const auto& row) { return !wire::has_options(row.model().options()); });
   prefer_rows(rows, [](const auto& row) { return row.request().options().dtype().empty(); });

@@ -16,6 +16,7 @@
 
 #include "base/disk/file_system.h"
 #include "base/printable.h"
+#include "cli/local/resume_command.h"
 
 namespace muster::cli {
 namespace {
@@ -142,6 +143,7 @@ Result<LocalRunFolder> LocalRunFolder::open(const std::string& key, Place place,
     if (!lock && lock.error().code == Code::kUnavailable) continue;
     if (!lock) return fail(with_state_advice(lock.error().message));
     if (!fits(folder)) continue;
+    record_resume_command(folder);
     ::utimensat(AT_FDCWD, folder.c_str(), nullptr, 0);
     return LocalRunFolder(std::move(folder), std::move(*lock));
   }

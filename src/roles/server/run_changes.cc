@@ -10,6 +10,7 @@
 #include "wire/runs/audience.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::roles::server {
 namespace {
@@ -101,6 +102,10 @@ Status check_changeable(const JobRuns& runs, const wire::JobViewer& viewer,
     return fail(Code::kPermission, "job " + id +
                                        " is another user's; only a researcher who has submitted "
                                        "it, or an operator, may change or remove it");
+  }
+  if (!asked.has_name() && std::ranges::any_of(runs, wire::is_running_snapshot)) {
+    return fail(Code::kFailed,
+                "job " + id + " is still running; wait for its end, or interrupt its command");
   }
   if (asked.has_name() || wire::is_over(runs.back().state())) return {};
   return fail(Code::kFailed, "job " + id +

@@ -26,6 +26,7 @@
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/unfinished_run.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
 
@@ -408,6 +409,7 @@ Json job_json(const JobNow& job) {
             {"scores", main_scores_json(row)}};
   add_upload_scores(row, json);
   add_activity(row, json);
+  if (wire::is_snapshot(row)) json["unfinished"] = wire::state_word(row);
   if (request.is_private()) json["private"] = true;
   if (wire::route_of(request).takes_appends()) json["open"] = true;
   if (const Json settings = results::public_settings(row); !settings.empty())

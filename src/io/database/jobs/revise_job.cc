@@ -112,10 +112,7 @@ std::set<std::string> revise_job(Connection& connection, const roles::ReviseJob&
   };
   for (const uint32_t number : revision.removed) remove(revision.job, number);
   for (const pb::GradedRun& run : take_unused_judge_runs(sql)) remove(run.job(), run.run());
-  if (is_withdrawal) {
-    sql << "INSERT INTO withdrawals (id, number) VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET "
-           "number = withdrawals.number + 1";
-  }
+  if (is_withdrawal) count_withdrawal(sql);
   return files.erase(connection);
 }
 
@@ -162,6 +159,11 @@ std::vector<roles::server::CountedRun> read_removed_runs(soci::session& sql, int
         {job, static_cast<uint32_t>(run), researcher, accepted_ms, static_cast<uint64_t>(items)});
   }
   return runs;
+}
+
+void count_withdrawal(soci::session& sql) {
+  sql << "INSERT INTO withdrawals (id, number) VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET "
+         "number = withdrawals.number + 1";
 }
 
 int64_t withdrawal_count(soci::session& sql) {

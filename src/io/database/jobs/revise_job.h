@@ -30,5 +30,7 @@ std::vector<roles::server::CountedRun> read_removed_runs(soci::session& sql, int
 
 // A number that rises whenever a run is removed or hidden, or loses its researcher.
 int64_t withdrawal_count(soci::session& sql);
+// Raises that count, so that the website drops what it has cached of ended runs.
+void count_withdrawal(soci::session& sql);
 
 }  // namespace muster::io

@@ -8,9 +8,11 @@
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/revise_job.h"
+#include "io/database/schema/message_text.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
 #include "wire/pages/pages.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::io {
 namespace {
@@ -69,6 +71,25 @@ uint32_t number_of_earlier_copy(soci::session& sql, const pb::JobRow& row) {
   return static_cast<uint32_t>(run);
 }
 
+// Deletes the store's snapshot of the run, and returns its number, or 0. `row` takes over a name
+// that the snapshot was given.
+uint32_t drop_snapshot(soci::session& sql, pb::JobRow& row) {
+  std::string text;
+  sql << "SELECT row FROM main.jobs WHERE job = :job AND state = 'cancelled' AND accepted_ms = "
+      << row.accepted_at_ms(),
+      soci::use(row.job()), soci::into(text);
+  pb::JobRow old;
+  if (!sql.got_data() || !from_text(text, old) || !wire::is_snapshot(old)) return 0;
+  const auto named_at_ms = [](const pb::JobRow& run) -> int64_t {
+    return run.submitters().empty() ? 0 : run.submitters(0).named_at_ms();
+  };
+  if (named_at_ms(old) > named_at_ms(row)) *row.mutable_submitters() = old.submitters();
+  if (old.request().is_private()) row.mutable_request()->set_is_private(true);
+  for (const TableOfRuns& table : tables_of_runs(sql))
+    sql << "DELETE FROM main." << table.name << where_copied_run_is(old), soci::use(old.job());
+  return old.run();
+}
+
 uint32_t free_run_number(soci::session& sql, const pb::JobRow& row) {
   long long latest = 0;
   sql << "SELECT COALESCE(MAX(run), 0) FROM jobs WHERE job = :job", soci::use(row.job()),
@@ -96,6 +117,7 @@ Status copy_pages(soci::session& sql, const pb::JobRow& row) {
 
 void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
   for (const TableOfRuns& table : tables_of_runs(sql)) {
+    if (wire::is_snapshot(row) && table.name == "answers") continue;
     sql << "INSERT OR REPLACE INTO " << table.name << " (run, " << table.other_columns
         << ") SELECT " << number << ", " << table.other_columns << " FROM source." << table.name
         << where_copied_run_is(row),
@@ -105,6 +127,7 @@ void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
          "digest IN (SELECT digest FROM source.run_texts"
       << where_copied_run_is(row) << ")",
       soci::use(row.job());
+  if (wire::is_snapshot(row)) return;
   sql << "DELETE FROM reasons WHERE job = :job AND run < " << number, soci::use(row.job());
 }
 
@@ -118,8 +141,10 @@ Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store)
   Transaction transaction(store, Transaction::Kind::kSnapshot);
   sql << "UPDATE main.schema_version SET version = version";
   MUSTER_TRY_STATUS(migrate(store, kSchema));  // It only checks the version.
+  const uint32_t replaced = drop_snapshot(sql, row);
+  if (replaced > 0 || wire::is_snapshot(row)) count_withdrawal(sql);
   if (const uint32_t number = number_of_earlier_copy(sql, row); number > 0) return number;
-  const uint32_t number = free_run_number(sql, row);
+  const uint32_t number = replaced > 0 ? replaced : free_run_number(sql, row);
   MUSTER_TRY_STATUS(copy_pages(sql, row));
   copy_rows(sql, row, number);
   row.set_run(number);

@@ -15,6 +15,8 @@ namespace muster::io {
 // Copies the run `row` from the database `source` in one transaction, and returns its number in
 // `store`. That is its own number, unless another run of the job has taken it or a later one. A
 // second copy changes nothing. kUnsupported: a newer release has migrated the store.
+//
+// It replaces an earlier snapshot of the run. If `row` is a snapshot, its answers are not reusable.
 Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store);
 
 // Deletes what copy_run() copies, except for the pages and texts, which other runs may use.

@@ -13,6 +13,7 @@
 #include "io/database/jobs/revise_job.h"
 #include "io/database/kept/copy_run.h"
 #include "io/database/kept/store_lock.h"
+#include "io/database/kept/unfinished_runs.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
@@ -97,7 +98,7 @@ Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
   if (::stat(folder.c_str(), &status) == 0 && (status.st_mode & 077) != 0)
     ::chmod(folder.c_str(), status.st_mode & 0700);
   // SQLite does not wait for another process that is turning a new file into a WAL database.
-  MUSTER_TRY(const Descriptor lock, lock_store(options.file));
+  MUSTER_TRY(std::optional<Descriptor> lock, lock_store(options.file));
   std::unique_ptr<RunStore> runs(new RunStore(std::move(options)));
   Connection& store = *runs->store_;
   MUSTER_TRY_STATUS(store.open());
@@ -109,7 +110,38 @@ Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
     write_row(store.session(), pool);
     return {};
   }));
+  lock.reset();
+  runs->refresh_if_due();
   return runs;
+}
+
+// A store that cannot be written still serves what it has. Copying takes at most a tenth of the
+// time.
+void RunStore::refresh_if_due() {
+  const auto start = std::chrono::steady_clock::now();
+  if (!options_.shows_unfinished || start < next_refresh_) return;
+  std::ignore = try_on_database(*store_, 1, [&]() -> Status {
+    MUSTER_TRY(const Descriptor lock, lock_store(options_.file));
+    refresh_snapshots(options_.file, *store_);
+    return {};
+  });
+  next_refresh_ = start + 10 * (std::chrono::steady_clock::now() - start) + std::chrono::seconds(2);
+}
+
+// After a failure, the run is only not listed until it ends.
+void RunStore::register_if_running(const roles::Commit& commit) {
+  const auto is_running_job = [](const roles::Change& change) {
+    const auto* job = std::get_if<roles::SaveJob>(&change);
+    return job != nullptr && job->row.state() == pb::JOB_STATE_RUNNING;
+  };
+  if (registration_ || std::ranges::none_of(commit.changes, is_running_job)) return;
+  registration_.emplace(-1);
+  const auto lock = lock_store(options_.file);
+  if (!lock) return;
+  auto entry = register_command(options_.file, options_.own_file, options_.resume_command);
+  if (!entry) return;
+  registration_.emplace(std::move(*entry));
+  options_.on_kept();
 }
 
 Status RunStore::tolerate(Status status) const {
@@ -165,6 +197,7 @@ Status RunStore::move_run(Connection& own, const pb::JobRow& row) {
 }
 
 Status RunStore::take_changes(roles::Commit& commit) {
+  register_if_running(commit);
   std::vector<pb::Reason> reasons;
   std::vector<roles::ReviseJob> revisions;
   std::erase_if(commit.changes, [&](const roles::Change& change) {
@@ -209,6 +242,7 @@ Result<roles::FoundJobs> RunStore::search(roles::FindJobs find) {
 }
 
 Result<roles::FoundJobs> RunStore::complete(const roles::FindJobs& find, roles::FoundJobs own) {
+  if (find.named.empty()) refresh_if_due();  // Not while a client reads the items of a run.
   auto kept = try_on_database(*store_, 1, [&] { return search(find); });
   if (!kept) {
     if (own.rows.empty() && known_jobs_.contains(find.named)) return kept;

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -24,11 +26,13 @@ class RunStore final : public EndedRunStore {
   struct Options {
     Path file;
     Path own_file;  // The SQLite database of the server.
-    // Called after a run was stored.
+    // Called after a run was stored or registered.
     std::function<void()> on_kept = [] {};
     // Called when a run or a change could not be stored, or the store could not be read. The server
     // then continues without it. If it is empty, the server's call fails instead.
     std::function<void(const Error&)> on_problem{};
+    std::string resume_command{};   // Shown if this server's runs are interrupted.
+    bool shows_unfinished = false;  // It takes snapshots of other commands' unfinished runs.
   };
 
   // Creates the file in a directory that only the user can read, or migrates it. kDisk.
@@ -51,11 +55,15 @@ class RunStore final : public EndedRunStore {
   Status move_run(Connection& own, const pb::JobRow& row);
   Result<roles::FoundJobs> search(roles::FindJobs find);
   [[nodiscard]] bool has_moved(const std::string& job, uint32_t run) const;
+  void register_if_running(const roles::Commit& commit);
+  void refresh_if_due();
   Status tolerate(Status status) const;
 
   const Options options_;
   std::unique_ptr<Connection> store_;
   ServerTables tables_;
+  std::optional<Descriptor> registration_;
+  std::chrono::steady_clock::time_point next_refresh_;
   std::set<std::string> known_jobs_;  // Clients have been told that these are stored.
   mutable std::mutex mutex_;          // Guards moved_.
   std::map<std::string, std::map<uint32_t, uint32_t>> moved_;  // By job and the server's number.
