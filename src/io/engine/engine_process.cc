@@ -294,7 +294,7 @@ void EngineProcess::give_up(const Error& error) {
   if (is_cancelled()) return;
   Result<std::string> outcome = fail(error);
   // The model has loaded before, so the job is not at fault.
-  if (model_->reported && error.cause != Cause::kYielding) {
+  if (model_->reported && error.cause != Cause::kYielding && !model_->change) {
     outcome = fail(Code::kFailed, error.message, Cause::kGpuFault);
   }
   inbox_.post(owner_, roles::ModelLoaded{model_->key, wire::in_words(std::move(outcome)), ""});
@@ -304,9 +304,11 @@ void EngineProcess::give_up(const Error& error) {
 // rewritten after it was pinned, either would score a different model.
 Status EngineProcess::check_files() {
   if (models_.still_has(model_->folders.model, model_->pin)) return {};
-  return fail(Code::kFailed,
-              "the model's files have changed since the run began; submit the job again to use the "
-              "new files");
+  model_->change = Error{Code::kFailed,
+                         "the model's files have changed since the run began; submit the job again "
+                         "to use the new files",
+                         Cause::kModelChanged};
+  return fail(*model_->change);
 }
 
 // ---- Scoring.
@@ -318,7 +320,9 @@ void EngineProcess::serve() {
   const bool may_hold_gpus = group_ && group_->on_gpu() && !is_unloaded_;
   if (!may_hold_gpus && options_.check_available()) abilities_.refresh();
   if (!group_) return sleep(kProgressInterval);
-  deliver(group_->step(wake_.fd));
+  EngineGroup::Events events = group_->step(wake_.fd);
+  if (model_->change) return give_up(*model_->change);
+  deliver(std::move(events));
   if (group_->has_failed()) return fall_back();
   report_waiting();
   if (group_->is_loaded()) report_loaded();

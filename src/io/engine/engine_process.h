@@ -77,6 +77,7 @@ class EngineProcess final : public host::Engine {
     ModelFolders folders;
     std::optional<EnginePlan> plan;
     std::optional<roles::ModelLoaded> reported;
+    std::optional<Error> change{};  // Set once check_files() has failed.
     bool is_slow = false, has_reported_reload = false;
   };
   struct ParkedModel {

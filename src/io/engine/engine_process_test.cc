@@ -441,14 +441,14 @@ TEST_F(EngineProcessTest, WhatIsOddAboutAModelIsSaidOfThatOneAlone) {
 TEST_F(EngineProcessTest, AModelThatWasWrittenAnewIsNotScored) {
   load_first();
   source.changed = true;
-  for (const uint64_t id : {1, 2}) {
-    score(id);
-    const auto scored = wait<roles::ItemScored>();
-    ASSERT_FALSE(scored.scores);
-    EXPECT_EQ(scored.scores.error().code, Code::kFailed)
-        << "another machine may have the right one";
-  }
+  score(1);
+  const auto unloaded = wait<roles::ModelLoaded>().numeric_class;
+  ASSERT_FALSE(unloaded);
+  EXPECT_EQ(unloaded.error().code, Code::kFailed) << "another machine may have the right one";
+  EXPECT_EQ(unloaded.error().cause, Cause::kModelChanged);
+  EXPECT_FALSE(wait<roles::ItemScored>().scores);
   source.changed = false;
+  load_first();
   score(3);
   EXPECT_TRUE(wait<roles::ItemScored>().scores);
   EXPECT_EQ(starts(), 2u);
