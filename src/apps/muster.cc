@@ -81,8 +81,8 @@ int main(int argc, char** argv) {
   muster::cli::add_ls_command(app, commands);
   muster::cli::add_pool_commands(app, commands);
   muster::cli::add_change_commands(app, commands);
-  muster::cli::add_results_command(app, commands);
-  muster::cli::add_score_command(app, commands);
+  muster::cli::add_results_command(app, commands, muster::apps::download_from_hub);
+  muster::cli::add_score_command(app, commands, muster::apps::download_from_hub);
   muster::cli::add_compare_command(app, commands);
   muster::apps::add_view_command(app, commands);
   muster::cli::add_machine_commands(app, commands);

@@ -1,10 +1,12 @@
 #include "client/rescoring.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/disk/spool.h"
 #include "base/printable.h"
+#include "client/gradings.h"
 #include "client/job_pages.h"
 #include "host/scores/final_answers.h"
 #include "host/scores/group_results.h"
@@ -13,6 +15,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/notes.h"
+#include "wire/results/partial_result.h"
 
 namespace muster::client {
 namespace {
@@ -27,21 +30,77 @@ pb::ItemScore stored_score(const pb::ItemResult& item) {
   return score;
 }
 
-bool is_scored_generation(const pb::TaskResult& task) {
-  return task.output_type() == eval::to_string(eval::Output::kGenerate) && !task.metrics().empty();
+bool may_have_texts(const pb::TaskResult& task) {
+  const auto output = eval::to_output(task.output_type());
+  return output == eval::Output::kGenerate || output == eval::Output::kUnscored ||
+         (!output && task.metrics().empty());
 }
 
 bool has_scorer_metric(const pb::TaskResult& task) {
   return wire::scorer_metric(task.metrics()) != nullptr;
 }
 
-Error why_left_out(const pb::TaskResult& task) {
-  const auto note = std::ranges::find(task.notes(), pb::Note::SCORER, &pb::Note::kind);
-  return {Code::kUnsupported,
-          task.task() + ": " +
-              (note == task.notes().end() ? "a scorer needs one generated text per item"
-                                          : note->text())};
+// The names of a task, or of a group with everything in it.
+std::set<std::string> names_within(const std::string& name, const pb::JobResult& result) {
+  std::set<std::string> names{name};
+  for (const pb::GroupResult& group : result.groups()) {
+    if (names.contains(group.group()))
+      names.insert(group.children().begin(), group.children().end());
+  }
+  return names;
 }
+
+// Collects the graded tasks of one run into a grading.
+class NewGrading {
+ public:
+  NewGrading(const pb::JobRow& row, const RunGrading& asked) : scored_{.row = row} {
+    grading_.set_rubric(asked.rubric);
+    grading_.set_leads(asked.leads);
+  }
+
+  void leave_out_texts() { is_whole_ = false; }
+
+  Status add(const GradedTask& graded, pb::TaskResult result, pb::ItemScores scores) {
+    const auto& info = graded.applied.info;
+    if (!info && !failure_ && result.output_type() == eval::to_string(eval::Output::kGenerate)) {
+      failure_ =
+          graded.applied.failure
+              .value_or(Error{Code::kUnsupported, "a scorer needs one generated text per item"})
+              .in(result.task());
+    }
+    if (info && grading_.has_info() && info->version() != grading_.info().version())
+      return fail(Code::kFailed, "the scorer changed while it graded the tasks");
+    if (info) *grading_.mutable_info() = *result.mutable_grading() = *info;
+    if (!scored_.row.has_result() || (info && scores.items_size() != result.items())) {
+      leave_out_texts();
+      return {};
+    }
+    if (info) scored_.item_scores.push_back(std::move(scores));
+    const auto stored = std::ranges::find(*scored_.row.mutable_result()->mutable_tasks(),
+                                          result.task(), &pb::TaskResult::task);
+    *stored = std::move(result);
+    return {};
+  }
+
+  Result<ScoredRun> finish(PoolClient& pool) {
+    if (!grading_.has_info() && failure_) return fail(*failure_);
+    if (!grading_.has_info()) return std::move(scored_);
+    Status kept = fail(Code::kUnsupported, "it covers only some texts of job " + scored_.row.job());
+    if (is_whole_) {
+      host::add_group_grades(*scored_.row.mutable_result());
+      *grading_.mutable_scores() = wire::graded_part(scored_.row.result());
+      kept = keep_grading(pool, scored_.row, grading_, scored_.item_scores);
+    }
+    if (!kept) pool.on_news("this grading is not kept with the run: " + kept.error().message);
+    return std::move(scored_);
+  }
+
+ private:
+  ScoredRun scored_;
+  pb::Grading grading_;
+  std::optional<Error> failure_;  // Of the first task that the scorer does not suit.
+  bool is_whole_ = true;
+};
 
 }  // namespace
 
@@ -52,10 +111,11 @@ Result<host::Grading> parse_scorer(const std::string& text) {
       colon + 1 < text.size()) {
     grading.function = expanded(text.substr(0, colon)).string() + text.substr(colon);
   } else if (!text.empty() && !grading.scorer) {
-    return fail(Code::kInvalidArgument,
-                "--scorer must be number, letter, math, contains, or your own function as "
-                "FILE.py:NAME, not '" +
-                    printable(text) + "'");
+    return fail(
+        Code::kInvalidArgument,
+        "--scorer must be number, letter, math, contains, judge:MODEL, or your own function as "
+        "FILE.py:NAME, not '" +
+            printable(text) + "'");
   }
   return grading;
 }
@@ -89,35 +149,62 @@ Result<std::vector<roles::Responses>> read_settled(wire::ItemCursor answers,
   return settled;
 }
 
-Status grade_stored_task(const EndedRun& run, const eval::TaskData& task, uint32_t repeats,
-                         const host::Grading& grading, pb::TaskResult& result,
-                         pb::ItemScores& scores) {
-  if (!is_scored_generation(result)) return {};
+Result<GradedTask> grade_stored_task(const EndedRun& run, const eval::TaskData& task,
+                                     uint32_t repeats, const host::Grading& grading,
+                                     pb::TaskResult& result, pb::ItemScores& scores) {
+  GradedTask graded;
+  if (!may_have_texts(result)) return graded;
   scores.set_task(task.task);
   MUSTER_TRY(const auto settled, read_settled(run.answers(task.task), task,
                                               scores.items().empty() ? &scores : nullptr));
   const host::AnsweredPart part(task, settled);
   MUSTER_TRY(host::AnsweredTask answered, host::final_answers(part, settled, repeats));
-  return host::add_grades(std::move(answered), grading, result, scores);
+  if (!answered.has_only_texts() || std::cmp_not_equal(scores.items_size(), settled.size()))
+    return graded;
+  host::ResponseSet set = host::response_set_of(std::move(answered));
+  std::vector<std::string> notes;
+  if (part.has_failures()) {
+    const auto all = std::exchange(*scores.mutable_items(), {});
+    for (const size_t index : part.indices()) *scores.add_items() = all[static_cast<int>(index)];
+    notes.push_back(std::to_string(all.size() - scores.items_size()) + " of " +
+                    std::to_string(all.size()) +
+                    " texts are left out, because their documents lack an answer");
+  }
+  if (result.has_grading()) {
+    for (const pb::Note& note : result.notes()) {
+      if (note.kind() == pb::Note::SCORER) graded.applied.notes.push_back(note.text());
+    }
+  } else {
+    MUSTER_TRY(graded.applied, host::grade_task(task, set, grading, result, scores));
+  }
+  notes.insert(notes.end(), graded.applied.notes.begin(), graded.applied.notes.end());
+  graded.responses = scored_responses(std::move(set), result, scores);
+  graded.responses.notes.insert(graded.responses.notes.begin(), notes.begin(), notes.end());
+  return graded;
 }
 
-Result<ScoredRun> regrade_run(PoolClient& pool, const pb::JobRow& row,
-                              const host::Grading& grading) {
+Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGrading& asked) {
+  host::Grading grading = asked.grading;
+  if (grading.is_automatic()) grading.scorer = eval::answers::to_scorer(row.request().scorer());
   MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
-  ScoredRun scored{.row = row};
-  for (pb::TaskResult& result : *scored.row.mutable_result()->mutable_tasks()) {
-    if (!is_scored_generation(result)) continue;
-    MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
-    MUSTER_TRY_STATUS(grade_stored_task(run, task, row.request().repeats(), grading, result,
-                                        scored.item_scores.emplace_back()));
+  const std::set<std::string> selected = names_within(asked.only, wire::scores_of(row));
+  NewGrading collected(row, asked);
+  for (const pb::TaskResult& stored : run.tasks()) {
+    if (!may_have_texts(stored)) continue;
+    if (!asked.only.empty() && !selected.contains(stored.task())) {
+      collected.leave_out_texts();
+      continue;
+    }
+    MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, stored));
+    pb::TaskResult result = wire::with_item_metrics(stored);
+    pb::ItemScores scores;
+    MUSTER_TRY(const GradedTask graded,
+               grade_stored_task(run, task, row.request().repeats(), grading, result, scores));
+    if (asked.on_task) MUSTER_TRY_STATUS(asked.on_task(graded));
+    if (!asked.grading.is_automatic())
+      MUSTER_TRY_STATUS(collected.add(graded, std::move(result), std::move(scores)));
   }
-  const auto& tasks = scored.row.result().tasks();
-  if (std::ranges::none_of(tasks, has_scorer_metric)) {
-    const auto first = std::ranges::find_if(tasks, is_scored_generation);
-    if (first != tasks.end()) return fail(why_left_out(*first));
-  }
-  host::add_group_grades(*scored.row.mutable_result());
-  return scored;
+  return collected.finish(pool);
 }
 
 bool lacks_requested_math(const pb::JobRow& row) {

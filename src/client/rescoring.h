@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -7,17 +8,19 @@
 #include "client/ended_run.h"
 #include "client/local_tasks.h"
 #include "client/pool_client.h"
+#include "client/scored_responses.h"
 #include "eval/task_data.h"
 #include "host/scores/final_answers.h"
 #include "host/scores/response_set.h"
 #include "host/scores/scorer.h"
+#include "host/scores/task_grades.h"
 #include "wire/pb.h"
 
 // Applies a scorer on this machine to answers that a pool has stored (docs/reference/answers.md).
 namespace muster::client {
 
-// Reads the value of --scorer. Empty: the targets decide. kInvalidArgument: it is neither the name
-// of a scorer nor FILE.py:NAME.
+// Reads a value of --scorer that is no judge. Empty: the targets decide. kInvalidArgument: it is
+// neither the name of a scorer nor FILE.py:NAME.
 Result<host::Grading> parse_scorer(const std::string& text);
 
 // kUnsupported if the scorer cannot use the targets of one of these generating tasks.
@@ -29,16 +32,30 @@ Result<std::vector<roles::Responses>> read_settled(wire::ItemCursor answers,
                                                    const eval::TaskData& task,
                                                    pb::ItemScores* scores = nullptr);
 
-// Adds muster_acc and the grades to a task of a run that is done, as host::add_grades() does.
-// If `scores` has no items, it first gets the stored ones.
-Status grade_stored_task(const EndedRun& run, const eval::TaskData& task, uint32_t repeats,
-                         const host::Grading& grading, pb::TaskResult& result,
-                         pb::ItemScores& scores);
+struct GradedTask {
+  ScoredResponses responses;  // Without texts if the task does not only generate them.
+  host::TaskGrading applied;
+};
 
-// The run, which is done, with muster_acc from `grading`. The pool keeps its own scores. A task
-// that the scorer does not suit gets a note, and it is an error if that applies to all.
-Result<ScoredRun> regrade_run(PoolClient& pool, const pb::JobRow& row,
-                              const host::Grading& grading);
+// Applies host::grade_task() to a task of an ended run. A task with an overlaid grading keeps that.
+// If `scores` has no items, it first gets the stored ones. Documents with a failed item are removed
+// from it, with a note.
+Result<GradedTask> grade_stored_task(const EndedRun& run, const eval::TaskData& task,
+                                     uint32_t repeats, const host::Grading& grading,
+                                     pb::TaskResult& result, pb::ItemScores& scores);
+
+struct RunGrading {
+  host::Grading grading;  // Automatic: the overlaid grading, or else the job's scorer.
+  std::string rubric;
+  bool leads = false;                                // As in pb::Grading.
+  std::string only;                                  // A task or a group. Empty: all.
+  std::function<Status(const GradedTask&)> on_task;  // May be empty.
+};
+
+// Grades the generating tasks of an ended run. Unless the grading is automatic, it is overlaid on
+// the result and kept with the run; `pool.on_news` says why if it cannot be kept. A task that the
+// scorer does not suit gets a note, and it is an error if that applies to all.
+Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGrading& asked);
 
 // Whether the job asks for the scorer math, and its coordinator could not apply that.
 bool lacks_requested_math(const pb::JobRow& row);

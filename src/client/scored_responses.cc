@@ -1,18 +1,12 @@
 #include "client/scored_responses.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "client/ended_run.h"
-#include "client/job_pages.h"
-#include "client/rescoring.h"
-#include "client/response_file.h"
+#include "client/label_agreement.h"
 #include "eval/metric.h"
-#include "host/scores/final_answers.h"
 #include "host/scores/task_grades.h"
 #include "wire/results/grades.h"
-#include "wire/results/partial_result.h"
 
 namespace muster::client {
 namespace {
@@ -20,7 +14,8 @@ namespace {
 Status apply_grading(const host::Grading& grading, ScoredResponses& scored) {
   MUSTER_TRY(host::GradedSet graded, host::grade_responses(scored.set, grading));
   scored.metrics = host::scorer_metrics(scored.set, graded).metrics;
-  scored.scorer = graded.scorer;
+  scored.scorer = graded.info.scorer();
+  scored.notes.insert(scored.notes.end(), graded.notes.begin(), graded.notes.end());
   scored.grades = std::move(graded.grades);
   for (const eval::answers::Reading& reading : graded.readings)
     scored.scores.push_back(reading.score);
@@ -43,8 +38,9 @@ void keep_stored_grades(std::vector<pb::Grade> grades, const std::string& metric
 void note_lost_matches(const std::vector<bool>& is_exact_match, ScoredResponses& scored) {
   size_t count = 0, first = 0;
   for (size_t i = 0; !is_exact_match.empty() && i < scored.grades.size(); ++i) {
-    const bool is_lost =
-        is_exact_match[scored.set.texts[i].problem] && !wire::is_right(scored.grades[i]);
+    const bool is_lost = is_exact_match[scored.set.texts[i].problem] &&
+                         !wire::is_right(scored.grades[i]) &&
+                         scored.grades[i].miss() != pb::MISS_NOT_GRADED;
     if (is_lost && count++ == 0) first = i;
   }
   if (count == 0) return;
@@ -54,56 +50,16 @@ void note_lost_matches(const std::vector<bool>& is_exact_match, ScoredResponses&
                          scored.set.place(first));
 }
 
-// The names of a task, or of a group with everything in it.
-std::set<std::string> names_within(const std::string& name, const pb::JobResult& result) {
-  std::set<std::string> names{name};
-  for (const pb::GroupResult& group : result.groups()) {
-    if (names.contains(group.group()))
-      names.insert(group.children().begin(), group.children().end());
-  }
-  return names;
-}
-
-bool may_have_texts(const pb::TaskResult& task) {
-  const auto output = eval::to_output(task.output_type());
-  return output == eval::Output::kGenerate || output == eval::Output::kUnscored ||
-         (!output && task.metrics().empty());
-}
-
-// The result has no grades if the task cannot be scored.
-Result<ScoredResponses> score_stored_task(const EndedRun& run, const eval::TaskData& task,
-                                          const pb::TaskResult& result, uint32_t repeats,
-                                          const host::Grading& grading) {
-  pb::ItemScores stored;
-  MUSTER_TRY(const auto settled, read_settled(run.answers(task.task), task, &stored));
-  const host::AnsweredPart part(task, settled);
-  MUSTER_TRY(host::AnsweredTask answered, host::final_answers(part, settled, repeats));
-  if (!answered.has_only_texts()) return ScoredResponses();
-  ScoredResponses scored{.set = host::response_set_of(std::move(answered))};
-  if (part.has_failures()) {
-    scored.notes.push_back(std::to_string(task.items.size() - part.indices().size()) + " of " +
-                           std::to_string(task.items.size()) +
-                           " texts are left out, because their documents lack an answer");
-  }
-  if (const auto chosen = host::grading_for(task, result, scored.set, grading)) {
-    MUSTER_TRY_STATUS(apply_grading(*chosen, scored));
-    return scored;
-  }
-  std::vector<pb::Grade> grades;
-  for (const size_t index : part.indices()) {
-    const pb::ItemScore& item = stored.items(static_cast<int>(index));
-    if (!item.has_grade()) return scored;
-    grades.push_back(item.grade());
-  }
-  const pb::Metric* main = wire::main_metric(result);
-  keep_stored_grades(std::move(grades), main != nullptr ? main->name() : "right", scored);
-  return scored;
-}
-
 }  // namespace
 
-Result<ScoredResponses> score_file(const std::string& path, host::Grading grading) {
-  MUSTER_TRY(ResponseFile file, read_response_file(path));
+Result<ScoredResponses> score_file(const std::string& path, host::Grading grading,
+                                   ResponseFormat format, const std::string& label_column) {
+  format.use.keeps_all = true;
+  format.use.needs_no_targets = !grading.is_by_rules();
+  if (!label_column.empty()) format.use.named.push_back(label_column);
+  MUSTER_TRY(ResponseFile file, read_response_file(path, format));
+  const auto labels = read_labels(file, label_column);
+  if (!labels) return fail(labels.error().in(path));
   ScoredResponses scored{.set = std::move(file.set), .notes = std::move(file.notes)};
   if (grading.is_automatic()) grading.scorer = file.scorer;
   if (grading.is_automatic() && !file.metrics.empty() &&
@@ -117,30 +73,36 @@ Result<ScoredResponses> score_file(const std::string& path, host::Grading gradin
   }
   MUSTER_TRY_STATUS(apply_grading(grading, scored));
   note_lost_matches(file.is_exact_match, scored);
+  if (std::string agreement = agreement_in_words(*labels, scored.grades); !agreement.empty())
+    scored.notes.push_back(std::move(agreement));
+  scored.labels = labels->values;
   return scored;
 }
 
-Status score_run(PoolClient& pool, const pb::JobRow& row, const std::string& only,
-                 host::Grading grading, const std::function<void(const ScoredResponses&)>& take) {
-  if (grading.is_automatic()) grading.scorer = eval::answers::to_scorer(row.request().scorer());
-  MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
-  const std::set<std::string> selected = names_within(only, wire::scores_of(row));
-  bool has_any = false;
-  for (const pb::TaskResult& stored : run.tasks()) {
-    if ((!only.empty() && !selected.contains(stored.task())) || !may_have_texts(stored)) continue;
-    MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, stored));
-    const auto scored = score_stored_task(run, task, wire::with_item_metrics(stored),
-                                          row.request().repeats(), grading);
-    if (!scored && grading.function.empty()) return fail(scored.error().in(task.task));
-    if (!scored) return fail(scored.error());
-    if (!scored->grades.empty()) take(*scored);
-    if (scored->grades.empty() && !scored->set.texts.empty())
-      pool.on_news("no scorer suits " + task.task + "; pass --scorer to score it");
-    has_any |= !scored->grades.empty();
+ScoredResponses scored_responses(host::ResponseSet set, const pb::TaskResult& result,
+                                 const pb::ItemScores& items) {
+  ScoredResponses scored{.set = std::move(set)};
+  std::vector<pb::Grade> grades;
+  for (const pb::ItemScore& item : items.items()) {
+    if (!item.has_grade()) return scored;
+    grades.push_back(item.grade());
   }
-  if (has_any) return {};
-  return fail(Code::kUnsupported, "job " + row.job() + " has no generated answers to score" +
-                                      (only.empty() ? "" : " in a task or group named " + only));
+  const pb::Metric* first = wire::scorer_metric(result.metrics());
+  if (first == nullptr) {
+    const pb::Metric* main = wire::main_metric(result);
+    keep_stored_grades(std::move(grades), main != nullptr ? main->name() : "right", scored);
+    return scored;
+  }
+  scored.scorer = wire::split_metric_name(first->name()).filter;
+  scored.grades = std::move(grades);
+  const uint32_t index = first->traits().value_index();
+  for (const pb::ItemScore& item : items.items())
+    scored.scores.push_back(
+        std::cmp_less(index, item.values_size()) ? item.values(static_cast<int>(index)) : 0);
+  for (const pb::Metric& metric : result.metrics()) {
+    if (metric.traits().is_of_scorer()) scored.metrics.push_back(metric);
+  }
+  return scored;
 }
 
 }  // namespace muster::client

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
-#include "client/pool_client.h"
+#include "client/response_file.h"
 #include "host/scores/response_set.h"
 #include "wire/pb.h"
 
@@ -21,15 +21,18 @@ struct ScoredResponses {
   std::vector<double> scores;
   std::vector<pb::Metric> metrics;
   std::vector<std::string> notes;
+  std::vector<std::optional<bool>> labels;  // As in Labels.
 };
 
 // `path` is a samples file of muster or lm-eval, or a table with the columns response and target.
 // Errors name the file.
-Result<ScoredResponses> score_file(const std::string& path, host::Grading grading);
+// With labels (label_agreement.h), a note says how often the grades agree with them.
+Result<ScoredResponses> score_file(const std::string& path, host::Grading grading,
+                                   ResponseFormat format, const std::string& label_column);
 
-// Calls `take` for each task of the ended run that generates text and can be scored, or only for
-// the task or group `only`. Documents with a failed item are left out, with a note.
-Status score_run(PoolClient& pool, const pb::JobRow& row, const std::string& only,
-                 host::Grading grading, const std::function<void(const ScoredResponses&)>& take);
+// The verdicts that a task's result and its items have. `items` has one entry per text of the set.
+// The result has no grades unless every item has one.
+ScoredResponses scored_responses(host::ResponseSet set, const pb::TaskResult& result,
+                                 const pb::ItemScores& items);
 
 }  // namespace muster::client

@@ -50,7 +50,11 @@ std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::Task
   Hasher hasher;
   hasher.add_field(score.task.task());
   hasher.add_field(score.metric.name());
-  for (const pb::TaskResult* task : tasks) hash_questions(run, *task, hasher);
+  for (const pb::TaskResult* task : tasks) {
+    hash_questions(run, *task, hasher);
+    const std::string& version = task->grading().version();
+    if (score.metric.traits().is_of_scorer() && !version.empty()) hasher.add_field(version);
+  }
   return hasher.finish_sha256().hex().substr(0, kKeyDigits);
 }
 

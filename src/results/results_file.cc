@@ -11,6 +11,7 @@
 #include "wire/model/option_values.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/grades.h"
+#include "wire/results/gradings.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
@@ -124,7 +125,7 @@ Json about_muster(const pb::JobRow& row) {
   }
   Json classes = Json::array();
   for (const std::string& name : wire::scores_of(row).numeric_classes()) classes.push_back(name);
-  return {
+  Json about{
       {"version", MUSTER_VERSION},
       {"job", row.job()},
       {"run", row.run()},
@@ -145,6 +146,10 @@ Json about_muster(const pb::JobRow& row) {
       {"generation", applied_generation(row)},
       {"settings", run_settings(row.request())},
       {"uploaded", wire::route_of(row).is_upload()}};
+  for (const auto& task : row.result().tasks()) {
+    if (task.has_grading()) about["grading"][task.task()] = wire::grading_json(task.grading());
+  }
+  return about;
 }
 
 std::string source_of(const pb::ModelPart& part) {

@@ -130,7 +130,7 @@ class Answers(ChatPoolTest):
         self.assertEqual(own["muster"]["job"], first["muster"]["job"])
         self.assertEqual(own["results"]["capitals"]["muster_acc,grade.py:check"], 1)
         self.assertNotIn("muster_acc,contains", own["results"]["capitals"])
-        stored = self.lines("results", first["muster"]["job"])[-1]["results"]
+        stored = self.lines("results", first["muster"]["job"], "--grading", "default")[-1]["results"]
         self.assertEqual(stored["results"], first["results"], "the pool keeps its own scores")
 
     def test_02_without_math_verify_a_note_replaces_the_metric(self):

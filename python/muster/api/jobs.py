@@ -18,8 +18,8 @@ from muster.api.options import (
     Tasks,
     WaitOptions,
     flags,
-    function_name,
     run_arguments,
+    take_deferred_grading,
 )
 from muster.api.program import Event, call
 from muster.api.results import Result, job_id, read_partial, read_result
@@ -45,13 +45,12 @@ def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **option
         if value and name in RunOptions.__annotations__ and name not in SubmitOptions.__annotations__:
             place = "the job's wait()" if name in OutputOptions.__annotations__ else "muster.run"
             raise UsageError(f"muster.submit does not take {name}; pass it to {place}")
-    if function := function_name(options.get("scorer")):
-        options["scorer"] = None  # The job's wait() calls it.
+    grading = take_deferred_grading(options)
     output = call("run", ["--detach", *run_arguments(model, tasks, options)], quiet).check()
     connection = {name: value for name, value in options.items() if name in ConnectionOptions.__annotations__}
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))
     job.warnings = tuple(output.warnings)
-    job._function = function
+    job._grading = grading
     folder = options.get("include_path")
     job._scoring = {
         "score_locally": True,
@@ -73,7 +72,7 @@ class Job:
         self._quiet = quiet
         self._connection = flags(connection)
         self._scoring: WaitOptions = {}
-        self._function: str | None = None
+        self._grading: WaitOptions = {}
 
     def __repr__(self) -> str:
         return f"Job({self.id!r})"
@@ -95,7 +94,8 @@ class Job:
         warnings = list(self.warnings)
         if options.get("score_locally", True):
             options = self._scoring | options
-        options.setdefault("scorer", self._function)
+        if "scorer" not in options and not options.get("grading"):
+            options = self._grading | options
 
         @functools.cache
         def is_being_scored(part: str) -> bool:

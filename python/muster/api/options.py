@@ -11,7 +11,7 @@ from muster.api.errors import UsageError
 
 StrPath = str | os.PathLike[str]
 Tasks = StrPath | Sequence[StrPath] | None
-# "number", "letter", "math", "contains", "FILE.py:NAME", or a function at the top level of a file.
+# "number", "letter", "math", "contains", "judge:MODEL", "FILE.py:NAME", or a function at the top level of a file.
 Scorer = str | Callable[..., object] | None
 
 
@@ -36,6 +36,12 @@ class OutputOptions(TypedDict, total=False):
 
 class WaitOptions(OutputOptions, total=False):
     scorer: Scorer
+    rubric: str | None
+    rubric_file: StrPath | None
+    grading: str | None
+    lead: bool
+    share_weights: bool
+    share_with: Sequence[str] | None
     score_locally: bool
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
@@ -56,6 +62,8 @@ class SubmitOptions(ConnectionOptions, total=False):
     fewshot_as_multiturn: bool | None
     repeats: int | None
     scorer: Scorer
+    rubric: str | None
+    rubric_file: StrPath | None
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
     score_locally: bool
@@ -119,6 +127,28 @@ def flags(options: Mapping[str, object]) -> list[str]:
                 # With "=", a value cannot pass for a flag. A bare "--name=" would consume the next argument.
                 arguments += [f"--{name}={word}"] if word else [f"--{name}", ""]
     return arguments
+
+
+def take_deferred_grading(options: SubmitOptions) -> WaitOptions:
+    """Moves a function or a judge out of `options`, because it can run only when the job has finished."""
+    scorer = options.get("scorer")
+    deferred: WaitOptions
+    if isinstance(scorer, str) and scorer.startswith("judge:"):
+        folder, file = os.path.expanduser(scorer.removeprefix("judge:")), options.pop("rubric_file", None)
+        deferred = {
+            "scorer": f"judge:{os.path.abspath(folder)}" if os.path.exists(folder) else scorer,
+            "rubric": options.pop("rubric", None),
+            "rubric_file": os.path.abspath(os.path.expanduser(file)) if file else None,
+            "share_weights": options.get("share_weights", False),
+            "share_with": options.get("share_with"),
+        }
+    elif function := function_name(scorer):
+        deferred = {"scorer": function}
+    else:
+        return {}
+    options["scorer"] = None
+    deferred["lead"] = True
+    return deferred
 
 
 def function_name(scorer: Scorer) -> str | None:

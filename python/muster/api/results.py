@@ -168,6 +168,7 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
         return sum(raw["muster"].get(key, {}).get(leaf, 0) for leaf in leaves)
 
     misses = [counts for leaf in leaves if (counts := raw["muster"].get("misses", {}).get(leaf))]
+    causes = dict.fromkeys(cause for counts in misses for cause in counts)
     return TaskResult(
         name=name,
         metrics=metrics,
@@ -182,5 +183,5 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
         reported=total("reported") > 0,
         incomplete=next((_read_incomplete(one) for one in partial["incomplete"] if one["task"] == name), None),
         provisional=not set(leaves).isdisjoint(partial["provisional"]),
-        misses={cause: sum(counts[cause] for counts in misses) for cause in (misses[0] if misses else ())},
+        misses={cause: sum(counts.get(cause, 0) for counts in misses) for cause in causes},
     )

@@ -17,7 +17,6 @@ void add_pool_commands(CLI::App& app, Commands& commands);    // status, jobs, c
 void add_change_commands(CLI::App& app, Commands& commands);  // rename, private, rm
 void add_ls_command(CLI::App& app, Commands& commands);
 void add_compare_command(CLI::App& app, Commands& commands);
-void add_score_command(CLI::App& app, Commands& commands);
 void add_machine_commands(CLI::App& app, Commands& commands);
 void add_token_commands(CLI::App& app, Commands& commands);
 void add_login_commands(CLI::App& app, Commands& commands);

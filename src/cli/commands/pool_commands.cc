@@ -16,6 +16,7 @@
 #include "cli/output/machine_json.h"
 #include "cli/output/table.h"
 #include "cli/output/times.h"
+#include "client/gradings.h"
 #include "client/pool_client.h"
 #include "results/results_file.h"
 #include "wire/bounds.h"
@@ -38,7 +39,7 @@ constexpr size_t kMostLine = 1000;  // Bytes of an explanation.
 struct QuestionOptions {
   ServerAddress server;
   bool json = false;
-  std::string job, machine;
+  std::string job, machine, grading;
   std::vector<std::string> jobs;
 };
 
@@ -63,6 +64,7 @@ std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
   std::vector<MainScore> scores;
   for (const pb::TaskResult& task : wire::outermost_scores(row.result())) {
     const pb::Metric *main = wire::main_metric(task), *other = wire::scorer_metric(task.metrics());
+    if (main == nullptr) main = other;
     if (main == nullptr) continue;
     scores.push_back({task.task(), *main});
     if (other != nullptr && other != main) scores.back().by_scorer = *other;
@@ -177,16 +179,37 @@ Status show_status(const QuestionOptions& options) {
   return {};
 }
 
+Json gradings_json(const pb::JobRow& row, const wire::Gradings& gradings) {
+  Json list = Json::array();
+  for (const pb::Grading& grading : gradings) {
+    pb::JobRow graded = row;
+    wire::apply_grading(grading, graded);
+    Json& entry = list.emplace_back(wire::grading_json(grading.info()));
+    entry["id"] = grading.info().id();
+    entry["leads"] = grading.leads();
+    entry["rubric"] = grading.rubric();
+    entry["scores"] = scores_json(graded);
+  }
+  return list;
+}
+
 Status show_jobs(const QuestionOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  MUSTER_TRY(const auto list, pool.list());
-  if (options.json) {
-    for (const auto& row : list.rows())
-      std::printf("%s\n", job_json(row).dump(-1, ' ', true).c_str());
-  } else {
-    std::printf("%s", jobs_table(list.rows()).c_str());
+  MUSTER_TRY(auto list, pool.list());
+  const std::vector<pb::JobRow> stored(list.rows().begin(), list.rows().end());
+  MUSTER_TRY(const auto gradings, client::list_gradings(pool, stored));
+  for (size_t i = 0; i < stored.size(); ++i) {
+    pb::JobRow& row = *list.mutable_rows(static_cast<int>(i));
+    if (const pb::Grading* chosen =
+            wire::choose_grading(gradings[i], options.grading).value_or(nullptr))
+      wire::apply_grading(*chosen, row);
+    if (!options.json) continue;
+    Json json = job_json(row);
+    if (!gradings[i].empty()) json["gradings"] = gradings_json(stored[i], gradings[i]);
+    std::printf("%s\n", json.dump(-1, ' ', true).c_str());
   }
+  if (!options.json) std::printf("%s", jobs_table(list.rows()).c_str());
   note_left_out(list.left_out());
   return {};
 }
@@ -312,8 +335,13 @@ CLI::App* add_question(CLI::App& app, Commands& commands, const char* name, cons
 void add_pool_commands(CLI::App& app, Commands& commands) {
   add_question(app, commands, "status", "Show the pool's machines and running jobs", show_status,
                std::make_shared<QuestionOptions>());
+  auto listing = std::make_shared<QuestionOptions>();
   add_question(app, commands, "jobs", "List the jobs with their names, states and main scores",
-               show_jobs, std::make_shared<QuestionOptions>());
+               show_jobs, listing)
+      ->add_option(
+          "--grading", listing->grading,
+          "Show this kept grading for the runs that have it (default: that of the run command)")
+      ->type_name("NAME");
   auto options = std::make_shared<QuestionOptions>();
   auto* cancel = add_question(app, commands, "cancel", "Cancel one or more jobs", cancel_jobs,
                               options, " 3fa9c2d1");

@@ -27,7 +27,7 @@ struct ResultsOptions {
   std::vector<std::string> jobs;
   JobOutput output;
   client::LocalLmEval scorer;
-  std::string answer_scorer;
+  ScorerFlags answer_scorer;
   bool wait = false, score_locally = false;
 };
 
@@ -67,16 +67,15 @@ Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
   return sweep.conclude();
 }
 
-Status show_results(ResultsOptions options) {
+Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   options.scorer.proxy = options.server.proxy;
   // Only on request, because the job's owner has chosen the tasks whose code this runs.
   if (options.score_locally) options.output.scorer = options.scorer;
-  MUSTER_TRY(options.output.grading, client::parse_scorer(options.answer_scorer));
-  MUSTER_TRY_STATUS(host::check_can_grade(options.output.grading));
-  watch_for_interrupt();
+  options.output.answer_scorer = scorer;
+  options.output.kept_grading = options.answer_scorer.kept;
+  MUSTER_TRY_STATUS(host::check_can_grade(scorer.grading));
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  options.output.is_local = source.is_local();
   MUSTER_TRY(const auto jobs, resolve_jobs(pool, options.jobs));
   std::vector<pb::JobRow> rows;
   for (const std::string& job : jobs) {
@@ -94,7 +93,7 @@ Status show_results(ResultsOptions options) {
 
 }  // namespace
 
-void add_results_command(CLI::App& app, Commands& commands) {
+void add_results_command(CLI::App& app, Commands& commands, client::HubDownload download) {
   auto options = std::make_shared<ResultsOptions>();
   auto* command =
       app.add_subcommand("results", "Print the table of a job, or the summary of several jobs");
@@ -115,7 +114,12 @@ void add_results_command(CLI::App& app, Commands& commands) {
       ->needs(output_path);
   command->add_flag("--json", options->output.json,
                     "Print JSON lines, as 'muster run --json' does, instead of the table");
-  add_scorer_flag(*command, options->answer_scorer);
+  add_regrading_flags(*command, options->answer_scorer, std::move(download));
+  command
+      ->add_flag("--lead", options->output.grading_leads,
+                 "Show this scorer's grading first from now on, as if 'muster run' had named it")
+      ->needs("--scorer")
+      ->group("Grading");
   add_group_by_flag(*command, options->output.group_by);
   add_verdict_flag(*command, options->output.lead);
   auto* score = command->add_flag(
@@ -130,7 +134,13 @@ void add_results_command(CLI::App& app, Commands& commands) {
       ->needs(score);
   add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster results 3fa9c2d1 8ca2d714 --wait --output_path out");
-  commands["results"] = [options] { return show_results(*options); };
+  commands["results"] = [options] {
+    watch_for_interrupt();
+    options->output.is_local = RunSource::is_local(options->server);
+    return with_chosen_scorer(
+        options->answer_scorer, options->server, options->output.is_local,
+        [&](const ChosenScorer& scorer) { return show_results(*options, scorer); });
+  };
 }
 
 }  // namespace muster::cli

@@ -31,7 +31,8 @@ JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
           .lead = options.lead,
           .is_local = runs_locally(),
           .scorer = plan.chat.local,
-          .grading = plan.grading.scorer ? host::Grading() : plan.grading};
+          .answer_scorer = plan.scorer.grading.scorer ? ChosenScorer() : plan.scorer,
+          .grading_leads = true};
 }
 
 Status run_job(const RunCommandOptions& options) {
@@ -40,11 +41,10 @@ Status run_job(const RunCommandOptions& options) {
                 "--detach writes no files; remove --output_path, and pass it to 'muster results "
                 "JOB' later");
   }
-  MUSTER_TRY(const host::Grading grading, client::parse_scorer(options.scorer));
-  if (options.detach && !grading.function.empty()) {
+  if (options.detach && options.scorer.name.find(':') != std::string::npos) {
     return fail(Code::kInvalidArgument,
-                "--detach runs no function; remove --scorer, and pass it to 'muster results JOB' "
-                "later");
+                "--detach runs no function or judge; remove --scorer, and pass it to 'muster "
+                "results JOB --lead' later");
   }
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
@@ -82,7 +82,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
           "--json", options->json,
           "Print JSON lines of the types accepted, progress, done and summary instead of the table")
       ->group("Output");
-  add_scorer_flag(*command, options->scorer)->group("Model and tasks");
+  add_scorer_flags(*command, options->scorer, "Model and tasks");
   add_group_by_flag(*command, options->group_by)->group("Output");
   add_verdict_flag(*command, options->lead)->group("Output");
   add_benchmark_flags(*command, options->benchmark);

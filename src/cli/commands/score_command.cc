@@ -5,17 +5,23 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/file.h"
 #include "base/printable.h"
 #include "cli/commands/command.h"
+#include "cli/commands/results_command.h"
+#include "cli/flags/benchmark_flags.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/chosen_scorer.h"
+#include "cli/jobs/interrupt.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "cli/output/score_output.h"
+#include "client/gradings.h"
 #include "client/rescoring.h"
 #include "client/scored_responses.h"
 #include "wire/job_state.h"
@@ -25,12 +31,14 @@
 namespace muster::cli {
 namespace {
 
-constexpr const char* kAllMisses = "misses";
+constexpr const char *kAllMisses = "misses", *kDisagreements = "disagreements";
 
 struct ScoreOptions {
   ServerAddress server;
   std::vector<std::string> sources;
-  std::string scorer, task, show;
+  ScorerFlags scorer;
+  client::ResponseFormat format;
+  std::string task, show, label_column;
   bool json = false;
 };
 
@@ -38,10 +46,17 @@ std::vector<std::string> names_to_show() {
   std::vector<std::string> names{kAllMisses};
   for (const pb::Miss miss : wire::kMisses) names.emplace_back(wire::miss_name(miss));
   names.emplace_back(wire::miss_name(pb::MISS_NONE));
+  names.emplace_back(wire::miss_name(pb::MISS_NOT_GRADED));
+  names.emplace_back(kDisagreements);
   return names;
 }
 
-bool is_shown(const ScoreOptions& options, const pb::Grade& grade) {
+bool is_shown(const ScoreOptions& options, const client::ScoredResponses& scored, size_t text) {
+  const pb::Grade& grade = scored.grades[text];
+  if (options.show == kDisagreements) {
+    return !scored.labels.empty() && scored.labels[text] &&
+           (*scored.labels[text] != wire::is_right(grade) || grade.miss() == pb::MISS_NOT_GRADED);
+  }
   if (options.show.empty()) return options.json;
   return options.show == kAllMisses ? !wire::is_right(grade)
                                     : options.show == wire::miss_name(grade.miss());
@@ -49,7 +64,7 @@ bool is_shown(const ScoreOptions& options, const pb::Grade& grade) {
 
 void print_texts(const ScoreOptions& options, const client::ScoredResponses& scored) {
   for (size_t i = 0; i < scored.grades.size(); ++i) {
-    if (!is_shown(options, scored.grades[i])) continue;
+    if (!is_shown(options, scored, i)) continue;
     const std::string text = options.json ? scored_text_json(scored, i).dump(
                                                 -1, ' ', true, Json::error_handler_t::replace)
                                           : scored_text_paragraph(scored, i);
@@ -75,16 +90,47 @@ bool names_job(const std::string& source) {
 using TakeScores = std::function<void(const client::ScoredResponses&)>;
 
 Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, const RunName& name,
-                       const host::Grading& grading, const TakeScores& take) {
-  MUSTER_TRY(const pb::ItemsReply found, pool.items(name.job, name.run));
-  const pb::JobRow& row = found.row();
-  if (wire::is_over(row.state())) return client::score_run(pool, row, options.task, grading, take);
-  return fail(Code::kTryLater, "job " + row.job() + " is still running; 'muster results " +
-                                   row.job() + " --wait' waits for it");
+                       const ChosenScorer& scorer, const TakeScores& take) {
+  MUSTER_TRY(pb::ItemsReply found, pool.items(name.job, name.run));
+  pb::JobRow& row = *found.mutable_row();
+  if (!wire::is_over(row.state())) {
+    return fail(Code::kTryLater, "job " + row.job() + " is still running; 'muster results " +
+                                     row.job() + " --wait' waits for it");
+  }
+  if (scorer.is_automatic())
+    MUSTER_TRY_STATUS(client::show_grading(pool, row, options.scorer.kept));
+  bool has_any = false;
+  client::RunGrading asked{
+      .grading = scorer.on(pool, &row), .rubric = scorer.rubric, .only = options.task};
+  asked.on_task = [&](const client::GradedTask& task) -> Status {
+    const client::ScoredResponses& scored = task.responses;
+    if (task.applied.failure) return fail(task.applied.failure->in(scored.set.name));
+    if (!scored.grades.empty()) take(scored);
+    if (scored.grades.empty() && !scored.set.texts.empty())
+      pool.on_news("no scorer suits " + scored.set.name + "; pass --scorer to score it");
+    has_any |= !scored.grades.empty();
+    return {};
+  };
+  MUSTER_TRY_STATUS(client::grade_run(pool, row, asked));
+  if (has_any) return {};
+  return fail(Code::kUnsupported,
+              "job " + row.job() + " has no generated answers to score" +
+                  (options.task.empty() ? "" : " in a task or group named " + options.task));
 }
 
-Status score_jobs(const ScoreOptions& options, const std::string& text,
-                  const host::Grading& grading, const TakeScores& take) {
+Status score_file_texts(const ScoreOptions& options, const std::string& path,
+                        const ChosenScorer& scorer, const TakeScores& take) {
+  const auto score = [&](const host::Grading& grading) {
+    return client::score_file(path, grading, options.format, options.label_column).map(take);
+  };
+  if (!scorer.judge) return score(scorer.grading);
+  MUSTER_TRY(const auto access, options.server.access_of_person());
+  client::PoolClient pool(access);
+  return score(scorer.on(pool, nullptr));
+}
+
+Status score_jobs(const ScoreOptions& options, const std::string& text, const ChosenScorer& scorer,
+                  const TakeScores& take) {
   const auto runs = RunSource::open(options.server);
   const std::string no_file = "there is no file '" + text + "', and ";
   const bool is_id = wire::looks_like_job_id(text);
@@ -93,36 +139,59 @@ Status score_jobs(const ScoreOptions& options, const std::string& text,
   client::PoolClient pool(runs->access());
   if (is_id) {
     MUSTER_TRY(const RunName name, parse_run_name(text));
-    return score_job_texts(pool, options, name, grading, take);
+    return score_job_texts(pool, options, name, scorer, take);
   }
   const auto rows = find_named_jobs(pool, text);
   if (!rows) return fail(Code::kNotFound, no_file + rows.error().message);
   if (rows->empty()) return fail(Code::kNotFound, no_file + "you have no run of that name");
   for (const pb::JobRow& row : *rows)
-    MUSTER_TRY_STATUS(score_job_texts(pool, options, {row.job(), row.run()}, grading, take));
+    MUSTER_TRY_STATUS(score_job_texts(pool, options, {row.job(), row.run()}, scorer, take));
   return {};
 }
 
-Status score_sources(const ScoreOptions& options) {
-  MUSTER_TRY(const host::Grading grading, client::parse_scorer(options.scorer));
+Status score_sources(const ScoreOptions& options, const ChosenScorer& scorer) {
   ScoreSummary summary;
   const auto take = [&](const client::ScoredResponses& scored) {
     print_texts(options, scored);
     summary.add(scored);
   };
-  if (!options.task.empty() && !std::ranges::all_of(options.sources, names_job))
-    return fail(Code::kInvalidArgument, "--task applies only to a job; remove it");
   for (const std::string& source : options.sources) {
-    MUSTER_TRY_STATUS(names_job(source) ? score_jobs(options, source, grading, take)
-                                        : client::score_file(source, grading).map(take));
+    MUSTER_TRY_STATUS(names_job(source) ? score_jobs(options, source, scorer, take)
+                                        : score_file_texts(options, source, scorer, take));
   }
   if (!options.json) std::printf("%s", summary.text().c_str());
   return {};
 }
 
+Status check_and_score(ScoreOptions options) {
+  const bool has_file = !std::ranges::all_of(options.sources, names_job);
+  const bool has_job = std::ranges::any_of(options.sources, names_job);
+  if (has_file && !options.task.empty())
+    return fail(Code::kInvalidArgument, "--task applies only to a job; remove it");
+  if (has_file && !options.scorer.kept.empty())
+    return fail(Code::kInvalidArgument, "--grading applies only to a job; remove it");
+  if (has_job && (!options.label_column.empty() || options.show == kDisagreements))
+    return fail(Code::kInvalidArgument,
+                "only a file has labels; remove --label_column or --show disagreements");
+  // A login or a variable is not enough to send a file's texts to lenders.
+  const ServerAddress& server = options.server;
+  const bool has_pool_flag = !server.ip.empty() || server.port > 0 || !server.token_file.empty();
+  const bool is_local = has_file ? !has_pool_flag : RunSource::is_local(server);
+  if (!options.scorer.judge().empty()) {
+    if (has_job && is_local != RunSource::is_local(server))
+      return fail(
+          Code::kInvalidArgument,
+          "a file is judged on this machine, and a pool's run on the pool; score them separately");
+    watch_for_interrupt();
+  }
+  return with_chosen_scorer(
+      options.scorer, options.server, is_local,
+      [&](const ChosenScorer& scorer) { return score_sources(options, scorer); });
+}
+
 }  // namespace
 
-void add_score_command(CLI::App& app, Commands& commands) {
+void add_score_command(CLI::App& app, Commands& commands, client::HubDownload download) {
   auto options = std::make_shared<ScoreOptions>();
   auto* command = app.add_subcommand(
       "score", "Score the generated answers of a job or a file, and list misses");
@@ -132,7 +201,12 @@ void add_score_command(CLI::App& app, Commands& commands) {
                    "tables with the "
                    "columns response and target, and optionally question and choices")
       ->required();
-  add_scorer_flag(*command, options->scorer);
+  add_regrading_flags(*command, options->scorer, std::move(download));
+  command
+      ->add_option("--label_column", options->label_column,
+                   "Print how often the scorer agrees with this column of true and false (default: "
+                   "correct or label)")
+      ->type_name("COLUMN");
   command->add_option("--task", options->task, "Score only this task or group of a job");
   const std::vector<std::string> names = names_to_show();
   command
@@ -144,9 +218,10 @@ void add_score_command(CLI::App& app, Commands& commands) {
       "--json", options->json,
       "Print a JSON line for each text instead of the summary, with the keys correct, "
       "answer and reason");
+  add_response_flags(*command, options->format);
   add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster score answers.csv --scorer number --show no_answer");
-  commands["score"] = [options] { return score_sources(*options); };
+  commands["score"] = [options] { return check_and_score(*options); };
 }
 
 }  // namespace muster::cli

@@ -7,11 +7,12 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
+#include "cli/jobs/chosen_scorer.h"
 #include "cli/output/progress.h"
 #include "client/local_tasks.h"
 #include "client/pool_client.h"
-#include "client/rescoring.h"
 #include "results/results_file.h"
+#include "wire/results/gradings.h"
 #include "wire/results/leading_metric.h"
 
 namespace muster::cli {
@@ -27,7 +28,11 @@ struct JobOutput {
   bool detaches_silently = false;  // The calling program tells its user.
   bool is_local = false;           // Other commands find the jobs with --local.
   std::optional<client::LocalLmEval> scorer;  // For the jobs whose tasks this command has built.
-  host::Grading grading;  // Unless it is automatic, this machine applies it to each finished job.
+  // Unless it is automatic, this machine applies it to each finished job.
+  ChosenScorer answer_scorer;
+  bool grading_leads = false;
+  std::string kept_grading =
+      wire::kDefaultGrading;  // Otherwise this one is shown. Empty: the leading one.
 };
 
 // Writes the files that `output` asks for, and returns the path of the results file. A run that is

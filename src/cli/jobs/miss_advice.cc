@@ -5,7 +5,9 @@
 #include "base/printable.h"
 #include "cli/local/local_run.h"
 #include "cli/output/marked_text.h"
+#include "cli/output/shell_word.h"
 #include "client/ended_run.h"
+#include "client/gradings.h"
 #include "eval/tasks/evaluate.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/document_count.h"
@@ -26,7 +28,8 @@ std::string first_disagreement(wire::ItemCursor answers, const pb::TaskResult& t
     if (!found) return "";
     const pb::ItemResult& item = **found;
     const bool is_right = wire::is_right(item.grade());
-    if (!item.has_grade() || item.responses().empty() || item.responses(0).text().empty() ||
+    if (!item.has_grade() || item.grade().miss() == pb::MISS_NOT_GRADED ||
+        item.responses().empty() || item.responses(0).text().empty() ||
         is_right == wire::is_right(item, wire::Lead::kLmEval))
       continue;
     const eval::Response response = wire::to_responses(item.responses()).front();
@@ -36,6 +39,27 @@ std::string first_disagreement(wire::ItemCursor answers, const pb::TaskResult& t
            marked_excerpt(text, item.grade(), kQuotedBytes);
   }
   return "";
+}
+
+std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output,
+                               const std::string& flag) {
+  if (std::ranges::any_of(run.result().tasks(), wire::is_ungraded) && !output.log_samples) {
+    const std::string start = "questions without targets get no score; to export their answers";
+    if (!runs_are_kept()) return start + ", add -o DIR --log_samples";
+    return start + ": muster results " + printable(run.job()) +
+           (output.is_local ? " --local" : "") + flag + " -o answers --log_samples";
+  }
+  pb::TaskResult all;
+  for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
+  const pb::Miss most = *std::ranges::max_element(
+      wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
+  if (wire::count_of(most, all) == 0) return "";
+  const bool is_kept = runs_are_kept();
+  const std::string job = printable(run.job()) + (output.is_local ? " --local" : "") + flag;
+  return std::string("to read the misses") +
+         (is_kept || output.log_samples ? "" : ", add -o DIR --log_samples, and then run") +
+         ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show " +
+         std::string(wire::miss_name(most));
 }
 
 }  // namespace
@@ -58,24 +82,37 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
   return "";
 }
 
-std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output) {
-  if (std::ranges::any_of(run.result().tasks(), wire::is_ungraded) && !output.log_samples) {
-    const std::string start = "questions without targets get no score; to export their answers";
-    if (!runs_are_kept()) return start + ", add -o DIR --log_samples";
-    return start + ": muster results " + printable(run.job()) +
-           (output.is_local ? " --local" : "") + " -o answers --log_samples";
+std::vector<std::string> grading_advice(client::PoolClient& pool, const pb::JobRow& run,
+                                        const JobOutput& output) {
+  const auto& tasks = run.result().tasks();
+  if (std::ranges::all_of(tasks, [](const pb::TaskResult& task) {
+        return task.misses().empty() && !task.metrics().empty();
+      }))
+    return {};
+  const auto lists = client::list_gradings(pool, {&run, 1});
+  const auto graded = std::ranges::find_if(tasks, &pb::TaskResult::has_grading);
+  const bool is_default = graded == tasks.end();
+  // The flag with which `muster score` has the verdicts of this table.
+  std::string flag = is_default ? "" : " --scorer SCORER", others;
+  bool is_found = is_default;
+  for (const pb::Grading& kept : lists&& runs_are_kept() ? lists->front() : wire::Gradings()) {
+    const pb::GradingInfo &info = kept.info(), &shown = is_default
+                                                            ? pb::GradingInfo::default_instance()
+                                                            : graded->grading();
+    const bool is_named_alike = info.scorer() == shown.scorer();
+    if (!is_found && is_named_alike && (shown.id().empty() || shown.id() == info.id())) {
+      is_found = true;
+      flag = kept.leads() ? "" : " --grading " + shell_word(info.scorer());
+      continue;
+    }
+    if (is_default && kept.leads()) flag = std::string(" --grading ") + wire::kDefaultGrading;
+    others += (others.empty() ? "" : ", ") + (is_named_alike ? info.id() : info.scorer());
   }
-  pb::TaskResult all;
-  for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
-  const pb::Miss most = *std::ranges::max_element(
-      wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
-  if (wire::count_of(most, all) == 0) return "";
-  const bool is_kept = runs_are_kept();
-  const std::string job = printable(run.job()) + (output.is_local ? " --local" : "");
-  return std::string("to read the misses") +
-         (is_kept || output.log_samples ? "" : ", add -o DIR --log_samples, and then run") +
-         ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show " +
-         std::string(wire::miss_name(most));
+  std::vector<std::string> lines{how_to_list_misses(run, output, flag)};
+  if (lines.front().empty()) lines.clear();
+  if (!others.empty())
+    lines.push_back("other gradings, for 'muster results --grading': " + printable(others));
+  return lines;
 }
 
 }  // namespace muster::cli

@@ -16,8 +16,9 @@ namespace muster::cli {
 std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
                                 const std::vector<pb::ItemScores>& scores);
 
-// The command that lists the run's misses. Empty if it has none. If the run is not kept, only a
-// samples file has the texts.
-std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output);
+// Lines with the command that lists the run's misses, and with its other gradings, if it has any.
+// If the run is not kept, only a samples file has the texts.
+std::vector<std::string> grading_advice(client::PoolClient& pool, const pb::JobRow& run,
+                                        const JobOutput& output);
 
 }  // namespace muster::cli

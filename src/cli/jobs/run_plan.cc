@@ -141,7 +141,11 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   const eval::TaskOptions options = task_options_of(plan.run);
   MUSTER_TRY(plan.files, load_benchmarks(files, flags.benchmark, options));
   MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
-  MUSTER_TRY_STATUS(client::check_targets_fit(plan.grading, plan.files));
+  MUSTER_TRY_STATUS(client::check_targets_fit(plan.scorer.grading, plan.files));
+  for (const eval::TaskData& file : plan.files) {
+    if (plan.scorer.judge && plan.scorer.rubric.empty() && file.scoring.lacks_targets())
+      return fail(client::judge_needs_rubric(file.task));
+  }
   if (options.chat.apply_chat_template) {
     MUSTER_TRY_STATUS(
         client::check_has_lm_eval("a file's chat template is applied on this machine"));
@@ -181,12 +185,12 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
     if (plans.front().run.options.repeats() > 1) print_run_note("--repeats" + why);
     if (!plans.front().run.options.think_end_token().empty())
       print_run_note("--model_args think_end_token" + why);
-    if (!plans.front().grading.is_automatic()) print_run_note("--scorer" + why);
+    if (!plans.front().scorer.is_automatic()) print_run_note("--scorer" + why);
   }
   for (RunPlan& plan : plans) {
     if (may_generate_text(plan)) {
-      if (plan.grading.scorer)
-        plan.run.options.set_scorer(std::string(to_string(*plan.grading.scorer)));
+      if (plan.scorer.grading.scorer)
+        plan.run.options.set_scorer(std::string(to_string(*plan.scorer.grading.scorer)));
       continue;
     }
     plan.run.options.clear_repeats();
@@ -208,14 +212,16 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   RunPlan plan;
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
-  MUSTER_TRY(plan.grading, client::parse_scorer(flags.scorer));
+  MUSTER_TRY(plan.scorer, ChosenScorer::from_flags(flags.scorer, plan.run, flags.server.proxy));
   // Another machine's coordinator may have the math-verify that this machine lacks.
-  if (runs_locally() || !plan.grading.scorer)
-    MUSTER_TRY_STATUS(host::check_can_grade(plan.grading));
+  if (runs_locally() || !plan.scorer.grading.scorer)
+    MUSTER_TRY_STATUS(host::check_can_grade(plan.scorer.grading));
   plan.model_args = flags.lm_eval.model_args;
   if (flags.share_weights || flags.fill_cache) {
     (flags.share_weights ? plan.share : plan.cache).emplace(flags.share).proxy = flags.server.proxy;
   }
+  plan.scorer.share = plan.share;
+  plan.scorer.cache = plan.cache;
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);

@@ -8,9 +8,9 @@
 #include "cli/flags/benchmark_flags.h"
 #include "cli/flags/lm_eval_flags.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/chosen_scorer.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
-#include "client/rescoring.h"
 #include "client/weights_sharing.h"
 #include "eval/task_data.h"
 #include "results/results_file.h"
@@ -26,7 +26,7 @@ struct RunFlags {
   ServerAddress server;
   client::ShareOptions share;
   std::vector<std::string> revisions, group_by;
-  std::string scorer;
+  ScorerFlags scorer;
   bool share_weights = false;
   bool fill_cache = false;  // The workers are offline, and read this user's Hub cache.
 };
@@ -40,7 +40,7 @@ struct RunPlan {
   std::optional<client::ShareOptions> share;
   std::optional<client::ShareOptions> cache;  // Set if submit_job() only downloads the model.
   ChatFlags chat;
-  host::Grading grading;
+  ChosenScorer scorer;
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.

@@ -15,6 +15,7 @@
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "cli/output/table.h"
+#include "client/gradings.h"
 #include "results/summary.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
@@ -259,7 +260,10 @@ Status Sweep::score_locally(SweepJob& job) {
 
 // After an error, the job keeps the pool's scores.
 Status Sweep::grade_locally(SweepJob& job) {
-  host::Grading grading = output_.grading;
+  host::Grading grading = output_.answer_scorer.on(pool_, &job.row);
+  if (grading.is_automatic() && job.row.has_result() &&
+      output_.kept_grading != wire::kDefaultGrading)
+    MUSTER_TRY_STATUS(client::show_grading(pool_, job.row, output_.kept_grading));
   if (grading.is_automatic() && client::lacks_requested_math(job.row))
     grading.scorer = eval::answers::Scorer::kMath;
   if (grading.is_automatic()) return {};
@@ -269,7 +273,9 @@ Status Sweep::grade_locally(SweepJob& job) {
     return {};
   }
   show_step("scoring the answers");
-  auto scored = client::regrade_run(pool_, job.row, grading);
+  auto scored = client::grade_run(
+      pool_, job.row,
+      {.grading = grading, .rubric = output_.answer_scorer.rubric, .leads = output_.grading_leads});
   if (!scored) {
     return fail(scored.error().code,
                 scored.error().message + ". Job " + job.row.job() +
@@ -466,8 +472,7 @@ void Sweep::print_model_results() {
   std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
-    const std::string advice = how_to_list_misses(job.row, output_);
-    if (!advice.empty()) view_.say(advice);
+    for (const std::string& advice : grading_advice(pool_, job.row, output_)) view_.say(advice);
     if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
   }
 }

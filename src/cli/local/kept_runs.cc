@@ -51,9 +51,13 @@ void add_run_source_flags(CLI::App& command, ServerAddress& address) {
   for (const char* name : {"--ip", "--port", "--token_file", "--insecure"}) local->excludes(name);
 }
 
+bool RunSource::is_local(const ServerAddress& address) {
+  return address.local || (!address.names_pool() && has_kept_runs());
+}
+
 Result<RunSource> RunSource::open(const ServerAddress& address) {
   RunSource source;
-  if (!address.local && (address.names_pool() || !has_kept_runs())) {
+  if (!is_local(address)) {
     MUSTER_TRY(source.access_, address.access_of_person());
     return source;
   }

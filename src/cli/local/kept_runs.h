@@ -44,6 +44,8 @@ class RunSource {
   // The store then exists and has this release's schema. kDisk or kUnsupported: it is damaged, or a
   // newer release has written it. Call it on the main thread.
   static Result<RunSource> open(const ServerAddress& address);
+  // Whether open() would choose the kept runs.
+  static bool is_local(const ServerAddress& address);
   RunSource(RunSource&&) = default;
   ~RunSource();
 

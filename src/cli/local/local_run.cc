@@ -128,20 +128,6 @@ Status submit_to_own_pool(LocalPool::Options options,
   return done;
 }
 
-Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
-                            const std::function<Status()>& submit) {
-  const auto given = target.lm_eval.others.extract("--device");
-  MUSTER_TRY(const DeviceChoice device, parse_device(given.empty() ? "auto" : given.mapped()));
-  LocalPool::Options options{.worker_flags = {"--device=" + device.kind},
-                             .variables = {{"MUSTER_PRIORITY", "normal"}}};
-  options.variables.insert(device.variables.begin(), device.variables.end());
-  if (target.served_models > 1)
-    options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
-  own_pool.kind = kLocalKind;
-  const auto find_setup = [&] { return local_setup(device); };
-  return submit_to_own_pool(std::move(options), find_setup, target, input_digest, submit);
-}
-
 // A server without a worker also attaches to a run whose scores it would otherwise correct.
 bool is_answered_by_kept_run(client::PoolClient& pool, const pb::JobRequest& request) {
   // The check would start lm-eval a second time, which takes longer than the worker's start.
@@ -185,6 +171,20 @@ void add_local_flag(CLI::App& command) {
                                         })
       ->excludes(local)
       ->group("");
+}
+
+Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
+                            const std::function<Status()>& submit) {
+  const auto given = target.lm_eval.others.extract("--device");
+  MUSTER_TRY(const DeviceChoice device, parse_device(given.empty() ? "auto" : given.mapped()));
+  LocalPool::Options options{.worker_flags = {"--device=" + device.kind},
+                             .variables = {{"MUSTER_PRIORITY", "normal"}}};
+  options.variables.insert(device.variables.begin(), device.variables.end());
+  if (target.served_models > 1)
+    options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
+  own_pool.kind = kLocalKind;
+  const auto find_setup = [&] { return local_setup(device); };
+  return submit_to_own_pool(std::move(options), find_setup, target, input_digest, submit);
 }
 
 Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& target,

@@ -40,6 +40,10 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
                              const std::string& input_digest,
                              const std::function<Status()>& submit);
 
+// The same as with --local, for a command without that flag.
+Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
+                            const std::function<Status()>& submit);
+
 struct SlurmRunFlags : SlurmFlags {
   std::string idle_exit = "2m";
 };

@@ -58,6 +58,8 @@ Json scored_text_json(const client::ScoredResponses& scored, size_t text) {
             {"scorer", scored.scorer.empty() ? Json() : Json(scored.scorer)},
             {"task", set.name},
             {has_documents ? "doc_id" : "row", set.numbers[set.texts[text].problem]}};
+  if (grade.miss() == pb::MISS_NOT_GRADED) line["correct"] = line["score"] = nullptr;
+  if (!scored.labels.empty() && scored.labels[text]) line["label"] = *scored.labels[text];
   if (has_documents) line["sample"] = set.sample(text);
   return line;
 }

@@ -8,9 +8,6 @@
 namespace muster::host {
 namespace {
 
-// A long prompt has its question at the end.
-constexpr size_t kMaxQuestionBytes = size_t{8} << 10;
-
 // The context of a file's conversation is its transcript, in which earlier turns may have answers.
 std::string_view last_user_turn(std::string_view text) {
   constexpr std::string_view kFirstTurn = "user: ", kLaterTurn = "\n\nuser: ";

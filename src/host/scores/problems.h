@@ -11,6 +11,9 @@
 // Finds the question, the choices and the targets in the documents of any task.
 namespace muster::host {
 
+// A long prompt has its question at the end.
+inline constexpr size_t kMaxQuestionBytes = size_t{8} << 10;
+
 // The strings of a list that lm-eval or pandas wrote as text, or else the text itself. "[1, 2]" is
 // more often an interval than two answers, so only a list with quotes counts. Blank ones are
 // dropped.

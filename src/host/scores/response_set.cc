@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/digest.h"
+#include "base/file.h"
 #include "base/printable.h"
 #include "eval/metric.h"
 #include "host/lm_eval/lm_eval.h"
@@ -73,6 +75,53 @@ uint32_t texts_per_problem(const ResponseSet& set) {
   return static_cast<uint32_t>(count);
 }
 
+Result<GradedSet> grade_by_rules(const Grading& grading, const ResponseSet& set,
+                                 std::span<const Sample> samples) {
+  const auto scorer = grading.scorer ? *grading.scorer : fitting_scorer(set.problems);
+  GradedSet graded;
+  graded.info.set_scorer(std::string(to_string(scorer)));
+  MUSTER_TRY_STATUS(check_targets(scorer, set));
+  MUSTER_TRY(graded.readings, grade_with_scorer(scorer, samples, math_settings(scorer, grading)));
+  return graded;
+}
+
+Result<GradedSet> grade_by_function(const Grading& grading, const ResponseSet& set,
+                                    std::span<const Sample> samples) {
+  constexpr size_t kMaxSourceBytes = size_t{64} << 20, kVersionDigits = 16;
+  const std::string& function = grading.function;
+  // Running the function reports a file that cannot be read.
+  const auto source = read_file(expanded(function.substr(0, function.rfind(':'))), kMaxSourceBytes);
+  GradedSet graded;
+  graded.info.set_kind(pb::GradingInfo::FUNCTION);
+  graded.info.set_scorer(function_label(function));
+  graded.info.set_version(sha256(source.value_or("")).hex().substr(0, kVersionDigits));
+  const auto name_of = [&](size_t text) { return set.name + ", " + set.place(text); };
+  MUSTER_TRY(graded.readings, grade_with_function(function, samples, name_of));
+  graded.has_votes = std::ranges::any_of(
+      graded.readings, [](const eval::answers::Reading& one) { return !one.vote.empty(); });
+  return graded;
+}
+
+Grader grader_of(const Grading& grading) {
+  if (grading.judge) return grading.judge;
+  return std::bind_front(grading.is_by_rules() ? grade_by_rules : grade_by_function,
+                         std::cref(grading));
+}
+
+// `values` has one entry per verdict.
+void add_scorer_mean(const char* suffix, const pb::GradingInfo& info,
+                     const std::vector<double>& values, TaskScores& scores) {
+  for (size_t i = 0; i < values.size(); ++i) scores.verdicts[i].values.push_back(values[i]);
+  pb::Metric& mean = *scores.result.add_metrics();
+  mean.set_name(std::string(wire::kScorerMetric) + suffix + "," + info.scorer());
+  mean.set_value(eval::mean(values));
+  if (const auto error = eval::mean_stderr(values)) mean.set_stderr(*error);
+  mean.mutable_traits()->set_is_mean(true);
+  mean.mutable_traits()->set_value_index(static_cast<uint32_t>(scores.result.metrics_size() - 1));
+  mean.mutable_traits()->set_is_proportion(
+      std::ranges::all_of(values, [](double value) { return value == 0 || value == 1; }));
+}
+
 }  // namespace
 
 size_t ResponseSet::sample(size_t text) const {
@@ -123,29 +172,23 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
     const size_t offset = starts.emplace_back(after_thinking(one.text, set.open_thinking)).offset;
     samples.push_back({&set.problems[one.problem], std::string_view(one.text).substr(offset)});
   }
-  GradedSet graded;
-  if (grading.function.empty()) {
-    const auto scorer = grading.scorer ? *grading.scorer : fitting_scorer(set.problems);
-    graded.scorer = to_string(scorer);
-    MUSTER_TRY_STATUS(check_targets(scorer, set));
-    MUSTER_TRY(graded.readings, grade_with_scorer(scorer, samples, math_settings(scorer, grading)));
-  } else {
-    graded.scorer = function_label(grading.function);
-    const auto name_of = [&](size_t text) { return set.name + ", " + set.place(text); };
-    MUSTER_TRY(graded.readings, grade_with_function(grading.function, samples, name_of));
-    graded.has_votes = std::ranges::any_of(
-        graded.readings, [](const eval::answers::Reading& one) { return !one.vote.empty(); });
-  }
+  MUSTER_TRY(GradedSet graded, grader_of(grading)(set, samples));
   for (size_t i = 0; i < samples.size(); ++i) {
     const pb::Miss obstacle =
         starts[i].is_unfinished ? pb::MISS_UNFINISHED_THINKING : set.texts[i].obstacle;
     pb::Grade& grade = graded.grades.emplace_back(
         grade_of_reading(graded.readings[i], obstacle, starts[i].offset));
-    // A function need not say what it found.
-    if (!grading.function.empty() && grade.miss() == pb::MISS_NO_ANSWER &&
+    // A function or a judge need not say what it found.
+    if (!grading.is_by_rules() && grade.miss() == pb::MISS_NO_ANSWER &&
         !samples[i].response.empty())
       grade.set_miss(pb::MISS_WRONG_ANSWER);
   }
+  for (const size_t text : graded.ungraded) graded.grades[text].set_miss(pb::MISS_NOT_GRADED);
+  if (graded.ungraded.empty()) return graded;
+  graded.notes.push_back(
+      "the score is incomplete: the judge gave no verdict on " +
+      std::to_string(graded.ungraded.size()) + " of " + std::to_string(samples.size()) +
+      " texts, so only its range is known; 'muster score --show not_graded' gives the reasons");
   return graded;
 }
 
@@ -154,22 +197,19 @@ ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded) {
   std::vector<double> values;
   for (const eval::answers::Reading& reading : graded.readings) {
     values.push_back(reading.score);
-    eval::Verdict& verdict = scores.verdicts.emplace_back(eval::Verdict{.values = {reading.score}});
+    eval::Verdict& verdict = scores.verdicts.emplace_back();
     if (graded.has_votes) verdict.metric_answers[0] = reading.vote;
   }
-  pb::Metric& mean = *scores.result.add_metrics();
-  mean.set_name(wire::kScorerMetric + ("," + graded.scorer));
-  mean.set_value(eval::mean(values));
-  if (const auto error = eval::mean_stderr(values)) mean.set_stderr(*error);
-  mean.mutable_traits()->set_is_mean(true);
-  mean.mutable_traits()->set_value_index(0);
-  mean.mutable_traits()->set_is_proportion(
-      std::ranges::all_of(values, [](double value) { return value == 0 || value == 1; }));
+  add_scorer_mean(graded.ungraded.empty() ? "" : "_at_least", graded.info, values, scores);
+  for (const size_t text : graded.ungraded) values[text] = 1;
+  if (!graded.ungraded.empty()) add_scorer_mean("_at_most", graded.info, values, scores);
   if (const uint32_t count = texts_per_problem(set); count > 1)
     derive_repeat_metrics(count, scores);
   ScorerMetrics result;
   for (pb::Metric& metric : *scores.result.mutable_metrics()) {
     metric.mutable_traits()->set_is_of_scorer(true);
+    if (graded.info.kind() == pb::GradingInfo::RULES)
+      metric.mutable_traits()->set_rules_edition(wire::kRulesEdition);
     result.metrics.push_back(std::move(metric));
   }
   for (eval::Verdict& verdict : scores.verdicts) result.values.push_back(std::move(verdict.values));

@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -38,24 +40,32 @@ struct ResponseSet {
   [[nodiscard]] size_t sample(size_t text) const;
 };
 
-// How to grade. With neither a scorer nor a function, the targets decide.
+struct GradedSet {
+  pb::GradingInfo info;
+  Readings readings;  // One per text, like `grades`.
+  std::vector<pb::Grade> grades;
+  bool has_votes = true;         // A function need not return the answers that a majority compares.
+  std::vector<size_t> ungraded;  // The texts without a verdict. Their score is 0.
+  std::vector<std::string> notes;  // They quote no text.
+};
+
+// Rules, a function and a judge all have this form. There is one sample per text of the set,
+// without its thinking. grade_responses() derives the grades from the readings.
+using Grader = std::function<Result<GradedSet>(const ResponseSet&, std::span<const Sample>)>;
+
+// How to grade. With no scorer, function or judge, the targets decide.
 struct Grading {
   std::optional<eval::answers::Scorer> scorer;
   std::string function;                // FILE.py:NAME. Only the user's own command may set it.
   std::optional<LmEvalSettings> math;  // Where math-verify runs. Absent: search for it.
+  Grader judge;                        // It submits a job, so a client supplies it.
 
-  [[nodiscard]] bool is_automatic() const { return !scorer && function.empty(); }
+  [[nodiscard]] bool is_by_rules() const { return function.empty() && !judge; }
+  [[nodiscard]] bool is_automatic() const { return !scorer && is_by_rules(); }
 };
 
 // Fails unless this machine can apply the grading. It imports the user's function.
 Status check_can_grade(const Grading& grading);
-
-struct GradedSet {
-  std::string scorer;  // The filter in the metric's key.
-  Readings readings;   // One per text, like `grades`.
-  std::vector<pb::Grade> grades;
-  bool has_votes = true;  // A function need not return the answers that a majority compares.
-};
 
 // kUnsupported, with the first example, if the scorer cannot use most of the targets.
 Status check_targets(eval::answers::Scorer scorer, const ResponseSet& set);
@@ -68,6 +78,8 @@ pb::Miss cause_of_miss(pb::Miss obstacle, bool has_answer, bool is_clearly_given
 
 struct ScorerMetrics {
   // muster_acc. If every problem has K > 1 texts, its avg@K, pass@k and maj@K instead.
+  // If some texts are not graded, muster_acc_at_least and muster_acc_at_most take its place, so
+  // that no reader takes the score for a complete one.
   std::vector<pb::Metric> metrics;
   std::vector<std::vector<double>> values;  // By text. MetricTraits.value_index indexes into each.
 };

@@ -68,7 +68,8 @@ void note_disagreements(const ResponseSet& set, const pb::ItemScores& items,
   if (main == nullptr) return;
   for (const bool is_right : {true, false}) {
     const auto differs = [&](const pb::ItemScore& item) {
-      return wire::is_right(item.grade()) == is_right && item.is_right() != is_right;
+      return item.grade().miss() != pb::MISS_NOT_GRADED &&
+             wire::is_right(item.grade()) == is_right && item.is_right() != is_right;
     };
     const auto count = std::ranges::count_if(items.items(), differs);
     if (count * kTextsPerDisagreement < items.items_size()) continue;
@@ -82,8 +83,8 @@ void note_disagreements(const ResponseSet& set, const pb::ItemScores& items,
   }
 }
 
-Status add_scorer_metrics(const ResponseSet& set, const Grading& grading, pb::TaskResult& result,
-                          pb::ItemScores& items) {
+Result<TaskGrading> add_scorer_metrics(const ResponseSet& set, const Grading& grading,
+                                       pb::TaskResult& result, pb::ItemScores& items) {
   MUSTER_TRY(GradedSet graded, grade_responses(set, grading));
   ScorerMetrics own = scorer_metrics(set, graded);
   const int first = items.items(0).values_size();
@@ -92,19 +93,18 @@ Status add_scorer_metrics(const ResponseSet& set, const Grading& grading, pb::Ta
   const bool can_disagree = std::ranges::all_of(items.items(), &pb::ItemScore::has_grade);
   for (size_t i = 0; i < set.texts.size(); ++i) {
     pb::ItemScore& item = *items.mutable_items(static_cast<int>(i));
+    item.mutable_values()->Resize(first, 0);
     item.mutable_values()->Add(own.values[i].begin(), own.values[i].end());
     graded.grades[i].set_program(item.grade().program());
     *item.mutable_grade() = std::move(graded.grades[i]);
   }
-  if (can_disagree) note_disagreements(set, items, graded.scorer, result);
+  if (can_disagree) note_disagreements(set, items, graded.info.scorer(), result);
   for (pb::Metric& metric : own.metrics) {
     metric.mutable_traits()->set_value_index(metric.traits().value_index() + first);
     *result.add_metrics() = std::move(metric);
   }
-  if (grading.function.empty()) return {};
-  add_scorer_note(graded.scorer + " ran on this machine, so its scores are not stored or ranked",
-                  result);
-  return {};
+  for (const std::string& note : graded.notes) add_scorer_note(note, result);
+  return TaskGrading{.info = std::move(graded.info), .notes = std::move(graded.notes)};
 }
 
 // The task's own scorer does not know how a text ended, nor where it has the answer.
@@ -169,16 +169,26 @@ Status add_grades(AnsweredTask answered, const Grading& grading, pb::TaskResult&
   if (!answered.has_only_texts() || std::cmp_not_equal(items.items_size(), answered.answers.size()))
     return {};
   const eval::TaskData& task = *answered.data;
-  const ResponseSet set = response_set_of(std::move(answered));
+  MUSTER_TRY_STATUS(grade_task(task, response_set_of(std::move(answered)), grading, result, items));
+  return {};
+}
+
+Result<TaskGrading> grade_task(const eval::TaskData& task, const ResponseSet& set,
+                               const Grading& grading, pb::TaskResult& result,
+                               pb::ItemScores& items) {
   remove_scorer_metrics(result, items);
   for (int i = 0; i < items.items_size(); ++i) {
     if (!items.items(i).has_grade()) continue;
     complete_grade(set.texts[static_cast<size_t>(i)], *items.mutable_items(i)->mutable_grade());
   }
+  TaskGrading applied;
   if (const auto chosen = grading_for(task, result, set, grading)) {
-    if (const Status added = add_scorer_metrics(set, *chosen, result, items); !added) {
+    if (auto added = add_scorer_metrics(set, *chosen, result, items)) {
+      applied = *std::move(added);
+    } else {
+      applied.failure = added.error();
       const Code code = added.error().code;
-      if (code == Code::kTryLater || code == Code::kInterrupted || !grading.function.empty())
+      if (code == Code::kTryLater || code == Code::kInterrupted || !grading.is_by_rules())
         return added;
       add_scorer_note(wire::kScorerMetric + (" is left out: " + added.error().message), result);
     }
@@ -188,7 +198,7 @@ Status add_grades(AnsweredTask answered, const Grading& grading, pb::TaskResult&
   for (const pb::ItemScore& item : items.items()) {
     if (item.has_grade()) wire::count_grade(item.grade(), result);
   }
-  return {};
+  return applied;
 }
 
 }  // namespace muster::host

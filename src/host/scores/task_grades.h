@@ -1,7 +1,9 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "host/scores/response_set.h"
@@ -23,12 +25,23 @@ ResponseSet response_set_of(AnsweredTask answered);
 std::optional<Grading> grading_for(const eval::TaskData& task, const pb::TaskResult& scored,
                                    const ResponseSet& set, Grading grading);
 
+// What grade_task() has applied.
+struct TaskGrading {
+  std::optional<pb::GradingInfo> info;  // Absent if no scorer suits the task, or if it has failed.
+  std::vector<std::string> notes;       // The scorer's own.
+  std::optional<Error> failure;
+};
+
 // Adds muster_acc, the grades and their notes to a scored task, in place of earlier ones. `items`
-// has one entry per item, with the grade under the main metric if that is right or wrong. A task
-// that does not only generate texts is left alone.
+// has one entry per text, with the grade under the main metric if that is right or wrong.
 //
-// If a scorer fails, a note replaces the metric. Only kTryLater, kInterrupted and the errors of a
-// function are returned.
+// If muster's rules fail, a note replaces the metric. Only kTryLater, kInterrupted and the errors
+// of a function or a judge are returned.
+Result<TaskGrading> grade_task(const eval::TaskData& task, const ResponseSet& set,
+                               const Grading& grading, pb::TaskResult& result,
+                               pb::ItemScores& items);
+
+// The same from the answers. A task that does not only generate texts is left alone.
 Status add_grades(AnsweredTask answered, const Grading& grading, pb::TaskResult& result,
                   pb::ItemScores& items);
 

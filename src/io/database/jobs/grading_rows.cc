@@ -10,6 +10,7 @@
 #include "io/database/schema/rows.h"
 #include "wire/bounds.h"
 #include "wire/results/merge_scores.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::io {
@@ -156,6 +157,8 @@ bool is_graded_runs_submitter(const wire::JobViewer& viewer, const pb::JobRow& r
 bool may_see_grading_of(const std::string& owner, const wire::JobViewer& viewer,
                         const pb::JobRow& run) {
   if (viewer.sees_all) return true;
+  const bool is_published = wire::may_see_gradings(wire::JobViewer(), run);
+  if (is_published && owner == key_of(run.researcher())) return true;
   return is_graded_runs_submitter(viewer, run) && (owner.empty() || owner == key_of(viewer.name));
 }
 

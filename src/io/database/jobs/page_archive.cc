@@ -305,6 +305,7 @@ Result<pb::GetGradingsReply> PageArchive::grades(soci::session& sql, const pb::H
   const wire::JobViewer viewer = wire::job_viewer_of(caller);
   MUSTER_TRY(const pb::JobRow run,
              read_named_run(sql, asked.runs(0).job(), asked.runs(0).run(), viewer));
+  MUSTER_TRY_STATUS(roles::server::may_read_items(caller, run));
   MUSTER_TRY(const wire::Gradings kept, read_gradings(sql, run, viewer));
   if (std::ranges::none_of(kept, [&](const auto& one) { return one.info().id() == asked.id(); }))
     return fail(Code::kNotFound, "job " + run.job() + " has no such grading");

@@ -1,0 +1,52 @@
+#include "cli/flags/scorer_flag.h"
+
+#include <utility>
+
+#include "cli/flags/job_flags.h"
+
+namespace muster::cli {
+
+void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& group) {
+  command
+      .add_option(
+          "--scorer", flags.name,
+          "How muster_acc grades generated answers: number, letter, math, contains, a model as "
+          "judge:MODEL, or your function as FILE.py:NAME (default: what fits the targets)")
+      ->type_name("SCORER")
+      ->group(group);
+  auto* rubric =
+      command
+          .add_option_function<std::string>(
+              "--rubric", [&flags](const std::string& text) { flags.rubric = text; },
+              "What the judge requires of a response (default: that it agrees with the target)")
+          ->type_name("TEXT")
+          ->group(group);
+  command
+      .add_option_function<std::string>(
+          "--rubric_file", [&flags](const std::string& path) { flags.rubric_file = path; },
+          "Read the rubric from this file")
+      ->type_name("FILE")
+      ->excludes(rubric)
+      ->group(group);
+}
+
+void add_regrading_flags(CLI::App& command, ScorerFlags& flags, client::HubDownload download) {
+  constexpr const char* kGroup = "Grading";
+  add_scorer_flags(command, flags, kGroup);
+  command
+      .add_option(
+          "--grading", flags.kept,
+          "Show this kept grading: its scorer, the beginning of that name, or 'default' for the "
+          "job's own (default: that of the run command)")
+      ->type_name("NAME")
+      ->excludes("--scorer")
+      ->group(kGroup);
+  command
+      .add_option("--device", flags.device,
+                  "Where a judge on this machine computes: auto, cpu, cuda or cuda:N")
+      ->group(kGroup);
+  flags.share.download = std::move(download);
+  add_share_flags(command, flags.share_weights, flags.share);
+}
+
+}  // namespace muster::cli

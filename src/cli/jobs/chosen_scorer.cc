@@ -1,0 +1,152 @@
+#include "cli/jobs/chosen_scorer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/file.h"
+#include "base/name_key.h"
+#include "base/printable.h"
+#include "cli/jobs/sweep.h"
+#include "cli/local/local_run.h"
+#include "cli/output/progress.h"
+#include "client/gradings.h"
+#include "client/job_pages.h"
+#include "client/outage.h"
+#include "wire/job_state.h"
+
+namespace muster::cli {
+namespace {
+
+Result<std::string> read_rubric(const ScorerFlags& flags) {
+  constexpr const char* kSpace = " \t\r\n";
+  if (!flags.rubric && !flags.rubric_file) return std::string();
+  std::string text = flags.rubric.value_or("");
+  if (std::error_code error; std::filesystem::is_regular_file(expanded(text), error))
+    return fail(Code::kInvalidArgument,
+                "--rubric takes the text itself; write --rubric_file " + printable(text));
+  if (flags.rubric_file) {
+    const auto read = read_file(expanded(*flags.rubric_file), wire::kMaxRubricBytes);
+    if (!read) return fail(Code::kInvalidArgument, "--rubric_file: " + read.error().message);
+    text = read->substr(read->starts_with("\xEF\xBB\xBF") ? 3 : 0);
+  }
+  std::erase(text, '\r');
+  text.erase(text.find_last_not_of(kSpace) + 1).erase(0, text.find_first_not_of(kSpace));
+  if (!text.empty() && text.size() <= wire::kMaxRubricBytes && is_utf8(text) &&
+      text.find('\0') == std::string::npos)
+    return text;
+  return fail(Code::kInvalidArgument, "the rubric must be UTF-8 text of 1 to " +
+                                          std::to_string(wire::kMaxRubricBytes) + " bytes");
+}
+
+// Only a job with shared weights can be limited to the machines of some owners.
+Status check_judges_lenders(const pb::JobRow& run,
+                            const std::optional<client::ShareOptions>& share) {
+  const auto& allowed = run.model().shared().owners();
+  const auto is_allowed = [&](const std::string& owner) {
+    return std::ranges::any_of(allowed,
+                               [&](const std::string& one) { return is_same_name(one, owner); });
+  };
+  if (allowed.empty() ||
+      (share && !share->owners.empty() && std::ranges::all_of(share->owners, is_allowed)))
+    return {};
+  return fail(Code::kInvalidArgument,
+              "job " + run.job() +
+                  " ran only on some owners' machines, and so must its judge; add "
+                  "--share_weights --share_with " +
+                  printable(CLI::detail::join(allowed, ",")));
+}
+
+Result<pb::JobRow> follow_judge_job(client::PoolClient& pool, const pb::SubmitReply& accepted) {
+  ProgressView view;
+  view.say("the judge's job " + accepted.job() +
+           (accepted.state() == pb::JOB_STATE_DONE
+                ? " has already finished, so its verdicts are reused"
+                : " is running"));
+  view.set_prefix("judging  ");
+  const auto keep_watching = [&](const pb::JobUpdate& update) {
+    if (wire::is_over(update.row().state()) || !check_can_run_locally(update.row())) return false;
+    if (!update.message().empty()) view.say(update.message());
+    view.show(update.row());
+    return true;
+  };
+  auto row = client::through_outage(
+      pool, [&] { return current_row(pool, accepted.job(), keep_watching); });
+  view.clear();
+  if (row) MUSTER_TRY_STATUS(check_can_run_locally(*row));
+  return row;
+}
+
+Result<pb::JobRow> run_judge_job(client::PoolClient& pool, const ChosenScorer& scorer,
+                                 const pb::JobRow* run, const pb::JobRequest& pinned,
+                                 eval::TaskData task) {
+  if (run != nullptr) MUSTER_TRY_STATUS(check_judges_lenders(*run, scorer.share));
+  if (!runs_locally())
+    pool.on_news(
+        "the lenders whose machines run the judge can read the questions, targets, responses and "
+        "rubric");
+  if (auto cache = scorer.cache) {
+    cache->say = pool.on_news;
+    MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
+  }
+  MUSTER_TRY(const auto request,
+             client::upload_job_data(pool, pinned, {std::move(task)}, scorer.share));
+  MUSTER_TRY_STATUS(prepare_local_job(pool, request));
+  MUSTER_TRY(const auto accepted,
+             client::through_outage(pool, [&] { return pool.submit(request); }));
+  // A local job reaches the store of kept runs only when it has ended.
+  const auto link = [&] {
+    return run == nullptr || client::link_judge_job(pool, *run, accepted.job());
+  };
+  const bool is_linked = link();
+  auto row = follow_judge_job(pool, accepted);
+  if (row && !is_linked && !link())
+    pool.on_news("the judge's job is not removed with the run; 'muster rm " + accepted.job() +
+                 "' removes it");
+  return row;
+}
+
+}  // namespace
+
+Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
+                                              const client::RunOptions& run,
+                                              const std::string& proxy) {
+  ChosenScorer chosen;
+  MUSTER_TRY(chosen.rubric, read_rubric(flags));
+  if (flags.judge().empty()) {
+    MUSTER_TRY(chosen.grading, client::parse_scorer(flags.name));
+    if (chosen.rubric.empty()) return chosen;
+    return fail(Code::kInvalidArgument, "a rubric is for a judge; add --scorer judge:MODEL");
+  }
+  auto judge = client::Judge::prepare(flags.judge(), chosen.rubric, run, {.proxy = proxy});
+  if (!judge) return fail(judge.error().in("the judge"));
+  chosen.judge = *std::move(judge);
+  return chosen;
+}
+
+host::Grading ChosenScorer::on(client::PoolClient& pool, const pb::JobRow* run) const {
+  if (!judge) return grading;
+  const auto run_job = [this, &pool, run](const pb::JobRequest& request, eval::TaskData task) {
+    return run_judge_job(pool, *this, run, request, std::move(task));
+  };
+  return {.judge = [this, &pool, run_job](const host::ResponseSet& set,
+                                          std::span<const host::Sample> samples) {
+    return judge->grade(pool, run_job, set, samples);
+  }};
+}
+
+Status with_chosen_scorer(const ScorerFlags& flags, ServerAddress& server, bool is_local,
+                          const std::function<Status(const ChosenScorer&)>& work) {
+  client::RunOptions run;
+  LmEvalFlags lm_eval;
+  bool share_weights = flags.share_weights;
+  const auto start = [&]() -> Status {
+    MUSTER_TRY(ChosenScorer scorer, ChosenScorer::from_flags(flags, run, server.proxy));
+    if (share_weights) scorer.share.emplace(flags.share).proxy = server.proxy;
+    return work(scorer);
+  };
+  if (flags.judge().empty() || !is_local) return start();
+  lm_eval.others["--device"] = flags.device;
+  return submit_to_local_pool({server, run, lm_eval, share_weights, true}, "", start);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "cli/flags/scorer_flag.h"
+#include "cli/flags/server_address.h"
+#include "client/judge.h"
+#include "client/rescoring.h"
+#include "client/weights_sharing.h"
+
+namespace muster::cli {
+
+// What --scorer selects: rules, a function or a judge.
+struct ChosenScorer {
+  host::Grading grading;  // Without the judge, which needs a pool.
+  std::optional<client::Judge> judge;
+  std::string rubric;
+  std::optional<client::ShareOptions> share, cache;  // For the judge's weights, as in RunPlan.
+
+  // kInvalidArgument: the flags do not fit together. `run` has the settings of a judge's job.
+  static Result<ChosenScorer> from_flags(const ScorerFlags& flags, const client::RunOptions& run,
+                                         const std::string& proxy);
+
+  [[nodiscard]] bool is_automatic() const { return grading.is_automatic() && !judge; }
+
+  // The grading, with a judge that runs on `pool`. `run` has the texts, and is null for a file. The
+  // result refers to both, and to this object.
+  [[nodiscard]] host::Grading on(client::PoolClient& pool, const pb::JobRow* run) const;
+};
+
+// For the commands that grade existing texts. If the flags name a judge and `is_local` is set, a
+// pool on this machine runs during `work`, and `server` is changed to its address.
+Status with_chosen_scorer(const ScorerFlags& flags, ServerAddress& server, bool is_local,
+                          const std::function<Status(const ChosenScorer&)>& work);
+
+}  // namespace muster::cli

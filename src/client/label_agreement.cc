@@ -1,0 +1,89 @@
+#include "client/label_agreement.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+
+#include "base/lower_case.h"
+#include "base/printable.h"
+#include "eval/statistics/wilson_interval.h"
+#include "wire/results/grades.h"
+
+namespace muster::client {
+namespace {
+
+Result<std::optional<bool>> label_in_cell(const Json& cell) {
+  std::string word = lower(cell.is_string() ? cell.get<std::string>() : cell.dump());
+  std::erase(word, ' ');
+  if (cell.is_null() || word.empty()) return std::optional<bool>();
+  for (const char* yes : {"true", "yes", "1", "1.0", "correct", "right"}) {
+    if (word == yes) return std::optional(true);
+  }
+  for (const char* no : {"false", "no", "0", "0.0", "incorrect", "wrong"}) {
+    if (word == no) return std::optional(false);
+  }
+  return fail(
+      Code::kDataLoss,
+      "'" + printable(word, 40) + "' is not a label; write true or false, or leave the cell empty");
+}
+
+Result<Labels> read_label_column(const ResponseFile& file, const std::string& column) {
+  if (file.columns.empty() || !file.columns.front().contains(column))
+    return fail(Code::kDataLoss,
+                "it has no unused column '" + printable(column) + "' for --label_column");
+  Labels labels{.column = column};
+  for (size_t i = 0; i < file.set.texts.size(); ++i) {
+    const auto label = label_in_cell(get_or_null(file.columns[file.set.texts[i].problem], column));
+    if (!label) return fail(label.error().in(file.set.place(i) + ", column " + printable(column)));
+    labels.values.push_back(*label);
+  }
+  return labels;
+}
+
+std::string agreement_percent(double share) {
+  std::array<char, 16> text{};
+  (void)std::snprintf(text.data(), text.size(), "%.1f%%", 100 * share);
+  return text.data();
+}
+
+}  // namespace
+
+Result<Labels> read_labels(const ResponseFile& file, const std::string& column) {
+  if (!column.empty()) return read_label_column(file, column);
+  // The columns of a samples file describe its questions, not its responses.
+  if (file.set.unit == "document") return Labels();
+  for (const char* usual : {"correct", "label"}) {
+    if (auto labels = read_label_column(file, usual)) return labels;
+  }
+  return Labels();
+}
+
+std::string agreement_in_words(const Labels& labels, const std::vector<pb::Grade>& grades) {
+  int64_t total = 0, right = 0, accepted = 0, rejected = 0, ungraded = 0;
+  for (size_t i = 0; i < labels.values.size(); ++i) {
+    if (!labels.values[i]) continue;
+    const bool label = *labels.values[i];
+    ++total;
+    if (label) ++right;
+    if (grades[i].miss() == pb::MISS_NOT_GRADED) {
+      ++ungraded;
+    } else if (wire::is_right(grades[i]) != label) {
+      ++(label ? rejected : accepted);
+    }
+  }
+  if (total == 0) return "";
+  const auto percent = [&](int64_t count) {
+    return agreement_percent(static_cast<double>(count) / static_cast<double>(total));
+  };
+  const int64_t agreed = total - accepted - rejected - ungraded;
+  const auto interval = eval::wilson_interval(agreed, total, 1.96);
+  return "the scorer agrees with the column " + labels.column + " on " + std::to_string(agreed) +
+         " of " + std::to_string(total) + " texts (" + percent(agreed) + ", 95% interval " +
+         agreement_percent(interval.low) + " to " + agreement_percent(interval.high) +
+         "): " + std::to_string(accepted) + " wrongly accepted, " + std::to_string(rejected) +
+         " wrongly rejected" +
+         (ungraded > 0 ? ", " + std::to_string(ungraded) + " not graded" : "") +
+         ". A constant verdict would agree on " + percent(std::max(right, total - right));
+}
+
+}  // namespace muster::client
