@@ -32,7 +32,8 @@ esac
 export CCACHE_BASEDIR=$checkout CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
 export CCACHE_SLOPPINESS=pch_defines,time_macros
 status=0
-messages=$(ccache "$@" 2>&1) || status=$?
+# ccache makes most paths relative by itself, but not those after -Xclang.
+messages=$(ccache "${@#"$PWD"/}" 2>&1) || status=$?
 [[ $status = 0 || $messages != *"ccache: error"* ]] || exec "$@"  # The cache is unusable.
 [ -z "$messages" ] || printf '%s\n' "$messages" >&2
 exit $status

@@ -88,7 +88,7 @@ function(muster_library name)
   if(name MATCHES "^(base|engine_(math|kernels|model|tokenizer|weights))$")
     muster_optimize_under_sanitizers(muster_${name})
   endif()
-  if(name MATCHES "^(client|compat|dial|engine_families|identity.*|io_status|mail|roles_mailer)$")  # Their speed does not matter.
+  if(name MATCHES "^(client|compat|dial|engine_(families|program)|identity.*|io_status|mail|roles_mailer)$")  # Their speed does not matter.
     target_compile_options(muster_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
   endif()
   if(name STREQUAL cli)

@@ -118,13 +118,13 @@ if(MUSTER_WHOLE)
   set_tests_properties(system.chaos PROPERTIES RUN_SERIAL ON TIMEOUT 900)
   # The pages, on a stand-in for the server: units, sizes, and what they do in a browser. The rest: ./dev site walk.
   add_test(NAME website.pages COMMAND "${CMAKE_SOURCE_DIR}/dev" site)
-  set_tests_properties(website.pages PROPERTIES LABELS builds.nothing RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.pages PROPERTIES LABELS builds.environment RUN_SERIAL ON TIMEOUT 1200)
   add_test(NAME website.quick COMMAND "${CMAKE_SOURCE_DIR}/dev" site quick)
-  set_tests_properties(website.quick PROPERTIES LABELS builds.nothing RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.quick PROPERTIES LABELS builds.environment RUN_SERIAL ON TIMEOUT 1200)
   # A large job, smaller here; whole by ./dev bench large.
   add_python_test(system.large "${CMAKE_SOURCE_DIR}/build/deps/tools/bin/python"
     "${CMAKE_SOURCE_DIR}/bench/large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4)
-  set_tests_properties(system.large PROPERTIES LABELS "builds.programs;builds.muster-large" RUN_SERIAL ON TIMEOUT 900)
+  set_tests_properties(system.large PROPERTIES LABELS "builds.environment;builds.programs;builds.muster-large" RUN_SERIAL ON TIMEOUT 900)
   # The transformers engine (python/tests). Each process spends seconds on imports, so the files are grouped.
   function(add_models_test name)
     list(TRANSFORM ARGN REPLACE "(.+)" "tests/\\1_test.py")
@@ -165,7 +165,7 @@ if(MUSTER_WHOLE)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)
   add_python_test(engine.tokenizers "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python"
     "${CMAKE_CURRENT_SOURCE_DIR}/tokenizer/transformers_test.py" --verbose)
-  set_tests_properties(engine.tokenizers PROPERTIES LABELS builds.engine_tokenizer_probe ENVIRONMENT
+  set_tests_properties(engine.tokenizers PROPERTIES LABELS "builds.environment;builds.engine_tokenizer_probe" ENVIRONMENT
     "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>;MUSTER_MODELS=${models}" TIMEOUT 900)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)

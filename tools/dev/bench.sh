@@ -35,7 +35,8 @@ setup_llama_cpp() {
 
 # measure PYTHON NAME [FLAG...]: builds the programs and runs bench/NAME.py.
 measure() {
-  build release
+  local -A helpers=([machines]=bench_machines [search]=bench_samples [website]=bench_board [full_size.cases]=muster-large)
+  build release --target programs ${helpers[$2]:+"${helpers[$2]}"}
   MUSTER_BIN=$BIN run "$1" -m "bench.$2" "${@:3}"
 }
 
@@ -57,11 +58,11 @@ cmd_bench() {
     native_memory) setup_models; debian time; measure python3 native_memory "$@" ;;
     parity)
       setup_models
-      build release
+      build release --target programs
       for model in "$MODELS"/*; do
         run python3 -m bench.parity $BIN "$model" "tests/data/parity_$(basename "$model").jsonl.gz" "$@"
       done ;;
-    pool) setup_models; build release; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
+    pool) setup_models; build release --target programs bench_submits; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
     scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
     cards | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;

@@ -5,6 +5,6 @@ source tools/dev/lib/tests.sh
 cmd_chaos() {
   setup_build
   setup_models
-  build release
+  build release --target programs
   run exec python3 -m tools.chaos --bin $BIN --model $NEOX "$@"
 }

@@ -3,7 +3,7 @@
 source tools/dev/lib/programs.sh
 
 cmd_sim() {
-  setup_build
-  build release
-  MUSTER_COMMIT=$(git rev-parse --short HEAD)$(git diff --quiet HEAD || echo +) run $BIN/muster sim "$@"
+  setup_programs "${RELEASE_PACKAGES[@]}"
+  compile release --target muster-sim
+  MUSTER_COMMIT=$(git rev-parse --short HEAD)$(git diff --quiet HEAD || echo +) run $BIN/muster-sim sim "$@"
 }

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 #: test                the tests that CI runs
 #: test all            those and the long ones
-#: test WORD           the tests whose name has WORD in it, including long ones
+#: test WORD           the tests whose name has WORD in it, including long ones; builds only what they need, without optimization
+#: test --release WORD   the same in the optimized build; --sanitize: with sanitizers
 #: test roles          the roles' interaction scripts and unit tests
 #: test parts          only the roles' unit tests
 #: test website        the website's unit tests, API, accounts and pages, also in a browser
@@ -11,7 +12,7 @@
 #: test models         the transformers engine: many architectures, lm-eval's values, bad files, its protocol
 #: test serve          muster serve, with the package openai, inspect_ai and lm-eval as its clients
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
-#: test engine         the native engine: units, the program, bad files, fuzz corpora, and its values against transformers
+#: test engine         the native engine: units, the program, bad files, and its values against transformers; --sanitize has its fuzz corpora
 #: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
 #: test vllm           the vLLM engine on a CPU, against the native engine and in a pool (installs 1.6 GB)
 #: test install        install the wheel, the .deb, the tarball and the source outside the checkout, and run a job with each, also on glibc 2.28
@@ -28,11 +29,14 @@ source tools/dev/lib/vllm.sh
 # Runs one preset's tests and adds to PASSED and FAILED.
 PASSED=0 FAILED=0
 UNAVAILABLE=  # Matches the tests that cannot run on this machine.
+LOGS=()
 ctest_preset() {  # PRESET [WORD]
   local log=build/$1/ctest.log filter=() total failed jobs=$CORES status=0
   [ "$1" != release ] || jobs=$((CORES + 1))  # Pools of processes wait more than they compute.
-  if [ -n "${2:-}" ]; then filter=(-R "$2"); else filter=(-LE long); fi
-  [ -z "$UNAVAILABLE" ] || filter+=(-E "$UNAVAILABLE")
+  if [ -n "${2:-}" ]; then filter=(-R "$2"); else filter=(-LE '^long$'); fi
+  # ctest has a placeholder for each test program that was not needed.
+  filter+=(--no-label-summary -E "_NOT_BUILT\$${UNAVAILABLE:+|$UNAVAILABLE}")
+  LOGS+=("$log")
   if [ -n "$DRY" ]; then run ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}"; return; fi
   ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}" 2>&1 | tee "$log" || status=$?
   total=$(sed -n 's/.* tests failed out of \([0-9]*\)$/\1/p' "$log")
@@ -47,6 +51,11 @@ ctest_preset() {  # PRESET [WORD]
   fi
 }
 
+print_costliest_tests() {
+  sed -nE 's/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec$/\2 \1/p' "${LOGS[@]}" | LC_ALL=C sort -rn |
+    awk 'NR <= 20 && $1 >= 1 { if (NR == 1) print "The costliest tests:"; printf "%6d s  %s\n", $1, $2 }'
+}
+
 # The last two alternatives are the engine's fault and fuzz tests, whose names lack the word.
 ENGINE_TESTS='engine|^parity\.|^faults\.(files|machine|models|tokens)\.'
 ENGINE_TESTS+='|^fuzz\.(safetensors|checkpoint_index|config_json|tokenizer_|pattern|frame_cbor)'
@@ -56,7 +65,7 @@ test_arm() {
   setup_models
   setup_transformers
   debian clang
-  build release
+  build release --target programs
   build engine-arm
   build engine-clang
   PYTHONPATH=python:python/tests run $DEPS/transformers/bin/python -m tests.arm.same_bits_test --verbose "$@"
@@ -78,7 +87,7 @@ test_versions() {
   setup_build
   setup_tests
   setup_transformers_tests
-  build release
+  build release --target programs engine_tokenizer_probe
   run_versions_tests
 }
 
@@ -86,7 +95,7 @@ test_vllm() {  # [PYTEST ARGUMENT...]
   setup_build
   setup_tests
   setup_vllm_tests
-  build release
+  build release --target programs
   PYTHONPATH=python:python/tests run $DEPS/transformers/bin/python -m pytest -p no:cacheprovider tests/vllm_engine "$@"
 }
 
@@ -99,7 +108,7 @@ test_reference() {  # [statistics]
   run $DEPS/transformers/bin/python tools/models/make_python_reference.py tests/data/python.json
   setup_build
   setup_models
-  build release
+  build release --target programs
   for model in "$MODELS"/*; do
     run $DEPS/transformers/bin/python -m tools.models.make_reference $BIN/muster "$model" "tests/data/parity_$(basename "$model").jsonl.gz"
   done
@@ -116,17 +125,50 @@ test_with_sanitizers() {  # WORD
   ctest_preset sanitize "$1"
 }
 
-# The release build then has the unit tests too.
-test_with_conda() {  # WORD
-  [ -n "$DRY" ] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
-  ctest_preset release "$1"
-  [ -z "$UNAVAILABLE" ] || say "skipped every test with Postgres in its name, because PostgreSQL cannot run here"
+test_everything() {  # PATTERN
+  setup_tests
+  setup_transformers_tests
+  build release
+  # conda's toolchain has no sanitizers, so its release build has the unit tests too.
+  if [ "$TOOLCHAIN" = conda ]; then ctest_preset release "$1"; else test_with_sanitizers "$1"; fi
+}
+
+# Runs the matching tests of the first preset that has any. Only the release build has the simulations, and only the
+# sanitizer build has the fuzz targets.
+test_selected() {  # PATTERN PRESET...
+  local preset need needs=programs targets=()
+  debian "${SANITIZE_PACKAGES[@]}"
+  for preset in "${@:2}"; do
+    configure "$preset"
+    run ninja -C "build/$preset" build.ninja > /dev/null
+    [ -n "$DRY" ] || needs=$(python3 tools/test_plan.py "build/$preset" "$1")
+    [ -z "$needs" ] || break
+  done
+  [ -n "$needs" ] || { say "no test's name matches '$1' in the builds: ${*:2}"; exit 2; }
+  for need in $needs; do
+    case $need in
+      environment) setup_tests; setup_transformers_tests; continue ;;
+      engine_*) setup_models ;;
+      programs | muster | web_test) setup_pages ;;
+    esac
+    targets+=("$need")
+  done
+  [ ${#targets[@]} = 0 ] || compile "$preset" --target "${targets[@]}"
+  ctest_preset "$preset" "$1"
 }
 
 cmd_test() {
+  local presets=(quick release sanitize)
+  [ "$TOOLCHAIN" = debian ] || presets=(quick release)
+  if [[ ${1:-} =~ ^--(release|sanitize)$ ]]; then
+    [ $# = 2 ] || usage_error
+    [ "$1" = --release ] || needs_debian "test $1"
+    presets=("${1#--}")
+    shift
+  fi
   local names=${1:-}
   case "$names" in
-    --rewrite) needs_debian "test --rewrite"; setup_build; setup_tests; build sanitize; MUSTER_REWRITE=1 run ctest --test-dir build/sanitize -R 'interaction|PythonHasTheSameTables' --output-on-failure; return ;;
+    --rewrite) export MUSTER_REWRITE=1; names='interaction|PythonHasTheSameTables' ;;
     reference) test_reference "${2:-}"; return ;;
     install) test_install; return ;;
     versions) test_versions; return ;;
@@ -141,11 +183,11 @@ cmd_test() {
     engine) names=$ENGINE_TESTS ;;
   esac
   setup_build
-  setup_tests
-  setup_transformers_tests
-  build release
-  if [ "$TOOLCHAIN" = conda ]; then test_with_conda "$names"; else test_with_sanitizers "$names"; fi
+  [[ $TOOLCHAIN = debian || -n $DRY ]] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
+  if [[ $names =~ ^\.?$ && ${#presets[@]} -gt 1 ]]; then test_everything "$names"; else test_selected "$names" "${presets[@]}"; fi
   [ -n "$DRY" ] && return
+  [ -z "$UNAVAILABLE" ] || say "skipped every test with Postgres in its name, because PostgreSQL cannot run here"
+  print_costliest_tests
   printf '%s passed, %s failed\n' $PASSED $FAILED
   [ $FAILED = 0 ] && [ $PASSED -gt 0 ]
 }

@@ -57,12 +57,12 @@ pin() {
 
 # tools PACKAGE...: adds them to the environment that tests, checkers and benchmarks share.
 tools() {
-  local package packages
+  local package wanted
   for package in "$@"; do pin "$package" > /dev/null; done
-  mapfile -t packages < <({ printf '%s\n' "$@"; cat $DEPS/tools/requested 2> /dev/null || true; } | LC_ALL=C sort -u)
-  cached_environment tools "$(grep -o '^[^# ]*' tools/pins.txt)" -c tools/pins.txt "${packages[@]}"
+  mapfile -t wanted < <({ printf '%s\n' "$@"; cat $DEPS/tools/requested 2> /dev/null || true; } | LC_ALL=C sort -u)
+  cached_environment tools "$(grep -o '^[^# ]*' tools/pins.txt)" -c tools/pins.txt "${wanted[@]}"
   # Lint and tests call this at the same time, so the list is only appended to.
-  for package in "${packages[@]}"; do
+  for package in "${wanted[@]}"; do
     [ -n "$DRY" ] || grep -qsxF "$package" $DEPS/tools/requested || echo "$package" >> $DEPS/tools/requested
   done
 }

@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+"""Tests tools/test_plan.py on a build folder in which nothing is built."""
+
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+LISTED = """
+add_test(web_test_NOT_BUILT missing)
+add_test(system.queue_test missing)
+add_test(sim.liars missing)
+set_tests_properties(sim.liars PROPERTIES LABELS "builds.sim_seeds;long")
+"""
+SOURCE = "TEST_F(Routes,\n  ShowTheQueue) {}\nTEST_P(Rows, Open) {}\nINSTANTIATE_TEST_SUITE_P(Both, Rows, All());\n"
+
+
+class Plan(unittest.TestCase):
+    def test_a_pattern_selects_only_what_its_tests_need(self):
+        build = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (build / "CTestTestfile.cmake").write_text(LISTED)
+        (build / "routes_test.cc").write_text(SOURCE)
+        (build / "unit_tests.txt").write_text(f"web_test;web.;{build};routes_test.cc\n")
+        plans = {
+            "web": "web_test",
+            "web.Both/Rows.Open": "web_test",
+            "liars": "sim_seeds",
+            "[Qq]ueue": "environment programs web_test",
+            "absent": "",
+        }
+        for pattern, plan in plans.items():
+            command = [sys.executable, Path(__file__).with_name("test_plan.py"), build, pattern]
+            self.assertEqual(subprocess.check_output(command, text=True).strip(), plan, pattern)
+
+
+if __name__ == "__main__":
+    unittest.main()
