@@ -29,6 +29,7 @@
 #include "wire/results/task_notes.h"
 #include "wire/role_flag.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/unfinished_run.h"
 #include "wire/task_selection.h"
 
 namespace muster::cli {
@@ -98,7 +99,7 @@ Json scores_json(const pb::JobRow& row) {
 Json job_json(const pb::JobRow& row) {
   Json json{{"job", row.job()},
             {"run", row.run()},
-            {"state", wire::to_word(row.state())},
+            {"state", wire::state_word(row)},
             {"researcher", row.researcher()},
             {"model", row.model().name()},
             {"typed_name", wire::public_model_name(row.model())},
@@ -125,9 +126,9 @@ std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& row
   for (const auto& row : rows) {
     const char* mark = row.request().is_private() ? " (private)" : "";
     table.add_row({row.job(), wire::own_run_name(row),
-                   std::string(wire::to_word(row.state())).append(mark),
-                   wire::model_label(row.model()), joined_tasks(wire::selection_of(row.request())),
-                   items_of(row), scores_cell(row), row.reason()});
+                   std::string(wire::state_word(row)).append(mark), wire::model_label(row.model()),
+                   joined_tasks(wire::selection_of(row.request())), items_of(row), scores_cell(row),
+                   row.reason()});
   }
   return table.text();
 }

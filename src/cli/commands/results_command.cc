@@ -1,7 +1,9 @@
 #include "cli/commands/results_command.h"
 
+#include <chrono>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -18,6 +20,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/route.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -80,6 +83,11 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   std::vector<pb::JobRow> rows;
   for (const std::string& job : jobs) {
     MUSTER_TRY(auto row, find_job_row(pool, job));
+    while (options.wait && wire::is_running_snapshot(row)) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(500));
+      MUSTER_TRY_STATUS(pool.list(row.job()));  // It refreshes the snapshots.
+      MUSTER_TRY(row, find_job_row(pool, job));
+    }
     const wire::Route route = wire::route_of(row);
     if (route.scored_by == wire::ScoredBy::kClient && !route.is_reported &&
         !options.score_locally) {

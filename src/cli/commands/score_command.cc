@@ -27,6 +27,7 @@
 #include "wire/job_state.h"
 #include "wire/results/grades.h"
 #include "wire/runs/run_name.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -93,6 +94,7 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
                        const ChosenScorer& scorer, const TakeScores& take) {
   MUSTER_TRY(pb::ItemsReply found, pool.items(name.job, name.run));
   pb::JobRow& row = *found.mutable_row();
+  if (wire::is_snapshot(row)) pool.on_news("warning: job " + row.job() + " is " + row.reason());
   if (!wire::is_over(row.state())) {
     return fail(Code::kTryLater, "job " + row.job() + " is still running; 'muster results " +
                                      row.job() + " --wait' waits for it");

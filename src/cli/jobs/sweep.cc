@@ -20,6 +20,7 @@
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/route.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
 namespace {
@@ -64,13 +65,12 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
     run.set_job(job.row.job());
     run.set_run(job.row.run());
     const bool is_accepted = !job.row.job().empty();
-    rows.push_back(
-        {.model = job.model,
-         .state = std::string(is_accepted ? wire::to_word(job.row.state()) : "not submitted"),
-         .reason = job.error ? printable(job.error->message, 4000) : "",
-         .results_file = job.results_file.string(),
-         .run = std::move(run),
-         .grouped = (deciding - job.part)->grouped});
+    rows.push_back({.model = job.model,
+                    .state = std::string(is_accepted ? wire::state_word(job.row) : "not submitted"),
+                    .reason = job.error ? printable(job.error->message, 4000) : "",
+                    .results_file = job.results_file.string(),
+                    .run = std::move(run),
+                    .grouped = (deciding - job.part)->grouped});
   }
   return results::Summary(std::move(rows));
 }
