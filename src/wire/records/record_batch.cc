@@ -1,60 +1,17 @@
 #include "wire/records/record_batch.h"
 
-#include <sodium.h>
-
-#include <initializer_list>
-
-#include "base/check.h"
-#include "base/digest.h"
 #include "wire/bounds.h"
+#include "wire/records/secret_box.h"
 
 namespace muster::wire {
 namespace {
 
 // Half of a record's limit, which leaves room for the grant. A larger entry is packed alone.
 constexpr size_t kMaxBatchBytes = 32u << 10;
-constexpr size_t kNonceBytes = crypto_secretbox_NONCEBYTES;
-constexpr size_t kCipherOverheadBytes = kNonceBytes + crypto_secretbox_MACBYTES;
-
-const unsigned char* cipher_input(std::string_view bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
-
-// 32 bytes. The fields have length prefixes and a fixed number per purpose, so extending one hash
-// never gives another valid one.
-std::string derive_secret(std::string_view secret, std::initializer_list<std::string_view> fields) {
-  if (secret.empty()) return "";
-  Hasher hasher;
-  hasher.add_field(secret);
-  for (const std::string_view field : fields) hasher.add_field(field);
-  return hasher.finish();
-}
-
-std::string cipher_key(std::string_view key) {
-  static const bool is_ready = sodium_init() >= 0;
-  MUSTER_CHECK(is_ready);
-  return derive_secret(key, {"cipher"});
-}
-
-// XSalsa20-Poly1305. A role has no source of randomness, so the nonce is a keyed hash of the text.
-std::string encrypt_batch(const pb::Batch& batch, std::string_view key) {
-  const std::string plain = batch.SerializeAsString();
-  std::string box = derive_secret(key, {"nonce", plain});
-  box.resize(kCipherOverheadBytes + plain.size());
-  crypto_secretbox_easy(reinterpret_cast<unsigned char*>(box.data() + kNonceBytes),
-                        cipher_input(plain), plain.size(), cipher_input(box),
-                        cipher_input(cipher_key(key)));
-  return box;
-}
 
 Result<pb::Batch> decrypt_batch(std::string_view box, std::string_view key) {
-  if (!key.empty() && box.size() >= kCipherOverheadBytes) {
-    std::string plain(box.size() - kCipherOverheadBytes, '\0');
-    const int failed = crypto_secretbox_open_easy(
-        reinterpret_cast<unsigned char*>(plain.data()), cipher_input(box) + kNonceBytes,
-        box.size() - kNonceBytes, cipher_input(box), cipher_input(cipher_key(key)));
-    if (pb::Batch batch; failed == 0 && batch.ParseFromString(plain)) return batch;
-  }
+  const auto plain = decrypt_box(box, key);
+  if (pb::Batch batch; plain && batch.ParseFromString(*plain)) return batch;
   return fail(Code::kDataLoss, "a batch cannot be decrypted");
 }
 
@@ -109,7 +66,7 @@ std::vector<PackedRecord> pack_records(std::vector<pb::Record> entries, std::str
       move_into_batch(*entry, batch);
       ++next.entries;
     }
-    next.record.set_batch(encrypt_batch(batch, key));
+    next.record.set_batch(encrypt_box(batch.SerializeAsString(), key));
     packed.push_back(std::move(next));
   }
   return packed;
