@@ -40,4 +40,11 @@ Result<client::LocalModel> download_from_hub(const pb::JobRequest& request,
   return local;
 }
 
+Result<pb::ModelPin> pin_on_hub(const pb::JobRequest& request, const std::string& proxy) {
+  MUSTER_TRY(auto settings, io::HubSettings::from_environment());
+  settings.proxy = proxy;
+  io::Hub hub(settings);
+  return hub.pin(request, [] { return false; });
+}
+
 }  // namespace muster::apps

@@ -9,4 +9,7 @@ namespace muster::apps {
 Result<client::LocalModel> download_from_hub(const pb::JobRequest& request,
                                              const std::string& proxy, const client::Say& say);
 
+// The client::HubPin of `muster run`, with the same settings.
+Result<pb::ModelPin> pin_on_hub(const pb::JobRequest& request, const std::string& proxy);
+
 }  // namespace muster::apps

@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "base/disk/digest_cache.h"
 #include "client/score_report.h"
 #include "eval/model_name.h"
 #include "host/lm_eval/lm_eval.h"
@@ -34,6 +35,27 @@ pb::JobRow unsubmitted_job(const pb::JobRequest& request) {
   return job;
 }
 
+void copy_hub_commits(const pb::ModelPin& pinned, pb::ModelPin& model) {
+  model.set_commit(pinned.commit());
+  pb::ModelOptions& parts = *model.mutable_options();
+  if (parts.has_tokenizer())
+    parts.mutable_tokenizer()->set_commit(pinned.options().tokenizer().commit());
+  if (parts.has_adapter()) parts.mutable_adapter()->set_commit(pinned.options().adapter().commit());
+}
+
+Status render_file_prompts(const LocalLmEval& options, const pb::JobRequest& request,
+                           std::vector<eval::TaskData>& files) {
+  pb::JobRow job = unsubmitted_job(request);
+  if (options.pin) {  // If this fails, the child or the coordinator reports why.
+    if (const auto pinned = options.pin(request, options.proxy))
+      copy_hub_commits(*pinned, *job.mutable_model());
+  }
+  host::LmEvalSettings settings = local_settings(options);
+  const Path cache = DigestCache::of_user().directory.parent_path();
+  if (options.caches_prompts && !cache.empty()) settings.render_cache = cache / "prompts";
+  return host::apply_chat_template(settings, job, files);
+}
+
 }  // namespace
 
 Status check_has_lm_eval(const std::string& reason) {
@@ -59,8 +81,7 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
                                                    const pb::JobRequest& request,
                                                    std::vector<eval::TaskData> files) {
   if (request.lm_eval().apply_chat_template()) {
-    MUSTER_TRY_STATUS(
-        host::apply_chat_template(local_settings(options), unsubmitted_job(request), files));
+    MUSTER_TRY_STATUS(render_file_prompts(options, request, files));
   }
   MUSTER_TRY_STATUS(host::apply_thinking_and_repeats(request, files));
   return files;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,12 +13,20 @@ namespace muster::client {
 
 class PoolClient;
 
+// Finds the commits of the Hub repositories that a request names. The program supplies this,
+// because the client does not include io/.
+using HubPin =
+    std::function<Result<pb::ModelPin>(const pb::JobRequest& request, const std::string& proxy)>;
+
 // How lm-eval runs on this machine.
 struct LocalLmEval {
   std::string include_path;
   bool confirm_run_unsafe_code = false;
   std::string proxy;
   std::string data_dir;  // Empty: MUSTER_DATA_DIR.
+  // These two are for complete_files(). Prompts of a Hub model are cached only if it is pinned.
+  HubPin pin;
+  bool caches_prompts = false;
 };
 
 // kUnsupported, with `reason` and the command that installs it, if lm-eval is not installed.

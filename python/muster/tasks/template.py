@@ -10,6 +10,7 @@ from typing import Any
 
 from jinja2.exceptions import SecurityError
 
+from muster.chat.dependencies import dependencies
 from muster.chat.notes import TemplateNotes, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
@@ -52,6 +53,7 @@ class ChatTemplate:
                 remedy = "to use the adapter's, also name the adapter as tokenizer= in --model_args"
             raise TaskError(Code.INVALID, f"{source.name} has no chat template; {remedy}")
         self.text = text
+        dependencies.add_template(text)
         self._tokens = {name: token for name, token in tokens.items() if token}
         self._notes = TemplateNotes(text, arguments, self._render)
         self._last_prompt = ""
@@ -100,6 +102,7 @@ class ChatTemplate:
             return ""
         with contextlib.suppress(TaskError):
             return TokenizerFiles(request.adapter, request.stock_only).template(request.template_name or "default")
+        dependencies.add_unknown()
         return None
 
     def _render(
@@ -177,7 +180,7 @@ def render_conversations(request: Request) -> dict[str, Any]:
             reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}
         if request.model.name:
             reply["context_length"] = TokenizerFiles(request.model, request.stock_only).context_length()
-    return reply | {"note": "; ".join(dict.fromkeys(itertools.chain(*notes)))}
+    return reply | {"note": "; ".join(dict.fromkeys(itertools.chain(*notes))), "depends_on": dependencies.paths()}
 
 
 @functools.cache
@@ -189,6 +192,7 @@ def _renderer() -> Any:
 
 
 def _load_tokenizer(source: TokenizerSource) -> Any:
+    dependencies.add_unknown()
     if source.gguf_file:
         process.allow_torch()  # transformers reads GGUF only with it.
     with failures_of(f"loading the tokenizer of {source.name}"):

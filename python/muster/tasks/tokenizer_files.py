@@ -11,6 +11,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from muster.chat.dependencies import dependencies
 from muster.chat.tokens import Token, end_tokens_in
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import http_status, is_refusal
@@ -128,6 +129,8 @@ class TokenizerFiles:
             sent = source.files.get(file, "")
             return sent if isinstance(sent, str) else json.dumps(sent)
         path = Path(source.name, source.subfolder, file) if self._is_directory else self._download(file)
+        if path is not None and self._is_directory:
+            dependencies.add(path)
         if path is None or not path.is_file():
             return ""
         self._check_size(file, path.stat().st_size)
@@ -147,9 +150,14 @@ class TokenizerFiles:
         name, revision = self._source.name, self._source.revision or "main"
         path = str(Path(self._source.subfolder, file))
         cached = hub.try_to_load_from_cache(name, path, revision=revision)
+        is_commit = re.fullmatch(r"[0-9a-f]{40}", revision)
+        if not is_commit:  # The files of a commit never change.
+            dependencies.add_unknown()
         if hub.constants.HF_HUB_OFFLINE and cached is None:
+            repository = "models--" + name.replace("/", "--")
+            dependencies.add(Path(hub.constants.HF_HUB_CACHE, repository, "snapshots", revision, path))
             self._uncached.append(file)
-        if hub.constants.HF_HUB_OFFLINE or (cached is not None and re.fullmatch(r"[0-9a-f]{40}", revision)):
+        if hub.constants.HF_HUB_OFFLINE or (cached is not None and is_commit):
             return Path(cached) if isinstance(cached, str) else None
         try:
             if cached is None:

@@ -82,7 +82,10 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
       pinned.think_end_token().empty()) {
     return client::upload_job_data(pool, pinned, plan.files, plan.share).and_then(submit);
   }
-  MUSTER_TRY(const auto files, client::complete_files(plan.chat.local, pinned, plan.files));
+  client::LocalLmEval local = plan.chat.local;
+  if (!runs_locally()) local.pin = nullptr;  // This machine may lack the coordinator's Hub access.
+  local.caches_prompts = runs_locally() && runs_are_kept();
+  MUSTER_TRY(const auto files, client::complete_files(local, pinned, plan.files));
   return client::upload_job_data(pool, pinned, files, plan.share).and_then(submit);
 }
 

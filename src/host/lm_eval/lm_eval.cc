@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "base/python_program.h"
 #include "eval/documents_digest.h"
+#include "host/lm_eval/reply_cache.h"
 #include "host/lm_eval/step_request.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/bounds.h"
@@ -107,13 +108,22 @@ std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem>
   return tasks;
 }
 
+Result<Json> run_render_step(const LmEvalSettings& settings, const Json& request) {
+  const CachedReply cached(settings.render_cache, settings.program, request);
+  if (auto found = cached.find()) return std::move(*found);
+  const auto began = std::chrono::system_clock::now();
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  Result<Json> reply = process.run(settings, "render", request);
+  if (reply) cached.store(*reply, began);
+  return reply;
+}
+
 // Renders the first of the items, and returns how many.
 Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
                             std::span<const UnrenderedItem> items, int64_t& context_length) {
   const std::vector<eval::TaskData*> tasks = fill_render_request(items, request);
   const size_t count = request["conversations"].size();
-  MUSTER_TRY(const auto process, TaskProcess::prepare());
-  MUSTER_TRY(const Json reply, process.run(settings, "render", request));
+  MUSTER_TRY(const Json reply, run_render_step(settings, request));
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);

@@ -20,6 +20,7 @@ struct LmEvalSettings {
   // memory, and only the environment variables that downloads need.
   bool stock_only = false;
   std::function<bool()> is_stopped;  // Polled while a step runs. May be empty.
+  Path render_cache;  // The folder for replies of `render` (reply_cache.h). Empty: none.
 };
 
 // One run of the child, in a temporary folder that is deleted with the object.
