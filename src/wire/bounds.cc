@@ -221,6 +221,7 @@ const std::vector<Bound> kListedBounds = {
     name("Hello.owner"),
     name("Hello.instance"),
     name("Hardware.cpu"),
+    name("Hardware.host"),
     names("Abilities.engines", 8),
     list("Abilities.offers", 4),
     text("Abilities.notice"),

@@ -18,6 +18,7 @@ void add_daemon_flags(CLI::App& command, DaemonFlags& flags, int status_port) {
                   "With json, each line is an object that includes job, lease and machine ids")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
+  command.add_flag("--brief_log", flags.logs_briefly)->group("");  // For `muster up`.
   const std::string unless_given = status_port > 0 ? std::to_string(status_port) : "none";
   command
       .add_option("--status_port", flags.status_port,

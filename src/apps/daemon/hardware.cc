@@ -3,6 +3,7 @@
 #include <fstream>
 #include <string>
 
+#include "base/disk/file_system.h"
 #include "base/printable.h"
 #include "engine/cores/usable_cores.h"
 #include "engine/cores/usable_memory.h"
@@ -30,6 +31,7 @@ pb::Hardware this_hardware() {
   hardware.set_cores(static_cast<uint32_t>(engine::usable_cores()));
   hardware.set_memory_bytes(engine::usable_memory());
   hardware.set_cpu(processor());
+  hardware.set_host(printable(host_name(), kMostName));
   return hardware;
 }
 

@@ -3,6 +3,7 @@
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include <array>
 #include <cstdio>
 
 #include "base/printable.h"
@@ -15,6 +16,7 @@ namespace {
 
 // The note that this thread is about to log; null: it logs something else.
 thread_local const LogConsole::Noted* noted = nullptr;
+spdlog::level::level_enum routine_note_level = spdlog::level::info;
 
 // A line of JSON for each; what a note is about comes beside its text.
 class JsonFormatter final : public spdlog::formatter {
@@ -41,6 +43,11 @@ class JsonFormatter final : public spdlog::formatter {
 }  // namespace
 
 void begin_log(const DaemonFlags& flags, const std::string& daemon, io::StopSignal& signal) {
+  // A coloured line has three pieces. They must leave in one write, or processes that share a
+  // terminal mix their lines.
+  static std::array<char, 8192> line_buffer;
+  (void)std::setvbuf(stderr, line_buffer.data(), _IOLBF, line_buffer.size());
+  if (flags.logs_briefly && !flags.logs_json()) routine_note_level = spdlog::level::debug;
   auto logger = spdlog::stderr_color_mt(
       daemon, cli::is_plain_terminal() ? spdlog::color_mode::never : spdlog::color_mode::automatic);
   if (flags.logs_json()) {
@@ -63,7 +70,7 @@ void LogConsole::note(pb::Role role, const roles::Note& note) {
   if (note.level == roles::Note::Level::kWarning) {
     spdlog::warn(text);
   } else {
-    spdlog::info(text);
+    spdlog::log(routine_note_level, "{}", text);
   }
   noted = nullptr;
 }

@@ -166,8 +166,9 @@ void add_up_command(CLI::App& app, cli::Commands& commands) {
                       "The directory in which each process has a subdirectory for its state "
                       "(default: ~/.local/state/muster)");
   command
-      ->add_option("--log_level", flags->log_level,
-                   "The lowest level that is logged (default: info)")
+      ->add_option(
+          "--log_level", flags->log_level,
+          "The lowest level that is logged (default: info, without single leases and records)")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
   command->add_option("--log_format", flags->log_format, "The format of all logs (default: text)")
       ->check(CLI::IsMember({"text", "json"}));

@@ -116,6 +116,10 @@ class UpPlanner {
     words.push_back("--state_dir=" + state_dir(name).string());
     if (!flags_.config.empty()) words.push_back("--config=" + flags_.config);
     if (!flags_.log_level.empty()) words.push_back("--log_level=" + flags_.log_level);
+    // The server's lines tell how each job goes. The nodes would add several for every lease.
+    const bool is_node = name == "coordinator" || name == "worker";
+    if (is_node && setting(flags_.log_level, name, "log_level").empty())
+      words.emplace_back("--brief_log");
     if (!flags_.log_format.empty()) words.push_back("--log_format=" + flags_.log_format);
     // All daemons have the same default status port, so only the server keeps it.
     if (name == "server" && flags_.status_port >= 0) {

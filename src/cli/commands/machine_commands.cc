@@ -64,12 +64,13 @@ Status list_machines(const MachineOptions& options) {
                {"Reason"},
                {"Engines"},
                {"Memory", Table::Align::kRight},
-               {"Trusted"}});
+               {"Trusted"},
+               {"Host"}});
   for (const auto& machine : status.machines()) {
     table.add_row({machine.machine(), std::string(wire::to_word(machine.role_flag())),
                    machine.state(), machine.owner(), machine.token(), machine.version(),
                    machine.reason(), engines_cell(machine), memory_cell(machine),
-                   machine.trusted() ? "yes" : ""});
+                   machine.trusted() ? "yes" : "", machine.hardware().host()});
   }
   std::printf("%s", table.text().c_str());
   note_left_out(status.left_out());

@@ -30,7 +30,8 @@ Json machine_json(const pb::Machine& machine) {
           {"engines", std::move(engines)},
           {"memory_bytes", abilities.memory_bytes()},
           {"gpu_memory_bytes", abilities.gpu_memory_bytes()},
-          {"notice", abilities.notice()}};
+          {"notice", abilities.notice()},
+          {"host", machine.hardware().host()}};
 }
 
 }  // namespace muster::cli

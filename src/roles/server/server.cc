@@ -342,7 +342,9 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
   sightings_.note_joined(start_.unix_ms(now), machine, joined.holder.owner());
   view_.note_back(now, machine);
   loans_.join(machine, !may_compute(situation(), machine, *nodes_.find(machine)));
-  effects.note((coordinates ? "coordinator " : "worker ") + short_id(machine) + " joined",
+  const std::string& host = joined.hello.hardware().host();
+  effects.note((coordinates ? "coordinator " : "worker ") + short_id(machine) + " joined" +
+                   (host.empty() ? "" : " from " + host),
                {.machine = machine});
 }
 

@@ -5,6 +5,7 @@ import functools
 import json
 import re
 import shutil
+import socket
 import sqlite3
 import unittest
 from pathlib import Path
@@ -53,7 +54,7 @@ class Scaling(unittest.TestCase):
 
     def test_every_machine_of_muster_up_computes_and_storage_cannot_read_the_answers(self):
         pool = self.pool
-        token = pool.up(QUICK, env={"MUSTER_PRIORITY": ""})
+        token = pool.up(QUICK, "--log_level", "info", env={"MUSTER_PRIORITY": ""})
         commands = map(flags_of, processes_with("XDG_STATE_HOME=" + pool.path("state")))
         self.assertIn("--priority=normal", next(words for words in commands if words[1:2] == ["worker"]))
         for _ in range(3):
@@ -124,6 +125,18 @@ class Scaling(unittest.TestCase):
             self.pool.coordinator.wait_for("no progress")
         why = self.why_after(run)
         self.assertRegex(why, self.machines("volunteer")[0]["machine"][:8] + ".*(returned no answer|no progress)")
+
+    def test_muster_up_logs_a_few_lines_per_job_and_shows_hosts_only_to_operators(self):
+        pool, host = self.pool, socket.gethostname()[:50]
+        pool.up(QUICK, "--redundancy", "1")
+        self.assertEqual(pool.server.count(rf"worker \w+ joined from {re.escape(host)}"), 1)
+        before = len(pool.server.lines)
+        pool.run_job(12)
+        pool.server.wait_for("is done")
+        self.assertLessEqual(len(pool.server.lines) - before, 8, pool.server.lines)
+        for token, shown in (("", host), (pool.token("ada", "--role", "researcher"), "")):
+            listed = json.loads(pool.muster("status", "--json", env={"MUSTER_TOKEN": token}).stdout)["machines"]
+            self.assertEqual({machine["host"][:50] for machine in listed}, {shown})
 
     def test_the_pools_redundancy_is_only_a_default(self):
         self.pool.add(QUICK, self.pool.up(QUICK, "--redundancy", "auto"))

@@ -54,7 +54,7 @@ std::string describe(const std::vector<uint32_t>& items) {
   if (items.size() == 1) return "item " + first;
   const auto apart = [](uint32_t a, uint32_t b) { return b != a + 1; };
   const bool range = std::adjacent_find(items.begin(), items.end(), apart) == items.end();
-  return "items " + first + (range ? ".." : " to ") + std::to_string(items.back());
+  return "items " + first + (range ? ".." : ",..,") + std::to_string(items.back());
 }
 
 }  // namespace muster::roles::coordinator

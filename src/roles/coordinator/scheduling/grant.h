@@ -16,7 +16,8 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
                       const std::string& owner, const Items& items, const Keys& keys,
                       bool reads_answers = false, bool gives_logprobs = false);
 
-// "items 0..24" for a console: a range where it is one.
+// "items 0..24" for a console: a range where it is one. Otherwise "items 9,..,6" has the first and
+// the last of the list.
 std::string describe(const std::vector<uint32_t>& items);
 
 }  // namespace muster::roles::coordinator
