@@ -1415,6 +1415,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/jobs/{job}/runs/{run}/scores": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a task's scores by a column of the user's file
+         * @description For those who may read the task's texts. Returns 409 if the task has no score, is too large, or the column has over 200 values.
+         */
+        get: operations["getColumnScores"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/checkpoints": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the caller's checkpoints by their tasks
+         * @description The table covers the latest 1,000 runs that are done, and has at most 64 columns.
+         */
+        get: operations["getCheckpoints"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -2132,7 +2172,7 @@ export interface components {
          * @description Why a generated text is not right, or `right`.
          * @enum {string}
          */
-        Cause: "right" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
+        Cause: "right" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile" | "not_graded";
         /** @description The number of a task's texts with each cause. */
         Misses: {
             /** @description Texts that are right. */
@@ -2149,6 +2189,8 @@ export interface components {
             does_not_compile: number;
             /** @description The scorer of muster_acc, which decided. Absent if the task's main metric decided. */
             scorer?: string;
+            /** @description Texts on which a judge gave no verdict. Absent if there are none. */
+            not_graded?: number;
         };
         /** @description Where an item has the text of `q`. In `marked`, `answer` is that text. It is absent if the text occurs only after a stop string. */
         Match: {
@@ -2425,6 +2467,8 @@ export interface components {
             unfinished_thinking?: number;
             notes?: components["schemas"]["Notes"];
             misses?: components["schemas"]["Misses"];
+            /** @description Present and true if the caller may read this task's text, but not that of every task. */
+            is_readable?: boolean;
         };
         /** @description A task or group in which items failed. It is never ranked or compared. */
         IncompleteScore: {
@@ -2607,6 +2651,12 @@ export interface components {
             shots_to_repeat?: number | null;
             run_settings?: components["schemas"]["RunSettings"];
             notes?: components["schemas"]["Notes"];
+            /** @description Requires `verdict`. The gradings that the caller may see. */
+            gradings?: components["schemas"]["Grading"][];
+            /** @description Present and true if the owner has published the run. */
+            published?: boolean;
+            /** @description Present and true if the caller may set `published`. */
+            can_publish?: boolean;
         };
         /** @description A page of runs, most recently accepted first. */
         JobPage: {
@@ -2623,6 +2673,8 @@ export interface components {
             marks: string;
             /** @description The last event that these marks reflect. Apply later marks events to update them. */
             event?: components["schemas"]["EventId"];
+            /** @description Requires `verdict`. The items on which a judge gave no verdict. They are neither correct nor wrong. */
+            not_graded?: components["schemas"]["ItemNumber"][];
         };
         /** @description A citation for a run. */
         Cite: {
@@ -2682,6 +2734,15 @@ export interface components {
             /** @description Present if the run separates thinking from the answer. If false, the text has no answer. */
             finished_thinking?: boolean;
             grade?: components["schemas"]["Grade"];
+            /** @description Requires `verdict`. An excerpt of the generated text, with the part that was read. */
+            text?: components["schemas"]["MarkedText"];
+            columns?: components["schemas"]["UserColumns"];
+            /** @description Requires `verdict`. The scorer's value, if that is neither 0 nor 1. */
+            credit?: number;
+            /** @description Requires `verdict`. The beginning of the correct choice. */
+            gold_text?: string;
+            /** @description Requires `verdict`. The beginning of the model's choice. */
+            chosen_text?: string;
         };
         /** @description A page of a task's items. */
         ItemPage: {
@@ -2901,6 +2962,20 @@ export interface components {
              */
             scored_by?: "lm_eval" | "submitter";
             grade?: components["schemas"]["Grade"];
+            columns?: components["schemas"]["UserColumns"];
+            /** @description Requires `verdict`. The scorer's value, if that is neither 0 nor 1. */
+            credit?: number;
+            /** @description Requires `verdict`. The item's grades by the run's other gradings, of which the latest 20 count. */
+            other_grades?: components["schemas"]["Grade"][];
+            /** @description Requires `verdict`. Each is null if there is none, or if a search found none nearby. */
+            neighbours?: {
+                /** @description The previous item that matches `only` and `q`. */
+                previous: number | null;
+                /** @description The next such item. */
+                next: number | null;
+                /** @description The next item with a wrong answer. */
+                next_wrong: number | null;
+            };
         };
         /** @description A leaderboard column. Its scores are comparable with each other. */
         Column: {
@@ -3377,6 +3452,8 @@ export interface components {
                 /** @description Its correct samples. */
                 right: number;
             };
+            /** @description Requires `verdict`. The scorer's value, if that is neither 0 nor 1. */
+            credit?: number;
         };
         /** @description An item that both runs answered. */
         CompareItem: {
@@ -3472,6 +3549,10 @@ export interface components {
             settings_difference?: string;
             /** @description True if a task of either run has muster_acc. */
             has_muster_acc?: boolean;
+            /** @description Requires `verdict`. The gradings whose scorer both runs have. */
+            gradings?: components["schemas"]["Grading"][];
+            /** @description Requires `verdict`. If false, the items only pair the answers: ignore `right`. `only` then has no effect. */
+            has_verdicts?: boolean;
         };
         /** @description An error type. */
         ProblemKind: {
@@ -4005,6 +4086,8 @@ export interface components {
              * @constant
              */
             private?: true;
+            /** @description Whether everyone may read the run's texts and its owner's gradings. */
+            published?: boolean;
         };
         /** @description The outcome of a removal. */
         RunRemoval: {
@@ -4491,6 +4574,112 @@ export interface components {
             sampling_seed?: number;
             scorer?: components["schemas"]["Scorer"];
         };
+        /** @description Requires `verdict`. The item's cells in further columns of the user's file, for those who may read its text. A list has the beginnings of the first 8. */
+        UserColumns: {
+            /** @description The column's name. */
+            name: string;
+            /** @description The value as text. */
+            value: string;
+        }[];
+        /** @description A source of a run's muster_acc. */
+        Grading: {
+            /** @description The value of `verdict` that selects it. */
+            verdict: string;
+            /** @description The scorer's name. */
+            scorer: string;
+            /**
+             * @description What graded the answers.
+             * @enum {string}
+             */
+            kind: "rules" | "function" | "judge";
+            /** @description Whether `leading` selects it. */
+            leads: boolean;
+            /** @description Whether this reply follows it. */
+            shown: boolean;
+            /** @description A hash of the function, or of the judge and its prompt. */
+            version?: string;
+            /** @description The judge model's name. */
+            judge?: string;
+            /** @description The judge model's commit. */
+            judge_commit?: string;
+            /** @description A hash of the judge's prompt. */
+            prompt_hash?: string;
+            /** @description The user's rubric. Only a run's details have it, for the shown grading and those who may read the texts. */
+            rubric?: string;
+        };
+        /** @description A task's score for each value of a column. */
+        ColumnScores: {
+            /** @description The column's name. */
+            column: string;
+            /** @description The metric. */
+            metric: string;
+            /** @description Its filter or scorer. */
+            filter: string;
+            /** @description At most 200 values. */
+            items: {
+                /** @description The value. Empty for an empty cell. */
+                value: string;
+                /** @description The number of documents. */
+                n: number;
+                /** @description Those without a verdict. If there are any, the score is null. */
+                ungraded: number;
+                /** @description The score. */
+                score: number | null;
+                /** @description Its standard error. */
+                stderr: number | null;
+                /** @description The lower bound of the 95 % interval. */
+                low: number | null;
+                /** @description The upper bound. */
+                high: number | null;
+            }[];
+        };
+        /** @description Scores that measure the same: one task with the same items, settings and metric. */
+        CheckpointColumn: {
+            task: components["schemas"]["TaskName"];
+            /** @description The metric. Empty for answers without a score. */
+            metric: string;
+            /** @description Its filter or scorer. */
+            filter: string;
+            /** @description The number of few-shot examples. */
+            shots: number;
+            /** @description The number of documents evaluated. */
+            n: number;
+            /** @description The settings that differ from the defaults. */
+            settings_label: string;
+            /** @description Whether higher values are better. */
+            higher_is_better: boolean;
+        };
+        /** @description A checkpoint's latest run in a column. */
+        CheckpointCell: {
+            /** @description An index into `columns`. */
+            column: number;
+            job: components["schemas"]["JobId"];
+            run: components["schemas"]["RunNumber"];
+            /** @description The run's name. */
+            name?: string;
+            /** @description The score. */
+            value: number | null;
+            /** @description The confidence interval. */
+            interval: components["schemas"]["Interval"] | null;
+            notes: components["schemas"]["Notes"];
+        };
+        /** @description The caller's checkpoints by their tasks. */
+        CheckpointTable: {
+            /** @description The most recently used first. */
+            columns: components["schemas"]["CheckpointColumn"][];
+            /** @description The most recently evaluated first. Those of one training run are adjacent, by step. */
+            rows: {
+                model: components["schemas"]["ModelRef"];
+                /** @description Its scores. */
+                cells: components["schemas"]["CheckpointCell"][];
+            }[];
+            /** @description The scores over training steps. */
+            series: components["schemas"]["SweepSeries"][];
+            /** @description Whether any run has muster_acc. */
+            has_muster_acc: boolean;
+            /** @description False if runs or columns were omitted. */
+            is_complete: boolean;
+        };
     };
     responses: {
         /** @description A parameter or the body is invalid, or contains an unknown field. */
@@ -4774,6 +4963,8 @@ export interface components {
         id: string;
         /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
         settings: string;
+        /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+        verdict: string;
     };
     requestBodies: never;
     headers: {
@@ -5274,6 +5465,8 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: never;
             path?: never;
@@ -5397,7 +5590,10 @@ export interface operations {
     };
     getJob: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
             header?: never;
             path: {
                 /** @description The full job id. */
@@ -5566,7 +5762,10 @@ export interface operations {
     };
     getRun: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
@@ -5938,6 +6137,8 @@ export interface operations {
             query: {
                 /** @description The task's name. */
                 task: components["schemas"]["TaskName"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -5988,13 +6189,15 @@ export interface operations {
                 /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q or cursor. */
                 from?: components["schemas"]["ItemNumber"];
                 /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). right and wrong follow the main metric. The other values select by `grade.cause`, and misses selects every cause but right; such a page may be short or empty and still have `next`. */
-                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
+                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile" | "not_graded";
                 /** @description Return only items whose prompt, choices, target or generated text, including its thinking, contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
                 /** @description Maximum number of items. */
                 limit?: number;
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -6064,6 +6267,12 @@ export interface operations {
             query?: {
                 /** @description If true, return the full prompt, whatever its length. */
                 whole?: boolean;
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+                /** @description As in the list of items. It selects the `neighbours`. */
+                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile" | "not_graded";
+                /** @description As in the list of items. It selects the `neighbours`. */
+                q?: string;
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -6238,6 +6447,8 @@ export interface operations {
             query?: {
                 /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
                 partial?: components["parameters"]["partial"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: never;
             path: {
@@ -6278,6 +6489,8 @@ export interface operations {
             query?: {
                 /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
                 partial?: components["parameters"]["partial"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: never;
             path: {
@@ -6634,6 +6847,8 @@ export interface operations {
             query?: {
                 /** @description A commit, or a prefix of at least 7 digits. Defaults to the latest commit that has run a full benchmark, or else the latest commit. */
                 commit?: string;
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: never;
             path: {
@@ -6863,6 +7078,8 @@ export interface operations {
             query?: {
                 /** @description A job id. Only the series that this job belongs to are returned. */
                 job?: string;
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: never;
             path: {
@@ -7011,6 +7228,8 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -9274,6 +9493,76 @@ export interface operations {
                      *     }
                      */
                     "application/json": components["schemas"]["Health"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getColumnScores: {
+        parameters: {
+            query: {
+                /** @description The task's name. */
+                task: components["schemas"]["TaskName"];
+                /** @description The column's name. */
+                group_by: string;
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path: {
+                /** @description The full job id. */
+                job: components["parameters"]["job"];
+                /** @description The run number. */
+                run: components["parameters"]["run"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a task's scores by a column of the user's file */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ColumnScores"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            410: components["responses"]["Gone"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getCheckpoints: {
+        parameters: {
+            query?: {
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the caller's checkpoints by their tasks */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CheckpointTable"];
                 };
             };
             400: components["responses"]["BadRequest"];
