@@ -1,8 +1,8 @@
 // Any response and problem give a reading within the response, with a short answer in UTF-8. The
-// vote does not depend on the target.
+// vote does not depend on the target's value.
 #include "base/check.h"
 #include "base/printable.h"
-#include "eval/answers/reading.h"
+#include "eval/answers/conventions.h"
 #include "input.h"
 #include "target.h"
 
@@ -21,7 +21,12 @@ void run(std::string_view input) {
   problem.question = in.text();
   while (!in.empty() && problem.choices.size() < 30) problem.choices.emplace_back(in.text());
 
-  const eval::answers::Reading reading = read_answer(scorer, problem, response);
+  // The choices are also the other targets of the file.
+  std::vector<eval::answers::Problem> file(2, problem);
+  for (const std::string& choice : problem.choices) file.insert(file.end(), 2, {"", {}, {choice}});
+  const eval::answers::Conventions conventions = eval::answers::conventions_of(file);
+  const eval::answers::Reading reading = read_answer(scorer, problem, response, conventions);
+  notes_on(conventions, {&reading, 1});
   MUSTER_CHECK(reading.begin <= reading.end && reading.end <= response.size());
   MUSTER_CHECK(reading.answer.size() <= 400 && is_utf8(reading.answer));
   MUSTER_CHECK(reading.vote.size() <= 400 && is_utf8(reading.vote));
@@ -29,10 +34,13 @@ void run(std::string_view input) {
   MUSTER_CHECK(reading.score == 0 || (reading.score == 1 && !reading.answer.empty()));
   eval::answers::fitting_scorer({&problem, 1});
 
-  const Scorer used = scorer_for(scorer, problem);
-  problem.targets = {used == Scorer::kLetter ? "A" : "7"};
-  if (scorer_for(used, problem) != used) return;
-  MUSTER_CHECK(read_answer(used, problem, response).vote == reading.vote);
+  can_judge(scorer, problem);
+
+  const bool is_letter = scorer_for(scorer, problem) == Scorer::kLetter;
+  const auto vote_for = [&](const char* target) {
+    return read_answer(scorer, {problem.question, {"x", "y"}, {target}}, response).vote;
+  };
+  MUSTER_CHECK(vote_for(is_letter ? "A" : "7") == vote_for(is_letter ? "B" : "8"));
 }
 
 std::vector<std::string> seeds() {
@@ -41,6 +49,13 @@ std::vector<std::string> seeds() {
        "How many dollars after 3 years?"},
       {"A. Lyon\nB. Nice is correct.\nThe answer is (B) or **C**.", "(B)",
        "Pick: (A) Lyon (B) Nice"},
+      {"Es sind - 1.250,5 km/h, ２⅛ plus 10⁻³ m² oder 3万5千.", "12,5 km", ""},
+      {R"(y = 0.1\overline{6} or \frac{-1}{2}, $1.2M)", "x=3", ""},
+      {"At 9:05 p.m. on Jul 20, 1969, so 7/21/1969.", "1969-07-20 21:05", "When was it?"},
+      {"Answer:\nA. x\nC. y\nB and D are wrong. 正解はBです。", "A,C", ""},
+      {"They are pink, red, green and blue, 9.", "red, green, and blue", ""},
+      {"Not good, but very bad and bad.", "bad", "Good or bad?", "very bad", "good"},
+      {"There is no AB- dog. 不是，sí.", "no", "Is there a dog?"},
       {"It is 42, not Lyon.", "b", "Which?", "Lyon", "42"},
       {R"(So $x = \boxed{1\frac{1}{2} \text{ cm}^2}$. {"answer": "\\sqrt{2}"})", "2\\pi", ""},
       {"Who was it? No, M. Curie and 北京 on 4th July. <answer>] )</answer>", "Marie Curie (x)",
@@ -87,6 +102,17 @@ std::vector<std::string> words() {
           "(A)",
           "yes",
           "é",
+          "万",
+          "十",
+          "⁵",
+          "½",
+          "٤",
+          "{,}",
+          ".000",
+          " per ",
+          "°C",
+          " May ",
+          " also ",
           "答案是",
           "。"};
 }

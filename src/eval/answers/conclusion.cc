@@ -10,12 +10,10 @@ namespace {
 
 constexpr size_t kMinReasoningWords = 12;
 
-const Phrases kAdmissions = {
-    "made a mistake",    "made an error", "my mistake",  "i was wrong",  "that's wrong",
-    "that is wrong",     "oops",          "i meant",     "i mean",       "correction:",
-    "wait, no",          "no, wait",      "no wait",     "actually, it", "actually it",
-    "wait, it",          "scratch that",  "or actually", "or rather",    "sorry, it",
-    "on second thought", "actually, no",  "actually no"};
+const PhraseList kAdmissions = phrase_list(
+    "made a mistake|made an error|my mistake|i was wrong|that's wrong|that is wrong|oops|"
+    "i meant|i mean|correction:|wait, no|no, wait|no wait|actually, it|actually it|wait, it|"
+    "scratch that|or actually|or rather|sorry, it|on second thought|actually, no|actually no");
 
 bool has_correction(std::string_view text) {
   return mentions(text, kAdmissions) ||

@@ -13,8 +13,9 @@ namespace muster::eval::answers {
 enum class Outcome : uint8_t {
   kNothing,
   kAnswer,
-  kHedge,  // Several answers are offered. `answer` lists some, and `where` covers them.
-  kUnfit,  // The answer is of another kind, such as a formula instead of a number.
+  kStatement,  // Words that may contain the answer. `answer` is only their vote.
+  kHedge,      // Several answers are offered. `answer` lists some, and `where` covers them.
+  kUnfit,      // The answer is of another kind, such as a formula instead of a number.
 };
 
 struct Finding {

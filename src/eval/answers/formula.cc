@@ -2,20 +2,19 @@
 
 #include <algorithm>
 
-#include "base/lower_case.h"
 #include "eval/answers/number.h"
 #include "eval/answers/text.h"
+#include "eval/answers/types.h"
+#include "eval/answers/units.h"
 
 namespace muster::eval::answers {
 namespace {
 
 constexpr size_t kMaxFormulaBytes = 1000;
 
-const Phrases kFunctionNames = {"sqrt",    "sin",      "cos",    "tan",    "cot",    "sec",
-                                "csc",     "log",      "exp",    "arcsin", "arccos", "arctan",
-                                "inf",     "infinity", "theta",  "alpha",  "beta",   "gamma",
-                                "lambda",  "sigma",    "phi",    "omega",  "abs",    "and",
-                                "pmatrix", "bmatrix",  "matrix", "array",  "cases"};
+const PhraseList kFunctionNames = phrase_list(
+    "sqrt|sin|cos|tan|cot|sec|csc|log|exp|arcsin|arccos|arctan|inf|infinity|theta|alpha|beta|"
+    "gamma|lambda|sigma|phi|omega|abs|and|pmatrix|bmatrix|matrix|array|cases");
 
 // The offset of the first word of three or more letters that is no command or function, or npos.
 size_t find_prose(std::string_view text) {
@@ -33,7 +32,9 @@ size_t find_prose(std::string_view text) {
 std::string_view without_unit(std::string_view text) {
   for (const std::string_view command : {"\\text", "\\mbox", "\\mathrm{~", "\\,\\mathrm"}) {
     const size_t at = text.find(command);
-    if (at == std::string_view::npos || count_words(text.substr(0, at)) == 0) continue;
+    if (at == std::string_view::npos ||
+        (count_words(text.substr(0, at)) == 0 && !mentions(text.substr(0, at), {"\\pi", "π"})))
+      continue;
     std::string_view unit = text.substr(at);
     for (const std::string_view power : {"^2", "^3", "^{2}", "^{3}"}) {
       if (const size_t end = unit.rfind(power);
@@ -267,6 +268,7 @@ std::string plain_formula(std::string_view text) {
   while (take(plain, {"**", " "}) || take_last(plain, {".", ",", "。"})) {
   }
   while (plain.ends_with('*') || plain.ends_with(' ')) plain.remove_suffix(1);
+  if (mentions(plain, {"\\pi", "π"})) take_last(plain, {" rad", " radians"});
   plain = result_of(plain);
   auto number = sole_numeral(plain);
   if (!number && is_digit(char_at(plain, plain.starts_with('-')))) {
@@ -283,20 +285,23 @@ std::string plain_formula(std::string_view text) {
   return number ? number->value : std::string(plain);
 }
 
-Finding find_formula(std::string_view question, std::string_view reply) {
-  return find_conclusion(
-      reply, {[&](const Mark& mark) { return formula_under_mark(question, mark, reply); },
-              [&](std::string_view text) { return unmarked_formula(question, text); }});
-}
-
-bool is_target_formula(const Problem& problem, const Finding& found) {
+// Several answers become a list, which only a list can equal.
+Judgement judge_formula(const Case& c) {
+  const Finding found = find_conclusion(
+      c.reply, {[&](const Mark& mark) { return formula_under_mark(c.question, mark, c.reply); },
+                [&](std::string_view text) { return unmarked_formula(c.question, text); }});
+  const auto unit = [](std::string_view text) {
+    return unit_around("", after(text, without_unit(text)));
+  };
   const std::string key = comparable_formula(found.answer);
-  const auto given = found.outcome == Outcome::kAnswer ? sole_numeral(found.where) : std::nullopt;
-  return std::ranges::any_of(problem.targets, [&](const std::string& text) {
-    const std::string target = plain_formula(final_answer_of(text));
-    return key == comparable_formula(target) || is_same_value(found.answer, target) ||
-           (given && !has(text, "%") && is_same_value(given->hundredth, target));
-  });
+  Judgement judgement{found, false, "the answer has another unit than the target"};
+  for (const std::string& text : c.targets) {
+    if (!units_agree(unit(found.where), unit(text))) continue;
+    const std::string target = plain_formula(text);
+    judgement.objection = nullptr;
+    judgement.is_right |= key == comparable_formula(target) || is_same_value(found.answer, target);
+  }
+  return judgement;
 }
 
 bool looks_like_prose(std::string_view plain) {

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/lower_case.h"
-#include "eval/answers/text.h"
+#include "eval/answers/language.h"
 
 namespace muster::eval::answers {
 namespace {
@@ -53,6 +52,7 @@ std::optional<Marker> box_marker(std::string_view text, size_t at) {
 // Reads what links the noun "answer" to its content.
 std::optional<Firmness> take_link(std::string_view& rest, bool is_heading) {
   take(rest, {" choice", " option", " letter"});
+  take(rest, kAnswerAdjectives);
   if (take(rest, {" to", " for"})) {
     const size_t verb = find_phrase(first_line(rest.substr(0, 100)), {"is", ". ", ", "});
     if (verb == std::string_view::npos) return std::nullopt;
@@ -63,10 +63,7 @@ std::optional<Firmness> take_link(std::string_view& rest, bool is_heading) {
   if (take(rest, {"would be", "might be", "may be", "could be", "seems to be", "appears to be"})) {
     return Firmness::kTentative;
   }
-  if (take(rest,
-           {"is", ":",  "=",  "are", "should be", "must be", "will be", "remains", "：", "是",
-            "为", "选", "は", "은",  "ist",       "lautet",  "est",     "es",      "é",  "è"}) ||
-      (is_heading && is_any(char_at(rest, 0), "\r\n"))) {
+  if (take(rest, kAnswerLinks) || (is_heading && is_any(char_at(rest, 0), "\r\n"))) {
     return Firmness::kPlain;
   }
   return std::nullopt;
@@ -81,9 +78,7 @@ bool describes_answer(std::string_view rest) {
 
 std::optional<Marker> phrase_marker(std::string_view text, size_t at) {
   std::string_view rest = text.substr(at);
-  const bool is_answer =
-      take(rest, {"answer", "answers", "答案", "答え", "정답", "antwort", "réponse", "respuesta",
-                  "resposta", "risposta", "Ответ", "ответ"});
+  const bool is_answer = take(rest, kAnswerNouns);
   const bool is_option = !is_answer && take(rest, {"option", "choice"});
   if (!is_answer && !is_option && !take(rest, {"value", "result"})) return std::nullopt;
 
@@ -92,8 +87,9 @@ std::optional<Marker> phrase_marker(std::string_view text, size_t at) {
   const bool is_final = take_last(lead, {"final", "最终"});
   const bool is_right = take_last(lead, {"correct", "right", "best", "closest", "appropriate"});
   if (!is_answer && !is_final && !(is_option && is_right)) return std::nullopt;
-  if (closes_with(lead, {"wrong", "incorrect", "your", "their", "his", "her", "'s", "previous",
-                         "original", "earlier", "initial", "if the", "whether the", "each"})) {
+  if (closes_with(
+          lead, {"wrong", "incorrect", "your", "their", "his", "her", "'s", "previous", "original",
+                 "earlier", "initial", "if the", "whether the", "each", "不"})) {
     return std::nullopt;
   }
   if (take(rest, {"\":", "':", "\" :"})) {
@@ -181,7 +177,7 @@ std::vector<Marker> markers_in(std::string_view text) {
     std::optional<Marker> marker;
     if (c == '\\' || c == '<' || c == '[' || c == '#') {
       marker = box_marker(text, at);
-    } else if (is_alpha(c) ? is_any(c, "acorv") && !is_alpha(char_at(text, at - 1))
+    } else if (is_alpha(c) ? is_any(c, "acjorv") && !is_alpha(char_at(text, at - 1))
                            : static_cast<unsigned char>(c) >= 0xD0) {
       marker = phrase_marker(text, at);
     }
@@ -218,6 +214,12 @@ std::vector<Mark> marks_in(std::string_view text) {
     marks.push_back(mark);
   }
   return marks;
+}
+
+bool is_comment(const Mark& mark) {
+  return !mark.is_enclosed() &&
+         opens_with(mark.content, {"not clear", "not known", "unclear", "a bit", "complicated",
+                                   "simple.", "based on", "correct"});
 }
 
 std::string_view final_answer_of(std::string_view target) {

@@ -28,6 +28,8 @@ struct Mark {
 
 // In the text's order. Of very many, only the first and the last few dozen.
 std::vector<Mark> marks_in(std::string_view text);
+// Whether it only speaks about the answer, as "The answer is based on ..." does.
+bool is_comment(const Mark& mark);
 
 // The final answer of a target that is a worked solution, or else the whole target.
 std::string_view final_answer_of(std::string_view target);

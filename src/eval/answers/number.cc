@@ -2,24 +2,15 @@
 
 #include <algorithm>
 
+#include "eval/answers/language.h"
 #include "eval/answers/number_choice.h"
-#include "eval/answers/text.h"
+#include "eval/answers/types.h"
+#include "eval/answers/units.h"
 
 namespace muster::eval::answers {
 namespace {
 
 constexpr size_t kConcludingSentences = 6;
-
-bool has_digit(std::string_view text) { return std::ranges::any_of(text, is_digit); }
-
-// A number with at most its unit, as in "**$70** per day".
-bool is_bare_number(std::string_view text) {
-  text = skip_markup(text);
-  const auto numeral = numeral_at(text, 0);
-  return numeral && item_number_size(text) == 0 && !has_digit(after(text, numeral->text)) &&
-         count_words(after(text, numeral->text)) <= (numeral->is_spelled ? 0U : 2U) &&
-         !closes_with(text, {":"});
-}
 
 // Two such sentences in a row offer alternatives.
 bool is_guess(std::string_view sentence) {
@@ -54,7 +45,12 @@ Finding opening_number(const NumberChooser& chooser, std::string_view reply) {
   const std::string_view first = first_sentence(reply.substr(0, 400));
   const std::string_view rest = trimmed(after(reply, first));
   const bool is_only_emphasis = has(first, " **") && !has(rest, "**") && !has(rest, "=");
+  const bool states_fact = chooser.asks_for_fact() && !has(reply, "=") &&
+                           !mentions(first, {"we", "i", "let"}) && !is_tentative(first) &&
+                           !is_bare_number(first) && !mentions(rest, kConcluding) &&
+                           !mentions(rest, {"total", "in all", "wait", "**"});
   const bool is_result =
+      states_fact ||
       (is_bare_number(first) && !is_bare_number(first_sentence(rest.substr(0, 400)))) ||
       ((introduces_explanation(rest) || is_only_emphasis) &&
        !opens_with(first, {"let", "we", "to", "this", "first"}));
@@ -92,43 +88,113 @@ Finding unmarked_number(const NumberChooser& chooser, std::string_view reply) {
   return fallback;
 }
 
-}  // namespace
-
-std::optional<Numeral> target_number(std::string_view target) {
-  target = final_answer_of(target);
-  if (auto numeral = sole_numeral(target)) return numeral;
-  if (!is_bare_number(target) || !NumberChooser("").choose(target, true).finding) {
-    return std::nullopt;
-  }
-  return numeral_at(skip_markup(target), 0);
+Quantity quantity_at(std::string_view text, size_t at) {
+  Quantity quantity{numeral_at(text, at, Notation::kProse).value_or(Numeral{text.substr(at, 0)})};
+  std::string_view lead = text.substr(0, at), tail = first_line(after(text, quantity.number.text));
+  quantity.unit = quantity.number.hundredth.empty() ? unit_around(lead, tail) : "%";
+  tail = skip_markup(tail);
+  if (quantity.unit.empty())
+    quantity.noun = lower(tail.substr(0, std::ranges::find_if_not(tail, is_alpha) - tail.begin()));
+  take_last(lead, {"\\boxed{"});
+  if (!take_last(lead, {"="})) return quantity;
+  lead = trimmed(lead);
+  const char letter = char_at(lead, lead.size() - 1);
+  if (is_alpha(letter) && !is_alnum(char_at(lead, lead.size() - 2)))
+    quantity.variable = lower(letter);
+  return quantity;
 }
 
-Finding find_number(std::string_view question, std::string_view reply) {
-  const NumberChooser chooser(question);
-  return find_conclusion(reply,
-                         {[&](const Mark& mark) { return number_under_mark(chooser, mark, reply); },
-                          [&](std::string_view text) { return unmarked_number(chooser, text); }});
+// "15%" is both 15 and 0.15. "2 million" is also 2 if the question speaks of millions.
+bool has_target_value(std::string_view question, const Numeral& given, const Quantity& target) {
+  static const PhraseList kScales = phrase_list(
+      "thousand thousands million millions billion billions trillion trillions millionen millones "
+      "lakh lakhs crore crores",
+      ' ');
+  const Numeral& wanted = target.number;
+  if (is_same_value(given.value, wanted.value)) return true;
+  if (is_same_value(given.unscaled, wanted.value)) {
+    const bool may_be_unit = is_any(given.text.back(), "KMB");
+    return mentions(question, kScales) ||
+           (may_be_unit &&
+            (target.unit == given.text.substr(given.text.size() - 1) ||
+             mentions(question, {"kelvin", "temperature", "concentration", "molarity"})));
+  }
+  if (mentions(question, {"多少万", "何万"}) && given.text == wanted.value + "万") return true;
+  return wanted.hundredth.empty()
+             ? is_same_value(given.hundredth, wanted.value)
+             : given.hundredth.empty() && is_same_value(given.value, wanted.hundredth);
+}
+
+// "5 pears" are not "5 apples". Only a plural shows that an unknown word is what was counted.
+bool counts_other_things(const Quantity& given, const Quantity& target, std::string_view reply) {
+  const bool is_plural =
+      given.noun.size() > 3 && given.noun.ends_with('s') && given.noun != "units";
+  return !target.noun.empty() && (is_plural || !given.unit.empty()) &&
+         !has(lower(reply), target.noun.substr(0, 3));
+}
+
+}  // namespace
+
+bool is_bare_number(std::string_view text) {
+  text = skip_markup(text);
+  const auto numeral = numeral_at(text, 0, Notation::kProse);
+  return numeral && item_number_size(text) == 0 && !has_digit(after(text, numeral->text)) &&
+         count_words(after(text, numeral->text)) <= (numeral->is_spelled ? 0U : 2U) &&
+         !closes_with(text, {":"});
+}
+
+std::optional<Quantity> target_quantity(std::string_view target) {
+  std::string_view rest = skip_markup(target);
+  if (is_alpha(char_at(rest, 0)) && opens_with(rest.substr(1), {"=", " ="}))
+    rest.remove_prefix(rest.find('=') + 1);
+  take(rest, {"+", "usd", "eur", "gbp", "chf"});
+  rest = skip_markup(rest);
+  if (!numeral_at(rest, 0, Notation::kProse)) return std::nullopt;
+  Quantity quantity = quantity_at(target, before(target, rest).size());
+  const Numeral& number = quantity.number;
+  if (number.value.empty() || std::ranges::none_of(number.text, is_alnum)) return std::nullopt;
+  rest = after(target, number.text);
+  // "1990s", "3D", "2t", "221B" and "One Direction" are no quantities.
+  const bool is_attached = is_alpha(char_at(rest, 0));
+  if ((is_attached && !is_alpha(char_at(rest, 1)) && !is_any(rest[0], "mgLVW")) ||
+      (target == number.text && target.ends_with('B')) ||
+      (number.is_spelled && std::ranges::any_of(rest, is_upper)))
+    return std::nullopt;
+  if (take_unit(rest).empty() && is_attached) return std::nullopt;
+  take_last(rest, {".", "。"});
+  rest = skip_markup(rest);
+  const bool is_noun = rest.size() > 2 && count_words(rest) <= (is_upper(rest[0]) ? 1U : 2U) &&
+                       !mentions(rest, {"π", "√", "pi"}) && std::ranges::all_of(rest, [](char c) {
+                         return is_alpha(c) || !is_ascii(c) || is_any(c, " }$");
+                       });
+  return rest.empty() || is_noun ? std::optional(std::move(quantity)) : std::nullopt;
 }
 
 Finding find_unmarked_number(std::string_view question, std::string_view reply) {
   return unmarked_number(NumberChooser(question), reply);
 }
 
-bool is_target_number(const Problem& problem, const Finding& found) {
-  const Numeral given = numeral_at(found.where, 0).value_or(Numeral());
-  const bool asks_for_scale =
-      !given.unscaled.empty() &&
-      mentions(problem.question, {"thousand", "thousands", "million", "millions", "billion",
-                                  "billions", "trillion", "trillions"});
-  return std::ranges::any_of(problem.targets, [&](const std::string& text) {
-    const auto target = target_number(text);
-    if (!target) return false;
-    if (is_same_value(found.answer, target->value)) return true;
-    if (asks_for_scale && is_same_value(given.unscaled, target->value)) return true;
-    return target->hundredth.empty()
-               ? is_same_value(given.hundredth, target->value)
-               : given.hundredth.empty() && is_same_value(found.answer, target->hundredth);
-  });
+Judgement judge_number(const Case& c) {
+  const Quantity first = target_quantity(c.targets[0]).value_or(Quantity());
+  const NumberChooser chooser(c.question, first.unit + first.noun);
+  Judgement judgement{find_conclusion(
+      c.reply, {[&](const Mark& mark) { return number_under_mark(chooser, mark, c.reply); },
+                [&](std::string_view text) { return unmarked_number(chooser, text); }})};
+  if (judgement.found.outcome != Outcome::kAnswer) return judgement;
+  Quantity given = quantity_at(c.reply, before(c.reply, judgement.found.where).size());
+  given.number.value = judgement.found.answer;
+  for (const std::string& text : c.targets) {
+    const auto target = target_quantity(text);
+    if (!target || !has_target_value(c.question, given.number, *target)) continue;
+    if (!units_agree(given.unit, target->unit) || counts_other_things(given, *target, c.reply)) {
+      judgement.objection = "the answer has another unit than the target";
+    } else if (given.variable != 0 && target->variable != 0 && given.variable != target->variable) {
+      judgement.objection = "the answer is for another variable than the target";
+    } else {
+      return {judgement.found, true};
+    }
+  }
+  return judgement;
 }
 
 }  // namespace muster::eval::answers

@@ -5,20 +5,22 @@
 
 #include "eval/answers/conclusion.h"
 #include "eval/answers/numerals.h"
-#include "eval/answers/reading.h"
 
-// The scorer `number`.
+// Numbers compare by value. Their units and variables must agree where both sides have one.
 namespace muster::eval::answers {
 
-// The number of a target such as "1,070", "$7.00" or "5 apples".
-std::optional<Numeral> target_number(std::string_view target);
+struct Quantity {
+  Numeral number;
+  std::string unit, noun;  // The noun is a following word that is no known unit.
+  char variable = 0;       // Of "x = 3".
+};
 
-// The answer is a Numeral's value.
-Finding find_number(std::string_view question, std::string_view reply);
-// The same, ignoring marks.
+// Of a target such as "1,070", "$7.00", "5 km/h", "5 apples" or "x = 3".
+std::optional<Quantity> target_quantity(std::string_view target);
+// A number with at most two words, as in "**$70** per day".
+bool is_bare_number(std::string_view text);
+
+// The answer is a Numeral's value. Marks are ignored.
 Finding find_unmarked_number(std::string_view question, std::string_view reply);
-
-// "15%" is both 15 and 0.15. "2 million" is also 2 if the question speaks of millions.
-bool is_target_number(const Problem& problem, const Finding& found);
 
 }  // namespace muster::eval::answers

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/lower_case.h"
+#include "eval/answers/language.h"
 #include "eval/answers/numerals.h"
-#include "eval/answers/text.h"
+#include "eval/answers/types.h"
+#include "eval/answers/units.h"
 
 namespace muster::eval::answers {
 namespace {
@@ -22,7 +23,10 @@ struct Candidate {
   int weight = 0;
 };
 
+// The unit with which the text starts, or else its first word.
 std::string leading_word(std::string_view text) {
+  std::string unit = take_unit(text);
+  if (!unit.empty()) return unit.substr(0, unit.find('/'));
   return lower(text.substr(0, std::ranges::find_if_not(text, is_alpha) - text.begin()));
 }
 
@@ -40,8 +44,10 @@ std::string unit_of(const Candidate& candidate) {
   take(tail, {"more ", "fewer "});
   const bool is_grammar = opens_with(tail, {"or", "and", "to", "but", "if", "depending", "maybe",
                                             "is", "in", "as", "because", "since", "i", "for"});
-  if (!is_grammar && is_alpha(char_at(tail, 0))) return leading_word(tail);
-  return candidate.lead.ends_with('$') && !candidate.tail.starts_with('$') ? "dollars" : "";
+  if (!is_grammar && !opens_with(tail, kOr) &&
+      (is_alpha(char_at(tail, 0)) || tail.starts_with("°")))
+    return leading_word(tail);
+  return candidate.lead.ends_with('$') && !candidate.tail.starts_with('$') ? "$" : "";
 }
 
 bool starts_operand(std::string_view text) {
@@ -55,13 +61,13 @@ bool is_operand(const Candidate& candidate) {
   if (candidate.numeral.is_spelled) return false;
   std::string_view lead = candidate.lead, tail = candidate.tail;
   const char previous = char_at(lead, lead.size() - 1);
-  if (is_alpha(previous) || previous == '^' ||
-      (previous == '_' && is_alnum(char_at(lead, lead.size() - 2))) ||
+  const bool lacks_space = is_lower(char_at(lead, lead.size() - 2)) && tail.starts_with(' ');
+  if ((is_alpha(previous) && !lacks_space && !closes_with(lead, {"usd", "eur", "rs", "chf"})) ||
+      previous == '^' || (previous == '_' && is_alnum(char_at(lead, lead.size() - 2))) ||
       (is_any(char_at(tail, 0), "xyznik") && !is_alpha(char_at(tail, 1))) ||
       (tail.starts_with('_') && is_any(char_at(tail, 1), "{0123456789")) ||
       (tail.starts_with('^') && !opens_with(tail, {"^\\circ", "^{\\circ"})) ||
-      opens_with(tail, {"²", "³", "}{", "(", "\\overline", ".\\overline"}) ||
-      lead.ends_with("}{")) {
+      opens_with(tail, {"}{", "(", "\\overline", ".\\overline"}) || lead.ends_with("}{")) {
     return true;
   }
   while (take(tail, {" ", ")", "\\,"})) {
@@ -69,7 +75,7 @@ bool is_operand(const Candidate& candidate) {
   if (opens_with(tail, {"\\sqrt", "√", "sqrt", "\\pi", "π", "pi", "\\frac", "\\ln", "\\log",
                         "\\sin", "\\cos", "\\pm", "±", "\\choose"}) ||
       (!tail.starts_with("**") &&
-       take(tail, {"+", "-", "−", "*", "/", "×", "÷", "·", "x ", "\\times", "\\cdot", "\\div"}) &&
+       take(tail, {"+", "-", "*", "/", "×", "÷", "·", "x ", "\\times", "\\cdot", "\\div"}) &&
        starts_operand(tail))) {
     return true;
   }
@@ -79,7 +85,7 @@ bool is_operand(const Candidate& candidate) {
   }
   lead = without_number_prefix(lead);
   take_last(lead, {"{", "("});
-  if (take_last(lead, {"-", "−", " x"})) {  // A dash after a word is punctuation.
+  if (take_last(lead, {"-", " x"})) {  // A dash after a word is punctuation.
     take_last(lead, {"$"});
     lead = trimmed(lead);
     return is_any(char_at(lead, lead.size() - 1), "0123456789)}%") ||
@@ -89,6 +95,28 @@ bool is_operand(const Candidate& candidate) {
              lead, {"+", "/",    "×",    "÷",    "·", "^",  "\\times", "\\cdot", "\\div", "\\sqrt",
                     "√", "sqrt", "frac", "\\pm", "±", "ln", "log",     "sin",    "cos",   "tan"}) ||
          candidate.lead.ends_with("_{");
+}
+
+// Whether words join two neighbours in a calculation, as in "140 plus 25" or "15% of 1100 is 165".
+bool is_worded_operation(const std::vector<Numeral>& numerals, size_t second) {
+  static const PhraseList kOperators = phrase_list(
+      "plus|minus|times|divided by|multiplied by|added to|subtracted from|to the power "
+      "of|mal|geteilt durch|fois|moins|más|menos|加|减|乘以|除以");
+  if (second == 0 || second >= numerals.size()) return false;
+  std::string_view gap =
+      without_number_prefix(between(numerals[second - 1].text, numerals[second].text));
+  const bool has_result = second + 1 < numerals.size();
+  if (has_result && !numerals[second - 1].hundredth.empty() && trimmed(gap) == "of") return true;
+  return take_last(gap, kOperators) && count_words(gap) <= (has_result ? 1U : 0U) && !has(gap, ",");
+}
+
+bool is_day_of_month(const Candidate& candidate) {
+  std::string_view tail = candidate.tail, lead = trimmed(candidate.lead);
+  lead.remove_prefix(lead.rfind(' ') + 1);
+  take(tail, {" de ", ". ", " "});
+  return candidate.numeral.text.size() <= 2 &&
+         (opens_with(tail, {"月", "日"}) || (!tail.starts_with("may") && take_month(tail) > 0) ||
+          (take_month(lead) > 0 && (lead.empty() || lead == ".")));
 }
 
 // A position, an ordinal, a bound or a denial, as in "Step 2", "the 19th" or "not 70".
@@ -112,7 +140,7 @@ bool is_circumstance(const Candidate& candidate) {
 
 // "70, or rather 80" is a correction.
 bool is_plain_or(std::string_view gap) {
-  return gap.size() < kContextBytes && count_words(gap) <= 4 && mentions(gap, {"or"}) &&
+  return gap.size() < kContextBytes && count_words(gap) <= 4 && mentions(gap, kOr) &&
          !mentions(gap, {"rather", "actually", "wait", "no"});
 }
 
@@ -164,7 +192,12 @@ struct Surroundings {
 // Whether the number at the start of a marked answer is only the first step of a calculation.
 bool opens_calculation(std::string_view tail) {
   const size_t clause_end = find_phrase(tail, {",", "(", "because", "since", "as"});
-  return has(first_line(tail).substr(0, clause_end), "=");
+  tail = first_line(tail).substr(0, clause_end);
+  std::string_view result =
+      tail.substr(std::min(tail.size(), find_phrase(tail, {"is", "equals", "makes", "gives"})));
+  result.remove_prefix(result.find(' ') + 1);
+  return has(tail, "=") || (is_digit(char_at(skip_markup(result), 0)) &&
+                            !mentions(tail, {"which", "that", "and", "if", "when"}));
 }
 
 // Whether the "=" before a number names a place, as in "at x = 2".
@@ -179,7 +212,8 @@ bool names_place(std::string_view lead) {
 // The weight of a number by its place alone. Of equal weights, the last wins.
 int weight_of(const Candidate& candidate, const Surroundings& around) {
   const bool is_bold = around.is_bold || closes_with(candidate.lead, {"\\mathbf{", "\\textbf{"});
-  const bool is_apart = around.parentheses > 0 || around.is_aside || names_place(candidate.lead);
+  const bool is_apart = around.parentheses > 0 || around.is_aside || names_place(candidate.lead) ||
+                        is_day_of_month(candidate);
   return 6 * is_bold + candidate.is_result - 2 * candidate.numeral.is_spelled -
          3 * is_circumstance(candidate) - 4 * is_apart;
 }
@@ -199,7 +233,8 @@ size_t heaviest(const std::vector<Candidate>& candidates) {
 
 }  // namespace
 
-NumberChooser::NumberChooser(std::string_view question) {
+NumberChooser::NumberChooser(std::string_view question, std::string_view unit)
+    : has_question_(!question.empty()) {
   may_ask_for_percent_ = question.empty() || has(question, "%") ||
                          mentions(question, {"percent", "percentage", "probability", "chance"});
   for (Numeral& numeral : numerals_in(question)) given_.insert(std::move(numeral.value));
@@ -208,27 +243,32 @@ NumberChooser::NumberChooser(std::string_view question) {
     take(question, {"more ", "fewer ", "total "});
     asked_unit_ = leading_word(question);
   }
+  if (!unit.empty()) asked_unit_ = unit.substr(0, unit.find('/'));
 }
 
 NumberChooser::Choice NumberChooser::choose(std::string_view sentence, bool follows_mark) const {
   Choice choice;
   std::vector<Candidate> candidates;
   Surroundings around;
-  for (Numeral& numeral : numerals_in(sentence)) {
+  const std::vector<Numeral> numerals = numerals_in(sentence);
+  for (size_t i = 0; i < numerals.size(); ++i) {
+    const Numeral& numeral = numerals[i];
     const std::string_view head = before(sentence, numeral.text);
     around.move_to(sentence, head.size());
     if (around.is_calculator || is_item_number(sentence, head.size())) continue;
-    Candidate next{.lead = head.substr(head.size() - std::min(head.size(), kContextBytes)),
+    Candidate next{.numeral = numeral,
+                   .lead = head.substr(head.size() - std::min(head.size(), kContextBytes)),
                    .tail = after(sentence, numeral.text).substr(0, kContextBytes)};
-    next.numeral = std::move(numeral);
     if (is_no_quantity(next)) continue;
-    if (next.numeral.value.empty() || is_operand(next)) {
+    if (next.numeral.value.empty() || is_operand(next) || is_worded_operation(numerals, i) ||
+        is_worded_operation(numerals, i + 1)) {
       choice.has_formula = true;
       continue;
     }
     next.unit = unit_of(next);
     next.is_result =
-        closes_with(without_number_prefix(next.lead), {"=", "≈", "\\approx", ">>", "equals"});
+        closes_with(without_number_prefix(next.lead), {"=", "≈", "\\approx", ">>", "equals"}) ||
+        is_worded_operation(numerals, i - 1);
     next.weight = weight_of(next, around);
     if (follows_mark && count_words(head) == 0 && !opens_calculation(next.tail)) {
       next.weight += kOpeningWeight;

@@ -19,14 +19,18 @@ class NumberChooser {
     bool has_formula = false;    // The sentence has numbers that are parts of a formula.
   };
 
-  explicit NumberChooser(std::string_view question);
+  // It prefers a number with this unit, or else with the one that the question asks for.
+  explicit NumberChooser(std::string_view question, std::string_view unit = "");
+
+  // Whether the question gives too few numbers for a calculation.
+  [[nodiscard]] bool asks_for_fact() const { return has_question_ && given_.size() <= 1; }
 
   // `follows_mark`: a number at the start is the result.
   [[nodiscard]] Choice choose(std::string_view sentence, bool follows_mark) const;
 
  private:
   std::set<std::string> given_;
-  bool may_ask_for_percent_ = true;
+  bool has_question_ = false, may_ask_for_percent_ = true;
   std::string asked_unit_;  // "apples" for "How many apples ...?"
 };
 

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <cstdlib>
 #include <numeric>
+#include <utility>
 
-#include "base/lower_case.h"
 #include "eval/answers/text.h"
 
 namespace muster::eval::answers {
@@ -46,14 +46,6 @@ std::string fraction_text(uint64_t above, uint64_t below) {
   return std::to_string(above / common) + "/" + std::to_string(below / common);
 }
 
-std::string_view take_digits(std::string_view& text) {
-  size_t size = 0;
-  while (is_digit(char_at(text, size))) ++size;
-  const std::string_view digits = text.substr(0, size);
-  text.remove_prefix(size);
-  return digits;
-}
-
 std::optional<uint64_t> take_integer(std::string_view& text) {
   const std::string_view digits = take_digits(text);
   if (digits.empty() || digits.size() > kMaxFractionDigits) return std::nullopt;
@@ -75,7 +67,7 @@ std::optional<uint64_t> take_latex_integer(std::string_view& text) {
 
 using Fraction = std::pair<uint64_t, uint64_t>;
 
-std::optional<Fraction> take_fraction(std::string_view& text) {
+std::optional<Fraction> take_fraction(std::string_view& text, bool allows_spaces = false) {
   constexpr std::pair<std::string_view, Fraction> kSigns[] = {
       {"½", {1, 2}}, {"⅓", {1, 3}}, {"⅔", {2, 3}}, {"¼", {1, 4}}, {"¾", {3, 4}}};
   for (const auto& [sign, fraction] : kSigns) {
@@ -84,7 +76,7 @@ std::optional<Fraction> take_fraction(std::string_view& text) {
   std::string_view rest = text;
   const bool is_latex = take(rest, {"\\frac", "\\dfrac", "\\tfrac"});
   const auto above = is_latex ? take_latex_integer(rest) : take_integer(rest);
-  if (!above || (!is_latex && !take(rest, {"/"}))) return std::nullopt;
+  if (!above || (!is_latex && !take(rest, {"/", allows_spaces ? " / " : "/"}))) return std::nullopt;
   const auto below = is_latex ? take_latex_integer(rest) : take_integer(rest);
   const bool continues = is_any(char_at(rest, 0), ".,") && is_digit(char_at(rest, 1));
   if (!below || (continues && !is_latex)) return std::nullopt;
@@ -112,13 +104,14 @@ Decimal take_decimal(std::string_view& text) {
 }
 
 // "e-3" or " \times 10^{-3}".
-int64_t take_power_of_ten(std::string_view& text) {
+int64_t take_power_of_ten(std::string_view& text, std::string_view signs = "eE") {
   std::string_view rest = text;
-  if (is_any(char_at(rest, 0), "eE")) {
+  if (is_any(char_at(rest, 0), signs)) {
     rest.remove_prefix(1);
   } else {
     take(rest, {" "});
-    if (!take(rest, {"\\times", "\\cdot", "×", "x", "*"}) || !take(rest, {" 10^", "10^"})) return 0;
+    if (!take(rest, {"\\times", "\\cdot", "×", "·", "x", "*"}) || !take(rest, {" 10^", "10^"}))
+      return 0;
   }
   const bool is_enclosed = take(rest, {"{", "("});
   const bool is_negative = !take(rest, {"+"}) && take(rest, {"-", "−"});
@@ -133,6 +126,48 @@ int take_scale(std::string_view& text) {
   if (take(text, {" million"})) return 6;
   if (take(text, {" billion"})) return 9;
   return take(text, {" trillion"}) ? 12 : 0;
+}
+
+// "5m" are metres, but "$5m" are millions.
+int take_prose_scale(std::string_view& text, bool is_money) {
+  static const std::pair<int, PhraseList> kScales[] = {
+      {9, phrase_list("bn| bn| mrd| milliarde| milliarden| milliard| milliards| miliardi| bilhões| "
+                      "mil millones| млрд| миллиарда| миллиардов")},
+      {6,
+       phrase_list(
+           " mio| mln| millionen| millions| millón| millones| milione| milioni| milhão| milhões| "
+           "miljoen| milyon| juta| triệu| млн| миллион| миллиона| миллионов| مليون| ล้าน")},
+      {3, phrase_list("k| tausend| mille| mil| mila| ribu| тыс| тысяч| тысячи| ألف| हजार")},
+      {5, phrase_list(" lakh| lakhs| लाख")},
+      {7, phrase_list(" crore| crores| करोड़")}};
+  for (const auto& [scale, names] : kScales) {
+    if (take(text, names)) return scale;
+  }
+  if (!is_money && !is_upper(char_at(text, 0))) return 0;
+  return take(text, {"m", " m", "mn"}) ? 6
+         : take(text, {"b", " b"})     ? 9
+         : take(text, {" k"})          ? 3
+                                       : 0;
+}
+
+// Removes one of these characters, which have three bytes each. Returns its index, or -1.
+int take_character(std::string_view& text, std::string_view characters) {
+  const size_t at = text.size() < 3 || is_ascii(text[0]) ? 1 : characters.find(text.substr(0, 3));
+  if (at == std::string_view::npos || at % 3 != 0) return -1;
+  text.remove_prefix(3);
+  return static_cast<int>(at / 3);
+}
+
+// The value of "0.1\overline{6}", after its "0.1" has been read.
+std::string take_period(std::string_view& text, const Decimal& start) {
+  std::string_view rest = text;
+  if (start.exponent == 0 && !take(rest, {"."})) return "";
+  const std::string period(take(rest, {"\\overline{", "\\bar{", "\\dot{"}) ? take_digits(rest)
+                                                                           : "");
+  if (period.empty() || start.digits.size() + period.size() > 15 || !take(rest, {"}"})) return "";
+  text = rest;
+  return fraction_text(std::stoull(start.digits + period) - std::stoull(start.digits),
+                       std::stoull(std::string(period.size(), '9').append(-start.exponent, '0')));
 }
 
 std::optional<uint64_t> take_number_word(std::string_view& text) {
@@ -179,12 +214,17 @@ bool take_percent(std::string_view& text) {
 }
 
 // Reads an unsigned number in digits. Its value stays empty if it is malformed.
-Numeral take_unsigned(std::string_view& text) {
-  if (const auto fraction = take_fraction(text)) {
+Numeral take_unsigned(std::string_view& text, bool is_prose, bool is_money) {
+  if (const auto fraction = take_fraction(text, is_prose)) {
     return {.value = fraction_text(fraction->first, fraction->second)};
   }
   Decimal number = take_decimal(text);
   if (number.digits.empty()) return {};
+  if (std::string value = is_prose ? take_period(text, number) : ""; !value.empty())
+    return {.value = std::move(value)};
+  if (is_prose && number.digits == "10" && number.exponent == 0 && text.starts_with('^')) {
+    if (const int64_t power = take_power_of_ten(text, "^")) number = {"1", power};
+  }
   if (is_any(char_at(text, 0), ".:") && is_digit(char_at(text, 1))) {
     while (is_any(char_at(text, 0), ".:") && is_digit(char_at(text, 1))) {
       text.remove_prefix(1);
@@ -202,7 +242,9 @@ Numeral take_unsigned(std::string_view& text) {
   }
   number.exponent += take_power_of_ten(text);
   Numeral numeral;
-  if (const int scale = take_scale(text)) {
+  int scale = take_scale(text);
+  if (scale == 0 && is_prose) scale = take_prose_scale(text, is_money);
+  if (scale > 0) {
     numeral.unscaled = decimal_text(number);
     number.exponent += scale;
   }
@@ -287,21 +329,72 @@ std::optional<Numeral> spelled_numeral_at(std::string_view text, size_t at) {
   return numeral;
 }
 
-std::optional<Numeral> numeral_at(std::string_view text, size_t at) {
+std::optional<Numeral> myriad_numeral_at(std::string_view text, size_t at) {
+  constexpr double kFactors[] = {10, 10, 100, 100, 1e3, 1e3, 1e4, 1e4, 1e4, 1e8, 1e8, 1e8, 1e12};
+  std::string_view rest = text.substr(at);
+  double total = 0, group = 0, last_factor = 0;
+  for (int i = 0; i < 16; ++i) {
+    std::string_view next = rest;
+    const bool is_spaced = i > 0 && take(next, {" "}), has_zero = i > 0 && take(next, {"零"});
+    const bool has_digits = is_digit(char_at(next, 0));
+    double count = has_digits ? approximate_value(decimal_text(take_decimal(next))).value_or(0)
+                              : take_character(next, "零一二三四五六七八九");
+    if (count < 0 && i == 0 && !next.starts_with("十")) break;
+    std::string_view scaled = next.substr(has_digits && next.starts_with(' '));
+    const int index = opens_with(scaled, {"千米", "千克", "千瓦", "만큼"})
+                          ? -1
+                          : take_character(scaled, "十십百백千천万萬만亿億억兆");
+    if (index < 0) {
+      if (count < 0 || (i == 0 && has_digits) || (is_spaced && count < 100)) break;
+      group += i > 0 && count < 10 && !has_zero ? count * last_factor / 10 : count;  // "3万5"
+      rest = next;
+      break;
+    }
+    last_factor = kFactors[index];
+    if (count < 0) count = last_factor < 1e4 ? 1 : 0;
+    if (last_factor < 1e4) {
+      group += count * last_factor;
+    } else {
+      total = total * (total < last_factor ? last_factor : 1) +
+              (std::exchange(group, 0) + count) * last_factor;
+    }
+    rest = scaled;
+  }
+  if (rest.size() == text.size() - at || total + group > 1e15) return std::nullopt;
+  return Numeral{.text = before(text, rest).substr(at),
+                 .value = std::to_string(std::llround(total + group))};
+}
+
+std::optional<Numeral> numeral_at(std::string_view text, size_t at, Notation notation) {
+  const bool is_prose = notation == Notation::kProse;
   std::string_view rest = text.substr(at);
   const bool is_word_start = !is_alnum(char_at(text, at - 1));
-  const bool is_negative =
+  bool is_negative =
       (is_word_start && take(rest, {"negative ", "minus "}) && !is_digit(char_at(text, at - 2))) ||
       (may_be_sign(text, at) && take(rest, {"-", "−", "–"}));
   if (is_negative) take(rest, {"$", "\\$", "€", "£"});
   if (!is_negative) rest = text.substr(at);
-  std::optional<Numeral> numeral;
-  if (is_alpha(char_at(rest, 0))) {
+  auto numeral =
+      is_prose && !is_alpha(char_at(rest, 0)) ? myriad_numeral_at(rest, 0) : std::nullopt;
+  if (numeral) {
+    // Within a sentence, numerals such as "一" are more often parts of words.
+    rest = after(text, numeral->text);
+    const bool is_stated = at == 0 || closes_with(text.substr(0, at), {"是", "为", "有", "は"});
+    if (!has_digit(numeral->text) && (!is_stated || count_words(rest.substr(0, 9)) > 1))
+      return std::nullopt;
+  } else if (is_prose && take(rest, {"\\frac{-", "\\dfrac{-", "\\tfrac{-"})) {
+    const auto above = take_integer(rest);
+    const auto below = take(rest, {"}"}) ? take_latex_integer(rest) : std::nullopt;
+    if (above && below) numeral = Numeral{.value = fraction_text(*above, *below)};
+    is_negative = !is_negative;
+  } else if (is_alpha(char_at(rest, 0))) {
     if (is_word_start) numeral = spelled_numeral_at(text, text.size() - rest.size());
     if (numeral) rest = after(text, numeral->text);
   } else if (char_at(rest, 0) != '.' || (is_word_start && char_at(text, at - 1) != '.')) {
     const size_t size = rest.size();
-    numeral = take_unsigned(rest);
+    numeral = take_unsigned(
+        rest, is_prose,
+        closes_with(before(text, rest), {"$", "€", "£"}) && !has(rest.substr(0, 8), "$"));
     if (rest.size() == size) return std::nullopt;
   }
   if (!numeral) return std::nullopt;
@@ -312,11 +405,11 @@ std::optional<Numeral> numeral_at(std::string_view text, size_t at) {
   return numeral;
 }
 
-std::vector<Numeral> numerals_in(std::string_view text) {
+std::vector<Numeral> numerals_in(std::string_view prose) {
   std::vector<Numeral> numerals;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == ' ' || (is_alpha(text[at]) && is_alpha(char_at(text, at - 1)))) continue;
-    if (auto numeral = numeral_at(text, at)) {
+  for (size_t at = 0; at < prose.size(); ++at) {
+    if (prose[at] == ' ' || (is_alpha(prose[at]) && is_alpha(char_at(prose, at - 1)))) continue;
+    if (auto numeral = numeral_at(prose, at, Notation::kProse)) {
       at += numeral->text.size() - 1;
       numerals.push_back(*std::move(numeral));
     }
@@ -324,10 +417,10 @@ std::vector<Numeral> numerals_in(std::string_view text) {
   return numerals;
 }
 
-std::optional<Numeral> sole_numeral(std::string_view text) {
+std::optional<Numeral> sole_numeral(std::string_view text, Notation notation) {
   text = skip_markup(text);
   take(text, {"+"});
-  auto numeral = numeral_at(text, 0);
+  auto numeral = numeral_at(text, 0, notation);
   if (!numeral || numeral->value.empty()) return std::nullopt;
   std::string_view rest = skip_markup(after(text, numeral->text));
   take(rest, {"^\\circ", "^{\\circ", "°"});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,13 +20,19 @@ struct Numeral {
   bool is_spelled = false;
 };
 
+// Prose also has "70k", "3 Millionen", "7万", "3 / 4", "10^5" and "0.\overline{6}".
+enum class Notation : uint8_t { kFormula, kProse };
+
 // The number that starts at `at`, with its sign.
-std::optional<Numeral> numeral_at(std::string_view text, size_t at);
+std::optional<Numeral> numeral_at(std::string_view text, size_t at,
+                                  Notation notation = Notation::kFormula);
 // The same for English number words only. The pronoun "one" is no number.
 std::optional<Numeral> spelled_numeral_at(std::string_view text, size_t at);
-std::vector<Numeral> numerals_in(std::string_view text);
+// The same for Chinese, Japanese and Korean: "四十二", "1.5万" or "7만 5천".
+std::optional<Numeral> myriad_numeral_at(std::string_view text, size_t at);
+std::vector<Numeral> numerals_in(std::string_view prose);
 // The number that is the whole text, apart from markup, a currency sign and a degree sign.
-std::optional<Numeral> sole_numeral(std::string_view text);
+std::optional<Numeral> sole_numeral(std::string_view text, Notation notation = Notation::kFormula);
 
 // Whether two values are equal. A fraction also equals its first six or more decimals.
 bool is_same_value(std::string_view a, std::string_view b);

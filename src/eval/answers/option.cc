@@ -1,11 +1,12 @@
-#include "eval/answers/letter.h"
-
+// An option is named by its letter or by its text.
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "eval/answers/text.h"
+#include "eval/answers/language.h"
+#include "eval/answers/stance.h"
+#include "eval/answers/types.h"
 
 namespace muster::eval::answers {
 namespace {
@@ -13,37 +14,30 @@ namespace {
 constexpr size_t kSentencesWithLetter = 3;
 constexpr size_t kMaxSentenceBytes = 1000;
 
-const Phrases kRejections = {"incorrect", "wrong",     "not",        "isn't",     "doesn't",
-                             "false",     "eliminate", "eliminated", "ruled out", "rule out",
-                             "cannot",    "unlikely",  "❌"};
+const PhraseList kRejections = phrase_list(
+    "incorrect|wrong|not|isn't|doesn't|false|eliminate|eliminated|ruled out|rule out|cannot|"
+    "unlikely|❌");
 
 // Whether the letter at `at` is no part of a word, as those of "I'm", "f(x)" and "U.S." are.
 bool stands_alone(std::string_view text, size_t at) {
   const char previous = char_at(text, at - 1), next = char_at(text, at + 1);
   if (!is_alpha(text[at]) || is_alnum(previous) || previous == '\\' || is_alnum(next)) return false;
-  return !(is_any(next, "'-._") && is_alnum(char_at(text, at + 2))) &&
-         !(text.substr(at + 1).starts_with("’") && is_alpha(char_at(text, at + 4))) &&
+  return !(is_any(next, "'-._") && is_alnum(char_at(text, at + 2))) && !is_any(next, "+#") &&
+         !(next == '-' && char_at(text, at + 2) != ' ') && !starts_letter(text, at + 1) &&
          !(is_any(previous, "'.-_^(") && is_alnum(char_at(text, at - 2))) &&
          !(is_lower(text[at]) && static_cast<unsigned char>(previous) >= 0x80);
 }
 
 bool ends_clause(std::string_view tail) {
   tail = skip_markup(tail);
-  return tail.empty() || is_any(tail[0], ".,;:)]!/") || opens_with(tail, {"。", "）"});
-}
-
-// The article "A", the pronoun "I", or a small letter within a sentence.
-bool is_ordinary_word(char letter, std::string_view tail) {
-  return (letter == 'A' || letter == 'I' || is_lower(letter)) && tail.starts_with(' ') &&
-         is_alnum(char_at(tail, 1)) && std::ranges::any_of(tail, is_lower) &&
-         !opens_with(tail.substr(1), {"is", "or", "and", "because", "since", "as"});
+  return tail.empty() || is_any(tail[0], ".,;:)]!/") || opens_with(tail, {"。"});
 }
 
 // Whether the words around a capital call it the choice.
 bool is_called_choice(std::string_view lead, std::string_view tail) {
-  return opens_with(skip_markup(tail),
-                    {"is correct", "is right", "is the correct", "is the best", "is the answer",
-                     "is the right", "is also", "could also", "might also"}) ||
+  return opens_with(skip_markup(tail), {"is correct", "is right", "is the correct", "is the best",
+                                        "is the answer", "is the right", "正确", "が正",
+                                        "ist richtig", "is also", "could also", "might also"}) ||
          closes_with(lead, {"choose", "pick", "select", "go with", "going with", "either"}) ||
          (ends_clause(tail) &&
           closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,", "but"}));
@@ -75,7 +69,7 @@ std::vector<Finding> letters_in(const Options& options, std::string_view text, b
     if (!stands_alone(text, at) || !options.has_letter(upper(text[at]))) continue;
     const std::string_view where = text.substr(at, 1);
     const std::string_view lead = before(text, where), tail = after(text, where);
-    if (ends_with_denial(lead)) continue;
+    if (ends_with_denial(lead) || (!follows_mark && calls_wrong(tail))) continue;
     const bool is_listed = !letters.empty() && !is_ordinary_word(text[at], tail) &&
                            continues_list(between(letters.back().where, where));
     if (is_listed || names_option(lead, text[at], tail, follows_mark)) {
@@ -153,9 +147,16 @@ Finding letter_under_mark(const Options& options, const Mark& mark, std::string_
                          !mentions(first_line(next), kRejections);
     return is_list ? hedge_between(letter, {Outcome::kAnswer, "B", next.substr(0, 0)}) : letter;
   }
-  if (mark.kind == MarkKind::kOpening || mentions(mark.content, {"not"})) return {};
-  if (Finding option = whole_option(options, mark.content)) return option;
-  return options.stated_in(mark.content);
+  if (mark.kind != MarkKind::kOpening && !mentions(mark.content, {"not"})) {
+    if (Finding option = whole_option(options, mark.content)) return option;
+    if (Finding option = options.stated_in(mark.content)) return option;
+  }
+  const bool names_other =
+      opens_with(skip_markup(mark.content), {"none", "neither"}) ||
+      (count_words(mark.content) == 1 && letter_in(Options(Problem()), mark.content, true));
+  return names_other && options.letter_of(mark.content) == 0
+             ? Finding{Outcome::kUnfit, "", mark.content}
+             : Finding();
 }
 
 bool is_rejected(std::string_view sentence, const Finding& letter) {
@@ -227,6 +228,26 @@ Finding option_by_text(const Options& options, std::string_view first, std::stri
   return whole_option(options, first.substr(0, first.find(',')));
 }
 
+// A lone capital that ends the sentence, in any language. Some put a verb after it.
+Finding closing_letter(const Options& options, std::string_view sentence) {
+  std::string_view lead = sentence;
+  while (take_last(lead, {".", "!", "。", "।", "\"", "」", "です", "だ", "입니다", "है", "'dir"})) {
+  }
+  const size_t at = lead.find_last_not_of(" *");
+  if (!options.has_letter(char_at(lead, at)) || !stands_alone(sentence, at)) return {};
+  Finding letter{Outcome::kAnswer, std::string(1, lead[at]), lead.substr(at, 1)};
+  lead = trimmed(lead.substr(0, at));
+  const std::string_view clause = clause_before(sentence, letter.where);
+  if (is_digit(char_at(lead, lead.size() - 1)) || closes_with(lead, {"°", "/", "=", "+", "than"}) ||
+      mentions(clause, kNot) || mentions(clause, kWrong) || mentions(clause, kRejections) ||
+      mentions(clause, {"don't"}))
+    return {};
+  const size_t other = lead.find_last_of("ABCDEFGH");
+  const bool is_listed = other != std::string_view::npos && stands_alone(lead, other) &&
+                         count_words(lead.substr(other)) <= 2 && !mentions(lead, kNot);
+  return is_listed ? hedge_between({Outcome::kAnswer, "", lead.substr(other, 1)}, letter) : letter;
+}
+
 Finding unmarked_letter(const Options& options, std::string_view reply) {
   if (reply.size() < kMaxSentenceBytes && count_words(reply) > 1) {
     if (Finding option = whole_option(options, reply)) return option;
@@ -249,6 +270,11 @@ Finding unmarked_letter(const Options& options, std::string_view reply) {
       !mentions(after(reply, first), {"wait", "actually", "mistake"})) {
     return opening;
   }
+  // In English the other rules know more, and a last capital may be that of "vitamin C".
+  Finding closing = sentences.empty() || is_in_list(lines, sentences[0])
+                        ? Finding()
+                        : closing_letter(options, sentences[0]);
+  if (closing && !mentions(reply, {"the", "is", "it", "of", "and", "has"})) return closing;
   for (const std::string_view sentence : sentences) {
     if (is_in_list(lines, sentence) || sentence.ends_with('?')) continue;
     Finding letter = letter_in(options, sentence, false);
@@ -260,7 +286,8 @@ Finding unmarked_letter(const Options& options, std::string_view reply) {
   if (opening) return opening;
   if (sentences.empty()) return {};
   if (is_in_list(lines, sentences[0])) return hedge_between(lines[0].label, lines[1].label);
-  return option_by_text(options, first, sentences[0]);
+  if (Finding option = option_by_text(options, first, sentences[0])) return option;
+  return closing;
 }
 
 }  // namespace
@@ -284,10 +311,24 @@ char target_letter(const Options& options, std::string_view target) {
   return is_label && options.has_letter(letter) ? letter : '\0';
 }
 
-Finding find_letter(const Options& options, std::string_view reply) {
-  return find_conclusion(reply,
-                         {[&](const Mark& mark) { return letter_under_mark(options, mark, reply); },
-                          [&](std::string_view text) { return unmarked_letter(options, text); }});
+Judgement judge_option(const Case& c) {
+  std::string_view last_marked = c.reply.substr(0, 0);
+  const auto marked = [&](const Mark& mark) {
+    if (mark.firmness != Firmness::kTentative && !is_comment(mark) &&
+        !ends_with_denial(mark.content.substr(0, 3)))
+      last_marked = mark.content;
+    return letter_under_mark(c.options, mark, c.reply);
+  };
+  Finding found = find_conclusion(
+      c.reply, {marked, [&](std::string_view text) { return unmarked_letter(c.options, text); }});
+  // Earlier reasoning does not replace a marked answer that names no option.
+  if (found && !found.is_marked && found.where.data() < last_marked.data() &&
+      count_words(before(c.reply, found.where)) > 0)
+    found = {Outcome::kUnfit, "", last_marked, true};
+  return {found, found.answer.size() == 1 &&
+                     std::ranges::any_of(c.targets, [&](const std::string& target) {
+                       return target_letter(c.options, target) == found.answer[0];
+                     })};
 }
 
 }  // namespace muster::eval::answers

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "eval/answers/language.h"
 #include "eval/answers/number.h"
-#include "eval/answers/text.h"
 
 namespace muster::eval::answers {
 namespace {
@@ -57,6 +57,13 @@ char take_option_label(std::string_view& line) {
   return upper(letter);
 }
 
+bool is_ordinary_word(char letter, std::string_view tail) {
+  return (letter == 'A' || letter == 'I' || is_lower(letter)) && tail.starts_with(' ') &&
+         is_alnum(char_at(tail, 1)) && std::ranges::any_of(tail, is_lower) &&
+         !opens_with(tail.substr(1), {"is", "ist", "are", "because", "since", "as"}) &&
+         !opens_with(tail.substr(1), kOr) && !opens_with(tail.substr(1), kAnd);
+}
+
 Options::Options(const Problem& problem) : texts_(problem.choices.begin(), problem.choices.end()) {
   if (texts_.empty()) texts_ = options_listed_in(problem.question);
   texts_.resize(std::min(texts_.size(), kMaxOptions));
@@ -90,9 +97,9 @@ Finding Options::stated_in(std::string_view sentence) const {
   std::vector<Finding> stated;
   for (size_t i = 0; i < texts_.size(); ++i) {
     const std::string letter(1, static_cast<char>('A' + i));
-    if (const auto value = target_number(texts_[i])) {
+    if (const auto value = target_quantity(texts_[i])) {
       if (number.outcome == Outcome::kHedge) return number;
-      if (is_same_value(value->value, number.answer))
+      if (is_same_value(value->number.value, number.answer))
         stated.push_back({Outcome::kAnswer, letter, number.where});
       continue;
     }

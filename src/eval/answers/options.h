@@ -13,6 +13,8 @@ namespace muster::eval::answers {
 
 // The capital of the "B." or "(b)" or "**B)**" that starts a line, which it removes, or 0.
 char take_option_label(std::string_view& line);
+// The article "A", the pronoun "I", or a small letter within a sentence.
+bool is_ordinary_word(char letter, std::string_view tail);
 
 // The options of a multiple-choice problem: its choices, or else the last list in its question.
 // It refers to the problem's strings.
@@ -20,6 +22,7 @@ class Options {
  public:
   explicit Options(const Problem& problem);
 
+  [[nodiscard]] bool are_known() const { return !texts_.empty(); }
   // True for any capital if the options are unknown.
   [[nodiscard]] bool has_letter(char letter) const;
   // The letter of the only option that says just this, or 0.

@@ -95,15 +95,45 @@ bool is_everyday_word(const Word& said, const Word& name) {
          has(" a am an as at be he in is it me of on or so to us we who ", " " + said.plain + " ");
 }
 
-bool is_month(const Word& word) {
-  return opens_with(word.plain, {"january", "february", "march", "april", "may", "june", "july",
-                                 "august", "september", "october", "november", "december"});
+// "West Virginia" is another place than "Virginia".
+bool qualifies_name(const Word& word, const Word& name) {
+  return is_upper(word.text[0]) && is_upper(name.text[0]) && between(word.text, name.text) == " " &&
+         opens_with(word.plain,
+                    {"north", "south", "east", "west", "northern", "new", "equatorial"});
 }
 
 }  // namespace
 
-PhraseMatcher::PhraseMatcher(std::string_view question, std::string_view text)
-    : text_(text), words_(words_of(text)), question_(joined(words_of(question))) {}
+Places asserted_places(std::string_view question, std::string_view text,
+                       std::span<const std::string> targets) {
+  const Stance stance(question, text);
+  const PhraseMatcher matcher(stance.asked(), text);
+  Places refused;
+  for (const std::string& target : targets) {
+    Places places = matcher.find(target);
+    // A comparison such as "a < b" is a step of sorting, and not the sorted words.
+    std::erase_if(places, [&](std::string_view where) {
+      return has(where, " < ") && !has(target, "<") && where.size() + 3 < text.size();
+    });
+    std::erase_if(places, [&](std::string_view where) {
+      // "Holland or the Netherlands" is no hedge if both are targets.
+      const auto is_alias = [&](std::string_view other) {
+        const auto [a, b] =
+            std::minmax(where, other, [](auto x, auto y) { return x.data() < y.data(); });
+        return between(a, b).size() < 10 && mentions(between(a, b), {"or"}) &&
+               stance.asserts({a.begin(), b.end()});
+      };
+      if (stance.asserts(where) || std::ranges::any_of(refused, is_alias)) return false;
+      refused.push_back(where);
+      return true;
+    });
+    if (!places.empty()) return places;
+  }
+  return {};
+}
+
+PhraseMatcher::PhraseMatcher(std::string_view question, std::string_view text, bool finds_labels)
+    : text_(text), words_(words_of(text)), question_(question), finds_labels_(finds_labels) {}
 
 bool PhraseMatcher::is_asked(std::span<const Word> words) const {
   return has_run(question_, joined(words));
@@ -111,17 +141,11 @@ bool PhraseMatcher::is_asked(std::span<const Word> words) const {
 
 bool PhraseMatcher::is_stated(size_t begin, size_t end) const {
   const std::span<const Word> words = words_;
-  if (ends_with_denial(before(text_, words[begin].text))) return false;
-  const bool is_scaled =
-      end < words.size() && is_digit(words[end - 1].plain.back()) &&
-      opens_with(after(text_, words[end - 1].text), {" thousand", " million", " billion"});
-  if (is_scaled && !has_run(question_, words[end].plain)) return false;
+  if (begin > 0 && qualifies_name(words[begin - 1], words[begin])) return false;
   if (!is_asked(words.subspan(begin, end - begin))) return true;
   // A question with "or" names its own answer. The loser of a comparison follows "than".
-  if (has_run(question_, " or ")) {
-    return !(begin > 0 && (words[begin - 1].plain == "than" || words[begin - 1].plain == "or")) &&
-           !(end < words.size() && words[end].plain == "or");
-  }
+  if (finds_labels_ || has_run(question_, " or "))
+    return begin == 0 || words[begin - 1].plain != "than";
   for (size_t left = 0; left <= 2; ++left) {
     if (left <= begin && end + 2 - left <= words.size() &&
         is_asked(words.subspan(begin - left, end - begin + 2))) {
@@ -131,37 +155,35 @@ bool PhraseMatcher::is_stated(size_t begin, size_t end) const {
   return true;
 }
 
-std::optional<std::string_view> PhraseMatcher::find_words(std::span<const Word> target) const {
-  if (target.empty()) return std::nullopt;
+Places PhraseMatcher::find_words(std::span<const Word> target) const {
+  if (target.empty()) return {};
   const bool is_name = is_personal_name(target);
   const std::span<const Word> words = words_;
-  int refusals = 0;  // Each one costs a search of the question.
-  for (size_t at = 0; at < words.size() && refusals < 100; ++at) {
+  Places places;
+  for (size_t at = 0, count = 0; at < words.size() && count < kMaxMentions; ++at) {
     if (words[at].plain[0] != target[0].plain[0]) continue;
     const size_t size = match_size(words.subspan(at), target, is_name);
     if (size == 0) continue;
     if (target.size() == 1 && words.size() > 1 && is_everyday_word(words[at], target[0])) continue;
-    if (is_stated(at, at + size)) return extent(words.subspan(at, size));
-    ++refusals;
+    if (is_stated(at, at + size)) places.push_back(extent(words.subspan(at, size)));
+    ++count;
   }
-  return std::nullopt;
+  return places;
 }
 
 // "Tom and Ann" may be named in any order, and apart.
-std::optional<std::string_view> PhraseMatcher::find_parts(std::span<const Word> target) const {
+Places PhraseMatcher::find_parts(std::span<const Word> target) const {
   const auto is_and = [](const Word& word) { return word.plain == "and"; };
-  if (target.size() > kMaxListWords || std::ranges::count_if(target, is_and) != 1)
-    return std::nullopt;
-  std::optional<std::string_view> all;
+  if (target.size() > kMaxListWords || std::ranges::count_if(target, is_and) != 1) return {};
+  Places all;
   for (size_t begin = 0, end = 1; begin < target.size(); ++end) {
     const bool ends_part = end == target.size() || is_and(target[end]) ||
                            has(between(target[end - 1].text, target[end].text), ",");
     if (!ends_part) continue;
     const auto part = find_words(target.subspan(begin, end - begin));
-    if (!part) return std::nullopt;
-    if (!all) all = part;
-    all = {std::min(all->data(), part->data()),
-           std::max(all->data() + all->size(), part->data() + part->size())};
+    if (part.empty() || ends_with_denial(before(text_, part[0]))) return {};
+    if (all.empty()) all = {part[0]};
+    all[0] = {std::min(all[0].begin(), part[0].begin()), std::max(all[0].end(), part[0].end())};
     end += end < target.size() && is_and(target[end]);
     begin = end;
   }
@@ -169,16 +191,16 @@ std::optional<std::string_view> PhraseMatcher::find_parts(std::span<const Word> 
 }
 
 // "Curie", "M. Curie" and "Marie Curie" name Marie Salomea Curie, but "Pierre Curie" does not.
-std::optional<std::string_view> PhraseMatcher::find_surname(std::span<const Word> name) const {
+Places PhraseMatcher::find_surname(std::span<const Word> name) const {
   const Word& surname = name.back();
-  if (surname.plain.size() < 4 || is_asked(name.last(1))) return std::nullopt;
+  if (surname.plain.size() < 4 || is_asked(name.last(1))) return {};
   const auto is_part_of_name = [&](size_t word, size_t gap) {
     return gap + 1 < words_.size() && is_upper(words_[word].text[0]) &&
            (between(words_[gap].text, words_[gap + 1].text) == " " ||
             between(words_[gap].text, words_[gap + 1].text) == "-" ||
             (word == gap && words_[word].plain.size() == 1));
   };
-  std::optional<std::string_view> found;
+  Places found;
   for (size_t at = 0; at < words_.size(); ++at) {
     if (words_[at].plain != surname.plain || !is_upper(words_[at].text[0])) continue;
     size_t first = at;
@@ -186,18 +208,19 @@ std::optional<std::string_view> PhraseMatcher::find_surname(std::span<const Word
       --first;
     const bool is_other = first < at && words_[first].plain != name[0].plain.substr(0, 1) &&
                           !(first + 1 == at && words_[first].plain == name[0].plain);
-    if (is_other || is_part_of_name(at + 1, at)) return std::nullopt;
+    if (is_other || is_part_of_name(at + 1, at)) return {};
     // Without a first name or an initial, only the question shows that a person is meant.
     const bool is_person = first < at || has_run(question_, " who ");
-    if (!found && is_person && is_stated(at, at + 1)) found = words_[at].text;
+    if (found.size() < kMaxMentions && is_person && is_stated(at, at + 1))
+      found.push_back(words_[at].text);
   }
   return found;
 }
 
-std::optional<std::string_view> PhraseMatcher::find(std::string_view target) const {
+Places PhraseMatcher::find(std::string_view target) const {
   Words all = words_of(target);
   std::span<Word> words = all;
-  if (const auto where = find_words(words)) return where;
+  if (Places places = find_words(words); !places.empty()) return places;
   const size_t full_size = words.size();
   // A remark in parentheses, as in "Mercury (planet)", is optional.
   if (const size_t at = target.find(" ("); at != std::string_view::npos && target.ends_with(')')) {
@@ -214,19 +237,15 @@ std::optional<std::string_view> PhraseMatcher::find(std::string_view target) con
       between(words[0].text, words[1].text) == " " && words[1].plain.size() > 1) {
     words = words.subspan(1);
   }
-  if (const auto where = words.size() < full_size ? find_words(words) : std::nullopt) return where;
+  if (Places places = words.size() < full_size ? find_words(words) : Places(); !places.empty())
+    return places;
   if (words.size() > 1 && words.size() <= kMaxNameWords && is_alpha(words.back().plain[0]) &&
       is_asked(words.last(1)) && !is_asked(words.first(words.size() - 1)) &&
       words[words.size() - 2].plain.size() > 2) {
     // Before another word, as in "red algae" for "Red Sea", the rest describes something else.
-    const auto where = find_words(words.first(words.size() - 1));
-    if (where && count_words(first_line(after(text_, *where)).substr(0, 2)) == 0) return where;
-  }
-  // "5 March" is "March 5".
-  if (words.size() >= 2 && words.size() <= 3 && is_month(words[0]) != is_month(words[1]) &&
-      is_digit(words[is_month(words[0])].plain[0])) {
-    std::swap(words[0], words[1]);
-    return find_words(words);
+    Places places = find_words(words.first(words.size() - 1));
+    if (!places.empty() && count_words(first_line(after(text_, places[0])).substr(0, 2)) == 0)
+      return places;
   }
   return is_personal_name(words) && !has(target, "The ") ? find_surname(words) : find_parts(words);
 }

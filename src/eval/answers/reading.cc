@@ -5,12 +5,12 @@
 #include <functional>
 
 #include "base/printable.h"
-#include "eval/answers/contains.h"
 #include "eval/answers/formula.h"
-#include "eval/answers/letter.h"
-#include "eval/answers/number.h"
+#include "eval/answers/language.h"
+#include "eval/answers/numerals.h"
+#include "eval/answers/plain_text.h"
 #include "eval/answers/reply.h"
-#include "eval/answers/text.h"
+#include "eval/answers/types.h"
 
 namespace muster::eval::answers {
 namespace {
@@ -18,79 +18,127 @@ namespace {
 constexpr std::array<std::string_view, 4> kScorerNames = {"number", "letter", "math", "contains"};
 constexpr size_t kMaxAnswerBytes = 397;  // printable() may add an ellipsis.
 
-// The scorer that suits one problem best.
-Scorer natural_scorer(const Problem& problem) {
-  const auto all = [&](const auto& fits) { return std::ranges::all_of(problem.targets, fits); };
-  if (can_judge(Scorer::kLetter, problem) &&
-      (problem.targets.size() == 1 || !problem.choices.empty() ||
-       all([](const std::string& target) {
-         return count_words(target) == 1 && target.size() <= 3;
-       }))) {
-    return Scorer::kLetter;
-  }
-  const auto is_number = [](const std::string& target) {
-    const std::string_view answer = final_answer_of(target);
-    return sole_numeral(answer) && !has(answer, "frac");
-  };
-  if (all(is_number)) return Scorer::kNumber;
-  const bool is_math = all([&](const std::string& target) {
-    const std::string_view answer = final_answer_of(target);
-    const std::string plain = plain_formula(answer);
-    return is_number(target) || looks_like_formula(plain) ||
-           (has(answer, "\\") && !looks_like_prose(plain));
-  });
-  return is_math ? Scorer::kMath : Scorer::kContains;
-}
-
 // A long text keeps its start and a hash, so that different ones stay different.
 std::string bounded_vote(const std::string& text) {
   if (text.size() <= kMaxAnswerBytes && is_utf8(text)) return text;
   return printable(text, kMaxAnswerBytes - 24) + std::to_string(std::hash<std::string>()(text));
 }
 
-Finding find_answer(Scorer scorer, const Problem& problem, std::string_view reply) {
-  switch (scorer) {
-    case Scorer::kNumber:
-      return find_number(problem.question, reply);
-    case Scorer::kLetter:
-      return find_letter(Options(problem), reply);
-    case Scorer::kMath:
-      return find_formula(problem.question, reply);
-    case Scorer::kContains:
-      break;
-  }
-  return find_statement(problem.question, reply);
-}
-
-bool is_target(Scorer scorer, const Problem& problem, const Finding& found) {
-  if (scorer == Scorer::kNumber) return is_target_number(problem, found);
-  if (scorer == Scorer::kMath) return is_target_formula(problem, found);
-  const Options options(problem);
-  return std::ranges::any_of(problem.targets, [&](const std::string& target) {
-    return target_letter(options, target) == found.answer[0];
-  });
-}
-
 // Without the question, only the form shows a repetition. A short answer is more often followed by
 // an invented question than given in the real one, and a title may itself ask.
-bool seems_to_be_question(Scorer scorer, const Problem& problem, std::string_view reply) {
+bool seems_to_be_question(Type type, const Problem& problem, std::string_view reply) {
   if (!problem.question.empty() || !only_asks(reply)) return false;
   const auto asks = [](const std::string& target) { return target.ends_with('?'); };
-  return scorer != Scorer::kContains || (first_sentence(reply).size() == reply.size() &&
-                                         std::ranges::none_of(problem.targets, asks));
+  return type == judge_number || type == judge_option || type == judge_formula ||
+         (first_sentence(reply).size() == reply.size() &&
+          std::ranges::none_of(problem.targets, asks));
 }
 
-// Sets the score, the answer and the reason. Returns the place of the answer.
-std::string_view judge_statement(const Problem& problem, const Finding& found, Reading& reading) {
-  const auto match = find_target(problem, found);
-  const std::string_view where =
-      match.value_or(found.is_marked ? found.where : first_sentence(found.where));
-  reading.score = match ? 1 : 0;
-  reading.answer = printable(where, kMaxAnswerBytes);
-  reading.reason = std::string(found.is_marked ? "the marked answer" : "the response") +
-                   (match ? " contains the target" : " does not contain the target");
-  return where;
+bool is_sentence(std::string_view target) {
+  const size_t words = count_words(target) / (is_ascii(target[0]) || has(target, " ") ? 1 : 2);
+  return words >= 8 || (words >= 4 && (closes_with(target, {".", "。"}) || has(target, " is ")));
 }
+
+// `text` is the answer's place in the response.
+Reading reading_of(Type type, const Judgement& judgement, std::string_view text) {
+  const Finding& found = judgement.found;
+  Reading reading{.is_marked = found.is_marked};
+  if (found.outcome == Outcome::kUnfit) {
+    reading.answer = printable(text, kMaxAnswerBytes);
+    reading.reason = type == judge_number ? "the marked answer is not a number"
+                                          : "the marked answer names no option";
+    return reading;
+  }
+  const bool is_hedge = found.outcome == Outcome::kHedge, is_right = judgement.is_right;
+  reading.reason = "the response gives several answers";
+  if (is_hedge && type != judge_formula) return reading;
+  const bool is_statement = found.outcome == Outcome::kStatement;
+  reading.score = is_right ? 1 : 0;
+  reading.answer =
+      printable(is_statement || type == judge_label || type == judge_yes_no ? text : found.answer,
+                kMaxAnswerBytes);
+  // "5 km" must not vote with "5 m", nor reach math-verify as 5.
+  reading.vote = bounded_vote((judgement.objection != nullptr ? "another " : "") + found.answer);
+  if (judgement.objection != nullptr) {
+    reading.reason = judgement.objection;
+  } else if (is_statement) {
+    reading.reason = std::string(found.is_marked ? "the marked answer" : "the response") +
+                     (is_right ? " contains the target" : " does not contain the target");
+  } else if (!is_hedge || is_right) {
+    reading.reason = std::string(found.is_marked ? "the marked answer" : "the unmarked answer") +
+                     (is_right ? " equals the target" : " differs from the target");
+  }
+  return reading;
+}
+
+// Reads one response to a problem whose texts are plain.
+struct ResponseReader {
+  Scorer scorer;
+  const Problem& problem;
+  const Options& options;
+  const Conventions& conventions;
+  std::string_view response;
+
+  [[nodiscard]] Reading read_as(const TypedTargets& targets, char separator) const {
+    Type type = targets.type;
+    const PlainText plain(response, type == judge_number ? separator : '\0');
+    const std::string question =
+        type == judge_number ? PlainText(problem.question, separator).text : problem.question;
+    const std::string_view text = without_echo(question, plain.text);
+    Case c{question, without_run_on(question, text), targets.texts, options, conventions};
+    if (c.reply.empty()) {
+      const bool is_echo = !without_echo("", plain.text).empty();
+      return {.reason = is_echo ? "the response only repeats the question"
+                                : "the response gives no answer"};
+    }
+    if (seems_to_be_question(type, problem, c.reply))
+      return {.reason = "the response only asks a question"};
+    // Algebra can show that a formula equals a number.
+    if (type == judge_number && scorer == Scorer::kMath) {
+      const Finding formula = judge_formula(c).found;
+      if (formula && !sole_numeral(formula.answer, Notation::kProse) &&
+          !looks_like_prose(formula.answer))
+        type = judge_formula;
+    }
+    Judgement judgement = type(c);
+    // Without the question, a restatement of it looks like a further one.
+    if (!judgement.found && question.empty() && c.reply.size() < text.size()) {
+      c.reply = text;
+      judgement = type(c);
+    }
+    const Finding& found = judgement.found;
+    if (!found) return {.reason = "no answer was found"};
+    if (!found.is_marked && is_unfinished_step(c.reply, found.where))
+      return {.reason = "the reasoning ends before an answer"};
+    const size_t at = before(plain.text, found.where).size();
+    size_t last = at + found.where.size();
+    while (last > at && last < plain.text.size() && plain.origins[last] == plain.origins[last - 1])
+      ++last;
+    const size_t begin = plain.origins[at], end = plain.origins[last];
+    Reading reading = reading_of(type, judgement, response.substr(begin, end - begin));
+    reading.begin = begin;
+    reading.end = end;
+    if (reading.score == 0 && type == judge_formula && scorer != Scorer::kMath)
+      reading.doubt = Doubt::kFormula;
+    if (reading.score == 0 && (type == judge_phrase || type == judge_label) && !c.targets.empty() &&
+        std::ranges::all_of(c.targets, is_sentence))
+      reading.doubt = Doubt::kSentence;
+    return reading;
+  }
+
+  // `separator` is the response's decimal separator.
+  [[nodiscard]] Reading read(char separator) const {
+    std::optional<Reading> first;
+    for (const TypedTargets& targets : typed_targets(scorer, problem, options, conventions)) {
+      const bool has_answer = first && first->begin < first->end;
+      if (has_answer && targets.is_fallback) continue;
+      Reading reading = read_as(targets, separator);
+      if (reading.score == 1) return reading;
+      if (!first || (!has_answer && targets.type != judge_phrase)) first = std::move(reading);
+    }
+    return *first;
+  }
+};
 
 }  // namespace
 
@@ -102,88 +150,38 @@ std::optional<Scorer> to_scorer(std::string_view name) {
   return static_cast<Scorer>(found - kScorerNames.begin());
 }
 
-Scorer fitting_scorer(std::span<const Problem> problems) {
-  std::array<size_t, kScorerNames.size()> counts{};
-  size_t total = 0;
-  for (const Problem& problem : problems) {
-    if (!can_judge(Scorer::kContains, problem)) continue;
-    ++counts.at(static_cast<size_t>(natural_scorer(problem)));
-    ++total;
-  }
-  const auto [numbers, letters, formulas, texts] = counts;
-  if (total == 0) return Scorer::kContains;
-  if (10 * letters >= 8 * total) return Scorer::kLetter;
-  if (10 * numbers >= 9 * total && 100 * formulas <= total) return Scorer::kNumber;
-  return formulas > 0 && 4 * (numbers + formulas) >= 3 * total ? Scorer::kMath : Scorer::kContains;
-}
-
-bool can_judge(Scorer scorer, const Problem& problem) {
-  const auto any = [&](const auto& fits) { return std::ranges::any_of(problem.targets, fits); };
-  switch (scorer) {
-    case Scorer::kNumber:
-      return any([](const std::string& target) { return target_number(target).has_value(); });
-    case Scorer::kLetter:
-      return any([options = Options(problem)](const std::string& target) {
-        return target_letter(options, target) != 0;
-      });
-    case Scorer::kMath:
-      return any([](const std::string& target) {
-        const std::string plain = plain_formula(final_answer_of(target));
-        return !plain.empty() && !looks_like_prose(plain) && !opens_with(plain, {"no"});
-      });
-    case Scorer::kContains:
-      break;
-  }
-  return any([](const std::string& target) { return !trimmed(target).empty(); });
-}
-
-Scorer scorer_for(Scorer scorer, const Problem& problem) {
-  if (can_judge(scorer, problem) || !can_judge(Scorer::kContains, problem)) return scorer;
-  const Scorer natural = natural_scorer(problem);
-  return natural == scorer ? Scorer::kContains : natural;
-}
-
 Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
-                    const Conventions&) {
-  scorer = scorer_for(scorer, problem);
-  const std::string_view text = without_echo(problem.question, response);
-  const std::string_view reply = without_run_on(problem.question, text);
-  if (reply.empty()) {
-    const bool is_echo = !without_echo("", response).empty();
-    return {.reason = is_echo ? "the response only repeats the question"
-                              : "the response gives no answer"};
+                    const Conventions& conventions) {
+  Problem plain{PlainText(problem.question).text, problem.choices, problem.targets};
+  for (auto* texts : {&plain.choices, &plain.targets}) {
+    for (std::string& text : *texts) {
+      if (!std::ranges::all_of(text, is_ascii)) text = PlainText(text).text;
+    }
   }
-  if (seems_to_be_question(scorer, problem, reply))
-    return {.reason = "the response only asks a question"};
-  Finding found = find_answer(scorer, problem, reply);
-  // Without the question, a restatement of it looks like a further one.
-  if (!found && problem.question.empty() && reply.size() < text.size())
-    found = find_answer(scorer, problem, text);
-  if (!found) return {.reason = "no answer was found"};
+  const Options options(plain);
+  const ResponseReader reader{scorer, plain, options, conventions, response};
+  const std::string_view target = plain.targets.empty() ? "" : final_answer_of(plain.targets[0]);
+  if (!has_digit(target)) return reader.read('.');
 
-  Reading reading{.is_marked = found.is_marked};
-  std::string_view where = found.where;
-  const bool is_list = scorer == Scorer::kMath && found.outcome == Outcome::kHedge;
-  if (scorer == Scorer::kContains) {
-    where = judge_statement(problem, found, reading);
-    reading.vote = bounded_vote(found.answer);
-  } else if (found.outcome == Outcome::kUnfit) {
-    reading.answer = printable(found.where, kMaxAnswerBytes);
-    reading.reason = "the marked answer is not a number";
-  } else if (found.outcome == Outcome::kHedge && !is_list) {
-    reading.reason = "the response gives several answers";
-  } else {
-    reading.score = is_target(scorer, problem, found) ? 1 : 0;
-    reading.answer = printable(found.answer, kMaxAnswerBytes);
-    reading.vote = bounded_vote(found.answer);
-    reading.reason =
-        is_list && reading.score == 0
-            ? "the response gives several answers"
-            : std::string(found.is_marked ? "the marked answer" : "the unmarked answer") +
-                  (reading.score == 1 ? " equals the target" : " differs from the target");
+  // For "45.000", the response's other numbers decide, then its language, and then the file.
+  const PlainText said(response, '.');
+  const bool has_commas = conventions.decimal_separator == ',' ||
+                          (said.has_ambiguous_number && mentions(said.text, kDecimalCommaWords));
+  const char separator = said.shown_separator != 0 ? said.shown_separator : has_commas ? ',' : '.';
+  Reading reading = reader.read(separator);
+  const std::string_view answer = response.substr(reading.begin, reading.end - reading.begin);
+  bool is_ambiguous = reading.score == 1 && !has_commas && conventions.decimal_separator == 0 &&
+                      answer.ends_with(".000") != target.ends_with(".000");
+  if (reading.score == 0 && PlainText(answer, '.').has_ambiguous_number) {
+    Reading other = reader.read(separator == '.' ? ',' : '.');
+    if (other.score == 1 && has(target, answer)) return other;  // It is written like the target.
+    is_ambiguous = other.score == 1;
   }
-  reading.begin = before(response, where).size();
-  reading.end = reading.begin + where.size();
+  if (reading.score == 0 && conventions.decimal_separator == 0 &&
+      PlainText(target, '.').has_ambiguous_number)
+    is_ambiguous |=
+        ResponseReader{scorer, plain, options, {{}, ','}, response}.read(separator).score == 1;
+  if (is_ambiguous) reading.doubt = Doubt::kSeparator;
   return reading;
 }
 

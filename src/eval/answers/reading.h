@@ -27,9 +27,12 @@ struct Problem {
 
 // What one row cannot tell about its file or task. See conventions.h.
 struct Conventions {
-  std::vector<std::string> labels;  // Empty unless the targets are a few labels that repeat.
+  std::vector<std::string> labels;  // Sorted. Empty unless the targets are a few labels.
   char decimal_separator = 0;       // '.' or ',', or 0 if the targets do not show it.
 };
+
+// Why the rules may have misjudged a response.
+enum class Doubt : uint8_t { kNone, kSeparator, kSentence, kFormula };
 
 // What a scorer found in one response.
 struct Reading {
@@ -37,10 +40,10 @@ struct Reading {
   std::string answer;  // In a plain form, such as "70" for "$070.00". Empty: none was found.
   size_t begin = 0, end = 0;  // Where the response has it, in bytes. Equal if that is not known.
   bool is_marked = false;     // The response calls it the answer, as in "The answer is 70".
-  // Equal for responses that give the same answer, whatever the target. Empty: it has no vote.
+  // Equal for responses that give the same answer to a problem. Empty: it has no vote.
   std::string vote;
-  std::string reason;         // A short phrase that quotes neither the response nor the target.
-  bool is_ambiguous = false;  // The other decimal separator would reverse the verdict.
+  std::string reason;  // A short phrase that quotes neither the response nor the target.
+  Doubt doubt = Doubt::kNone;
 };
 
 // The scorer that names the score of these targets. Each target is compared by its own type.

@@ -71,7 +71,7 @@ const Answers kMarkedNumbers = {
     {"\\boxed{x + 1}", ""},
     {"The answer is not 70.", ""},
     {"The answer is more than 70.", ""},
-    {"The answer is 70k.", ""},
+    {"The answer is 70k.", "70000"},
     {"The answer is 70 ± 10.", ""},
     {"\\boxed{70!}", ""},
     {"The answer is 70!", "70"},
@@ -332,7 +332,7 @@ TEST(ContainsScorer, FindsWholeWordsInAnyForm) {
        {"1070", "It had 1,070 rooms.", true},
        {"9", "Nine of them.", true},
        {"1990", "In the 1990s.", false},
-       {"3.1", "Version 3.10", false},
+       {"3.1", "Version 3.10", false, "Which version?"},
        {"São Tomé", "SAO TOME", true},
        {"The Hague", "In Hague.", true},
        {"an otter", "Otters do.", true},
@@ -405,8 +405,8 @@ TEST(ContainsScorer, VotesForTheWordsThatAreNew) {
   expect_answers(Scorer::kContains, {"What is the capital of France?", {}, {"Rome"}},
                  {{"Paris", "paris"},
                   {"The capital of France is **Paris**.", "paris"},
-                  {"Lyon is too small. The answer is Paris.", "paris"},
-                  {"Yes, of course.", "yes"}});
+                  {"Lyon is too small. The answer is Paris.", "paris"}});
+  expect_answers(Scorer::kContains, {"", {}, {"no"}}, {{"Yes, of course.", "yes"}});
 }
 
 TEST(Scorers, RefuseARepeatedQuestion) {
@@ -435,7 +435,7 @@ TEST(Scorers, RefuseAQuestionWithoutKnowingIt) {
                    {"Paris", "The capital is Paris. What is that of Spain?", true}});
 }
 
-TEST(Scorers, FindTheSameAnswerForEveryTarget) {
+TEST(Scorers, FindTheSameAnswerForEveryTargetOfAType) {
   std::vector<std::string> pieces;
   for (const Answers& cases :
        {kMarkedNumbers, kUnmarkedNumbers, kHedgedNumbers, kLetters, kFormulas}) {
@@ -444,8 +444,8 @@ TEST(Scorers, FindTheSameAnswerForEveryTarget) {
   const std::pair<Scorer, std::array<std::string, 2>> targets[] = {
       {Scorer::kNumber, {"70", "80"}},
       {Scorer::kLetter, {"A", "B"}},
-      {Scorer::kMath, {"70", "3\\pi"}},
-      {Scorer::kContains, {"Lyon", "no"}}};
+      {Scorer::kMath, {"2x", "3\\pi"}},
+      {Scorer::kContains, {"Nice", "Rome"}}};
   std::seed_seq seed{1};
   std::mt19937 random(seed);
   for (int round = 0; round < 200; ++round) {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "eval/answers/language.h"
 #include "eval/answers/marks.h"
-#include "eval/answers/text.h"
 #include "eval/answers/words.h"
 
 namespace muster::eval::answers {
@@ -43,11 +43,11 @@ bool is_excerpt(std::string_view question, std::string_view text) {
 std::string_view labelled_question(std::string_view line) {
   for (int i = 0; i < 8 && is_any(char_at(line, 0), "#*[ "); ++i) line.remove_prefix(1);
   take(line, {"next ", "new ", "another "});
-  if (!take(line, {"question", "q", "problem", "exercise", "user", "human", "问题"})) return {};
+  if (!take(line, kQuestionNouns)) return {};
   take(line, {" "});
   const bool is_numbered = is_digit(char_at(line, 0));
   while (is_digit(char_at(line, 0))) line.remove_prefix(1);
-  const bool is_label = take(line, {":", "**:", "]", "："}) || (is_numbered && take(line, {"."}));
+  const bool is_label = take(line, {":", "**:", "]"}) || (is_numbered && take(line, {"."}));
   return is_label ? line : std::string_view();
 }
 
@@ -83,7 +83,7 @@ std::string_view without_echo(std::string_view question, std::string_view respon
     const size_t size = echo_size(std::span(asked).subspan(label), said);
     if (size == 0 || !marks_in(before(response, said[size - 1].text).substr(0, 40)).empty()) break;
     response = after(response, said[size - 1].text);
-    while (take(response, {"?", ".", "？", "。", "\"", "$", "*", ")"})) {
+    while (take(response, {"?", ".", "。", "\"", "$", "*", ")"})) {
     }
     response = trimmed(response);
   }
@@ -97,6 +97,14 @@ bool only_asks(std::string_view reply) {
   return !last.empty() && count_words(first_sentence(reply)) >= kMinEchoWords &&
          mentions(last[0], {"how", "what", "which", "who", "when", "where", "or"}) &&
          !mentions(last[0], {"you", "i", "else"});
+}
+
+bool is_unfinished_step(std::string_view reply, std::string_view where) {
+  const std::string_view rest = after(reply, where);
+  return !closes_with(reply, {".", "!", "?", "。"}) &&
+         mentions(rest, {"let us", "let's", "now we", "now i", "now let", "next,", "next we",
+                         "then we", "need to", "step"}) &&
+         mentions(before(reply, where), {"we", "let", "step", "first", "so far", "="});
 }
 
 std::string_view without_run_on(std::string_view question, std::string_view text) {

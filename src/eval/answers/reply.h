@@ -15,4 +15,7 @@ std::string_view without_run_on(std::string_view question, std::string_view text
 // Whether the reply reads like a question and not like its answer. For use without the question.
 bool only_asks(std::string_view reply);
 
+// Whether the reasoning goes on after `where`, and then breaks off.
+bool is_unfinished_step(std::string_view reply, std::string_view where);
+
 }  // namespace muster::eval::answers

@@ -4,13 +4,17 @@
 #include <array>
 #include <cstdint>
 
-#include "base/lower_case.h"
+#include "eval/answers/language.h"
 
 namespace muster::eval::answers {
 namespace {
 
 constexpr size_t kMaxDisplayBytes = 600;
 constexpr size_t kMaxEndingBytes = 4000;
+
+const PhraseList kMarkup = phrase_list(
+    R"(\(|\)|\[|\]|\,|\;|\!|\ |\$|\quad|\text|\textbf|\textit|\textrm|\mathrm|\mathbf|\mbox|)"
+    "\\boxed|\\displaystyle|\\left|\\right|<b>|</b>|“|”|‘|’|\u00a0|\u202f|€|£|¥|₹");
 
 bool equals_phrase(std::string_view text, std::string_view phrase) {
   return std::ranges::equal(text, phrase, [](char a, char b) { return lower(a) == b; });
@@ -28,6 +32,33 @@ bool is_abbreviation(std::string_view text, size_t at) {
 }
 
 }  // namespace
+
+PhraseList phrase_list(std::string_view text, char separator) {
+  PhraseList list;
+  for (size_t at = 0; at < text.size(); at += list.back().size() + 1)
+    list.push_back(text.substr(at, text.find(separator, at) - at));
+  return list;
+}
+
+bool starts_letter(std::string_view text, size_t at) {
+  const auto byte = static_cast<uint8_t>(char_at(text, at));
+  if (byte == 0xC3) return !is_any(char_at(text, at + 1), "\x97\xB7");  // "×" and "÷"
+  return is_alpha(char_at(text, at)) || (byte > 0xC3 && byte <= 0xC9) ||
+         (byte >= 0xD0 && byte <= 0xDB);
+}
+
+bool ends_letter(std::string_view text, size_t at) {
+  return is_alpha(char_at(text, at - 1)) ||
+         (!is_ascii(char_at(text, at - 2)) && starts_letter(text, at - 2));
+}
+
+std::string_view take_digits(std::string_view& text) {
+  size_t size = 0;
+  while (is_digit(char_at(text, size))) ++size;
+  const std::string_view digits = text.substr(0, size);
+  text.remove_prefix(size);
+  return digits;
+}
 
 std::string_view between(std::string_view first, std::string_view second) {
   const char* begin = first.data() + first.size();
@@ -47,7 +78,7 @@ bool take(std::string_view& text, Phrases phrases) {
   const char first = lower(text[0]);
   for (const std::string_view phrase : phrases) {
     if (phrase[0] != first || !equals_phrase(text.substr(0, phrase.size()), phrase)) continue;
-    if (is_alpha(phrase.back()) && is_alpha(char_at(text, phrase.size()))) continue;
+    if (ends_letter(text, phrase.size()) && starts_letter(text, phrase.size())) continue;
     text.remove_prefix(phrase.size());
     return true;
   }
@@ -60,7 +91,7 @@ bool take_last(std::string_view& text, Phrases phrases) {
   for (const std::string_view phrase : phrases) {
     const size_t begin = end - phrase.size();
     if (phrase.size() > end || !equals_phrase(text.substr(begin, phrase.size()), phrase)) continue;
-    if (is_alpha(phrase[0]) && is_alpha(char_at(text, begin - 1))) continue;
+    if (starts_letter(text, begin) && ends_letter(text, begin)) continue;
     text = text.substr(0, begin);
     return true;
   }
@@ -72,7 +103,7 @@ size_t find_phrase(std::string_view text, Phrases phrases) {
   for (const std::string_view phrase : phrases) may_start[static_cast<uint8_t>(phrase[0])] = true;
   for (size_t at = 0; at < text.size(); ++at) {
     if (!may_start[static_cast<uint8_t>(lower(text[at]))]) continue;
-    const bool is_in_word = is_alpha(text[at]) && is_alpha(char_at(text, at - 1));
+    const bool is_in_word = ends_letter(text, at) && starts_letter(text, at);
     if (!is_in_word && opens_with(text.substr(at), phrases)) return at;
   }
   return std::string_view::npos;
@@ -82,39 +113,7 @@ std::string_view skip_markup(std::string_view text) {
   while (!text.empty()) {
     if (is_space(text[0]) || is_any(text[0], "*_`\"'${}~")) {
       text.remove_prefix(1);
-    } else if (is_alnum(text[0]) || !take(text, {"\\(",
-                                                 "\\)",
-                                                 "\\[",
-                                                 "\\]",
-                                                 "\\,",
-                                                 "\\;",
-                                                 "\\!",
-                                                 "\\ ",
-                                                 "\\$",
-                                                 "\\quad",
-                                                 "\\text",
-                                                 "\\textbf",
-                                                 "\\textit",
-                                                 "\\textrm",
-                                                 "\\mathrm",
-                                                 "\\mathbf",
-                                                 "\\mbox",
-                                                 "\\boxed",
-                                                 "\\displaystyle",
-                                                 "\\left",
-                                                 "\\right",
-                                                 "<b>",
-                                                 "</b>",
-                                                 "“",
-                                                 "”",
-                                                 "‘",
-                                                 "’",
-                                                 "\u00a0",
-                                                 "\u202f",
-                                                 "€",
-                                                 "£",
-                                                 "¥",
-                                                 "₹"})) {
+    } else if (is_alnum(text[0]) || !take(text, kMarkup)) {
       break;
     }
   }
@@ -127,7 +126,8 @@ size_t count_words(std::string_view text) {
     const char previous = char_at(text, at - 1);
     const auto byte = static_cast<unsigned char>(text[at]);
     const bool is_ideograph = byte >= 0xE4 && byte <= 0xED;
-    const bool is_other_alphabet = byte >= 0xCE && byte <= 0xE0 && is_space(previous);
+    const bool is_other_alphabet =
+        byte >= 0xCE && byte <= 0xE0 && (is_space(previous) || (at == 0 && byte >= 0xD0));
     count += is_ideograph || is_other_alphabet ||
              (is_alnum(text[at]) && !is_alnum(previous) && previous != '\\');
   }
@@ -179,7 +179,7 @@ std::string_view first_sentence(std::string_view text) {
     if (c == '\xE3' && text.substr(at).starts_with("。")) return text.substr(0, at + 3);
     if (c == '.' || c == '!' || c == '?') {
       while (end - at < 4 && is_any(char_at(text, end), "*\"')")) ++end;
-      if (char_at(text, end) != ' ' && !text.substr(end).starts_with("\u00a0")) continue;
+      if (char_at(text, end) != ' ') continue;
       if (c == '!' && is_digit(char_at(text, at - 1)) && !is_upper(char_at(text, end + 1)))
         continue;
       if (c == '.' && end == at + 1 && is_abbreviation(text, at)) continue;
@@ -214,21 +214,21 @@ std::vector<std::string_view> last_sentences(std::string_view text, size_t count
 bool ends_with_denial(std::string_view text) {
   take_last(text, {"\\(", "(", "$", "\""});
   take_last(text, {"option", "choice", "the", "a", "an"});
-  take_last(text, {"be", "in"});
-  return closes_with(text, {"not", "isn't", "isn’t", "wasn't", "aren't", "can't", "cannot", "never",
-                            "neither", "nor", "rather than", "instead of", "不是", "≠", "\\neq"});
+  take_last(text, {"be", "in", "on", "at", "by"});
+  take_last(text, {"really", "actually", "at all", "very"});
+  return closes_with(text, kNot);
 }
 
 bool offers_alternative(std::string_view gap) {
   return gap.size() < 80 && count_words(gap) <= 7 &&
-         mentions(gap, {"or", "alternatively", "maybe", "perhaps", "possibly", "also be",
-                        "might be", "could be", "otherwise", "或"}) &&
+         (mentions(gap, kOr) || mentions(gap, {"alternatively", "maybe", "perhaps", "possibly",
+                                               "also be", "might be", "could be", "otherwise"})) &&
          !mentions(gap, {"wait", "actually", "no", "not", "rather", "equivalently", "simply",
                          "approximately", "about", "roughly"});
 }
 
 bool continues_list(std::string_view gap) {
-  return offers_alternative(gap) || count_words(gap) == (mentions(gap, {"and"}) ? 1U : 0U);
+  return offers_alternative(gap) || count_words(gap) <= (mentions(gap, kAnd) ? 1U : 0U);
 }
 
 }  // namespace muster::eval::answers

@@ -3,15 +3,26 @@
 #include <algorithm>
 #include <cstddef>
 #include <initializer_list>
+#include <span>
 #include <string_view>
 #include <vector>
+
+#include "base/lower_case.h"
 
 // Small tools for reading a response. Results are views into the argument, so a scorer can tell
 // where it found something. Phrases are given in lower case and match in any case.
 namespace muster::eval::answers {
 
-using Phrases = std::initializer_list<std::string_view>;
+using PhraseList = std::vector<std::string_view>;
+PhraseList phrase_list(std::string_view text, char separator = '|');
 
+// For parameters only, because it does not keep a list in braces alive.
+struct Phrases : std::span<const std::string_view> {
+  Phrases(std::initializer_list<std::string_view> list) : span(list.begin(), list.size()) {}
+  Phrases(const PhraseList& list) : span(list) {}
+};
+
+inline bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
 inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
 inline bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
 inline bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
@@ -28,6 +39,10 @@ inline bool is_any(char c, std::string_view set) {
 inline bool has(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
 }
+inline bool has_digit(std::string_view text) { return std::ranges::any_of(text, is_digit); }
+// Whether a letter of a Latin, Cyrillic, Hebrew or Arabic word starts or ends at this offset.
+bool starts_letter(std::string_view text, size_t at);
+bool ends_letter(std::string_view text, size_t at);
 
 // `part`, `first` and `second` are views into the same text.
 inline std::string_view before(std::string_view text, std::string_view part) {
@@ -41,6 +56,7 @@ std::string_view between(std::string_view first, std::string_view second);
 
 std::string_view trimmed(std::string_view text);
 std::string_view first_line(std::string_view text);
+std::string_view take_digits(std::string_view& text);
 
 // Removes the first phrase with which the text starts. One that ends in a letter must end a word.
 bool take(std::string_view& text, Phrases phrases);
@@ -75,7 +91,7 @@ std::vector<std::string_view> last_sentences(std::string_view text, size_t count
 bool ends_with_denial(std::string_view text);
 // Whether the sentence only guesses, as "It might be 70" does.
 inline bool is_tentative(std::string_view sentence) {
-  return mentions(sentence, {"might", "could be", "could also", "maybe", "perhaps"});
+  return mentions(sentence, {"might", "could be", "could also", "maybe", "perhaps", "possibly"});
 }
 // Whether the few words between two candidates offer them as alternatives.
 bool offers_alternative(std::string_view gap);

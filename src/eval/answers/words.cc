@@ -6,26 +6,14 @@
 #include <array>
 #include <cstring>
 
-#include "base/lower_case.h"
 #include "eval/answers/numerals.h"
+#include "eval/answers/plain_text.h"
 #include "eval/answers/text.h"
 
 namespace muster::eval::answers {
 namespace {
 
 using namespace std::string_view_literals;
-
-struct Character {
-  int32_t code = 0;  // 0 if the bytes are not UTF-8.
-  size_t size = 1;
-};
-
-Character character_at(std::string_view text, size_t at) {
-  int32_t code = 0;
-  const auto size = utf8proc_iterate(reinterpret_cast<const uint8_t*>(text.data()) + at,
-                                     static_cast<ptrdiff_t>(text.size() - at), &code);
-  return size > 0 ? Character{code, static_cast<size_t>(size)} : Character{};
-}
 
 bool is_foreign_letter(int32_t code) {
   const auto category = utf8proc_category(code);
@@ -67,6 +55,26 @@ bool is_single_letter(std::string_view text, size_t at) {
          !is_alnum(char_at(text, at + 1));
 }
 
+// "C++", "F sharp" and "AB-" are not "C", "F" and "AB".
+size_t read_signs(std::string_view text, size_t at, std::string& plain) {
+  constexpr std::pair<std::string_view, char> kSigns[] = {
+      {"positive", '+'}, {"negative", '-'}, {"sharp", '#'}, {"flat", 'b'}, {"♭", 'b'}};
+  std::string_view rest = text.substr(at);
+  take(rest, {" ", "-"});
+  for (const auto& [name, sign] : kSigns) {
+    if (!is_any(char_at(text, at - 1), "ABCDEFGO") || !take(rest, {name})) continue;
+    if (plain == "a" && text[at] == ' ' && rest.starts_with(' ') &&
+        !opens_with(rest, {" major", " minor"}))
+      break;
+    plain += sign;
+    return text.size() - rest.size();
+  }
+  while (plain.size() < 3 && (is_any(char_at(text, at), "+#") ||
+                              (char_at(text, at) == '-' && !is_alnum(char_at(text, at + 1)))))
+    plain += text[at++];
+  return at;
+}
+
 // Returns the end of the word, which is `at` if no letter is there.
 size_t read_letters(std::string_view text, size_t at, std::string& plain) {
   while (at < text.size()) {
@@ -90,10 +98,9 @@ size_t read_letters(std::string_view text, size_t at, std::string& plain) {
     at += size;
     if (stands_alone) return at;
   }
-  if (plain.size() == 1) {  // "C++", "F#" and "B+" are not "C", "F" and "B".
-    while (plain.size() < 3 && is_any(char_at(text, at), "+#")) plain += text[at++];
-  }
-  return at;
+  const bool is_symbol =
+      plain.size() == 1 || (plain.size() == 2 && is_upper(char_at(text, at - 2)));
+  return is_symbol ? read_signs(text, at, plain) : at;
 }
 
 // Unlike a Numeral, this keeps what distinguishes identifiers such as "007" and "3.10.2".
@@ -117,7 +124,7 @@ size_t read_digits(std::string_view text, size_t at, std::string& plain) {
     plain.resize(point);
   }
   std::string_view rest = text.substr(at);
-  if (take(rest, {"s", "'s", "’s"})) plain += 's';  // A decade is no year.
+  if (take(rest, {"s", "'s"})) plain += 's';  // A decade is no year.
   take(rest, {"st", "nd", "rd", "th"});
   at = text.size() - rest.size();
   // One letter belongs to the number, as in "3D" and "2x", unless it is a unit.
@@ -147,14 +154,15 @@ Words words_of(std::string_view text, size_t max_count) {
       end += item_number_size(rest);
     } else if (is_digit(text[at])) {
       end = read_digits(text, at, plain);
-    } else if ((at == 0 || is_any(previous, " \n($*={")) && take(rest, {"-", "−"}) &&
+    } else if ((at == 0 || is_any(previous, " \n($*={")) && take(rest, {"-"}) &&
                is_digit(char_at(rest, 0))) {
       plain.push_back('-');
       end = read_digits(text, text.size() - rest.size(), plain);
     } else if (text[at] == '&') {
       plain.append("and");
       ++end;
-    } else if (const auto number = spelled_numeral_at(text, at)) {
+    } else if (const auto number = is_ascii(text[at]) ? spelled_numeral_at(text, at)
+                                                      : myriad_numeral_at(text, at)) {
       plain = number->value;
       end += number->text.size();
     } else {

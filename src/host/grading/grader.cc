@@ -19,8 +19,9 @@ constexpr uint64_t kMathMemoryBytes = uint64_t{4} << 30;
 // still sent without targets, so that it gets the vote of its equivalents.
 std::optional<std::string> formula_line(const answers::Problem& problem,
                                         const answers::Reading& reading) {
-  const bool is_cut = reading.answer != reading.vote;
-  if (reading.answer.empty() || is_cut ||
+  // They differ if the answer was cut, or has another unit or variable than the target.
+  const bool is_decided = reading.answer != reading.vote;
+  if (reading.answer.empty() || is_decided ||
       answers::scorer_for(answers::Scorer::kMath, problem) != answers::Scorer::kMath) {
     return std::nullopt;
   }
@@ -106,11 +107,12 @@ Status add_equivalences(std::span<const Sample> samples, const LmEvalSettings& s
 }  // namespace
 
 Result<Readings> grade_with_scorer(eval::answers::Scorer scorer, std::span<const Sample> samples,
-                                   const LmEvalSettings& settings) {
+                                   const LmEvalSettings& settings,
+                                   const answers::Conventions& conventions) {
   Readings readings;
   readings.reserve(samples.size());
   for (const auto& [problem, response] : samples) {
-    readings.push_back(eval::answers::read_answer(scorer, *problem, response));
+    readings.push_back(eval::answers::read_answer(scorer, *problem, response, conventions));
   }
   if (scorer == eval::answers::Scorer::kMath) {
     MUSTER_TRY_STATUS(add_equivalences(samples, settings, readings));

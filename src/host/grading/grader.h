@@ -25,7 +25,8 @@ using Readings = std::vector<eval::answers::Reading>;  // One per sample.
 // Only kMath starts a process, which is `settings.program`. It fails with kUnsupported and the
 // command that installs math-verify if that is missing, and otherwise as TaskProcess::run() does.
 Result<Readings> grade_with_scorer(eval::answers::Scorer scorer, std::span<const Sample> samples,
-                                   const LmEvalSettings& settings);
+                                   const LmEvalSettings& settings,
+                                   const eval::answers::Conventions& conventions = {});
 
 // What grade_with_scorer() would say about a missing math-verify.
 Status check_has_scorer(eval::answers::Scorer scorer, const LmEvalSettings& settings);

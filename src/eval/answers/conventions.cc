@@ -1,0 +1,67 @@
+#include "eval/answers/conventions.h"
+
+#include <set>
+
+#include "eval/answers/number.h"
+#include "eval/answers/plain_text.h"
+#include "eval/answers/text.h"
+#include "eval/answers/words.h"
+
+namespace muster::eval::answers {
+
+Conventions conventions_of(std::span<const Problem> problems) {
+  constexpr size_t kMaxLabels = 100, kMaxUnrepeatedLabels = 10, kMaxLabelBytes = 60;
+  std::set<std::string> labels;
+  size_t labelled = 0, commas = 0, points = 0;
+  for (const Problem& problem : problems) {
+    if (problem.targets.empty()) continue;
+    const PlainText target(final_answer_of(problem.targets[0]), '.');
+    if (target_quantity(target.text)) {
+      commas += target.shown_separator == ',';
+      points += target.shown_separator == '.';
+    } else if (target.text.find_first_not_of("0123456789,") == std::string::npos) {
+      points += has(target.text, ",");  // Beside "1,2,3", the target "1,2" is a list too.
+    } else if (problem.targets.size() == 1 && target.text.size() > 1 &&
+               target.text.size() <= kMaxLabelBytes && labels.size() <= kMaxLabels &&
+               !words_of(target.text, 1).empty()) {
+      labels.insert(target.text);
+      ++labelled;
+    }
+  }
+  const auto is_part_of_another = [&](const std::string& part) {
+    return std::ranges::count_if(labels, [&](const auto& label) { return has(label, part); }) > 1;
+  };
+  Conventions conventions;
+  if (commas != points) conventions.decimal_separator = commas > points ? ',' : '.';
+  const bool are_few =
+      labelled >= 2 * labels.size() ||
+      (labels.size() <= kMaxUnrepeatedLabels && std::ranges::any_of(labels, is_part_of_another));
+  if (are_few && labels.size() > 1 && labels.size() <= kMaxLabels && 2 * labelled > problems.size())
+    conventions.labels.assign(labels.begin(), labels.end());
+  return conventions;
+}
+
+std::vector<std::string> notes_on(const Conventions& conventions,
+                                  std::span<const Reading> readings) {
+  std::vector<std::string> notes;
+  if (conventions.decimal_separator == ',')
+    notes.emplace_back(
+        "the targets have decimal commas, so 1,250 is read as 1.25 and 1.250 as 1250");
+  const auto add = [&](Doubt doubt, const char* text) {
+    if (const auto count = std::ranges::count(readings, doubt, &Reading::doubt); count > 0)
+      notes.push_back("for " + std::to_string(count) + " of " + std::to_string(readings.size()) +
+                      " texts, " + text);
+  };
+  add(Doubt::kSeparator,
+      "the verdict depends on an ambiguous number such as 45.000, which may be 45 or 45000; use no "
+      "thousands separators in targets, and ask for none in answers");
+  add(Doubt::kSentence,
+      "the target is a sentence, which no rule fits, so other wordings count as wrong; repeat the "
+      "command with --scorer judge:MODEL");
+  add(Doubt::kFormula,
+      "a formula counts as wrong because it is not written like the target; --scorer math also "
+      "accepts equivalent ones");
+  return notes;
+}
+
+}  // namespace muster::eval::answers

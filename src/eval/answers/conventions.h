@@ -1,0 +1,14 @@
+#pragma once
+
+#include "eval/answers/reading.h"
+
+namespace muster::eval::answers {
+
+Conventions conventions_of(std::span<const Problem> problems);
+
+// What a user should know about this score: how numbers were read, and which targets no rule fits.
+// The notes quote no text.
+std::vector<std::string> notes_on(const Conventions& conventions,
+                                  std::span<const Reading> readings);
+
+}  // namespace muster::eval::answers
