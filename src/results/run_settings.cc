@@ -128,7 +128,9 @@ Json score_settings(const pb::JobRow& run, const pb::TaskResult& task) {
   // The corrections changed only the scores of lm-eval's tasks, chat templates and thinking.
   const bool may_differ =
       wire::route_of(request).uses_lm_eval || !request.think_end_token().empty();
-  if (may_differ && wire::has_outdated_metrics(task)) settings[kOutdatedKey] = true;
+  if (may_differ && task.metrics_edition() < wire::kMetricsEdition &&
+      wire::has_outdated_metrics(task))
+    settings[kOutdatedKey] = true;
   return settings;
 }
 

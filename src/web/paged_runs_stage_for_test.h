@@ -16,6 +16,7 @@
 #include "web/accounts_stage_for_test.h"
 #include "wire/pages/item_requests.h"
 #include "wire/pages/pages.h"
+#include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::web {
@@ -169,6 +170,7 @@ class PagedRunsStage : public AccountsStage {
     own.set_name("muster_acc," + one.scorer);
     own.set_value(static_cast<double>(result.misses(0)) / static_cast<double>(result.items()));
     own.mutable_traits()->set_is_of_scorer(true);
+    own.mutable_traits()->set_rules_edition(wire::kRulesEdition);
     own.mutable_traits()->set_is_proportion(true);
     own.mutable_traits()->set_is_mean(true);
     own.mutable_traits()->set_value_index(static_cast<uint32_t>(result.metrics_size() - 1));

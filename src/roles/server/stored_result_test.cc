@@ -47,6 +47,11 @@ TEST(StoredResultTest, OutdatedMetricsAreComputedAgainOnceThePoolCan) {
   EXPECT_FALSE(is_sufficient());
   task.set_metrics_edition(wire::kMetricsEdition);
   EXPECT_TRUE(is_sufficient());
+  pb::MetricTraits& traits = *task.add_metrics()->mutable_traits();
+  traits.set_is_of_scorer(true);
+  EXPECT_FALSE(is_sufficient()) << "earlier rules computed its muster_acc";
+  traits.set_rules_edition(wire::kRulesEdition);
+  EXPECT_TRUE(is_sufficient());
   task.set_metrics_edition(0);
   task.set_output_type("multiple_choice");
   EXPECT_TRUE(is_sufficient());

@@ -12,6 +12,7 @@
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
@@ -99,7 +100,7 @@ void Board::add(const pb::JobRow& job) {
     const auto notes =
         std::make_shared<const std::vector<std::string>>(results::score_notes(job, task));
     for (const pb::Metric& metric : task.metrics()) {
-      if (!std::isfinite(metric.value())) continue;
+      if (!std::isfinite(metric.value()) || wire::has_outdated_rules(metric)) continue;
       const ColumnKey column{task.task(), metric.name(), task.num_fewshot(), id};
       traits_[column] = wire::traits_of(task.task(), metric);
       Cell cell = cell_of(job, task, metric);

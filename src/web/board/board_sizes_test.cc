@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "web/board/board.h"
+#include "wire/results/grades.h"
 
 namespace muster::web {
 namespace {
@@ -58,6 +59,19 @@ TEST(BoardSizes, WithoutAPublishedSizeOnlyTheLargestIsRankedInAnyOrder) {
     EXPECT_TRUE(board.rows().at({.name = "a"}).partial.empty());
     EXPECT_EQ(board.rows().at({.name = "b"}).partial.at(column).documents, 90);
     EXPECT_EQ(board.other_tasks().at("other").documents, 90);
+  }
+}
+
+TEST(BoardVersions, EarlierRulesUnrankOnlyTheirOwnMetric) {
+  for (const bool is_current : {false, true}) {
+    pb::JobRow run = run_over("own_task", "org/model", 10);
+    pb::Metric& metric = *run.mutable_result()->mutable_tasks(0)->add_metrics();
+    metric.set_name("muster_acc,number");
+    metric.mutable_traits()->set_is_of_scorer(true);
+    metric.mutable_traits()->set_rules_edition(is_current ? wire::kRulesEdition : 0);
+    Board board;
+    board.add(run);
+    EXPECT_EQ(board.columns().size(), is_current ? 2U : 1U);
   }
 }
 

@@ -57,6 +57,8 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Met
                          {"label", results::describe_settings(settings)}};
   }
   if (task.provisional()) score["provisional"] = true;
+  if (wire::has_outdated_rules(value))
+    score["not_ranked"] = "Earlier rules read the answers. Repeat the command to score them again.";
   if (run.has_partial() && !run.has_result()) score["not_ranked"] = "The run is not done.";
   if (const std::string why = why_not_ranked(run, task); !why.empty()) score["not_ranked"] = why;
   return score;

@@ -35,6 +35,7 @@ bool has_outdated_rules(const pb::Metric& metric) {
 }
 
 bool has_outdated_metrics(const pb::TaskResult& task) {
+  if (std::any_of(task.metrics().begin(), task.metrics().end(), has_outdated_rules)) return true;
   return task.output_type() == eval::to_string(eval::Output::kGenerate) &&
          !task.metrics().empty() && task.metrics_edition() < kMetricsEdition;
 }
