@@ -50,7 +50,7 @@ def test_result_has_the_commands_table_and_values(loopback):
     tasks = ["tinyMMLU", "gsm8k", "wikitext", "ai2_arc", "mmlu_humanities"]
     options = {"num_fewshot": 0, "gen_kwargs": {"max_gen_toks": 3, "until": ["a,b"]}, "device": "cpu"}
     result = muster.run(Path(NEOX), tasks, **SMALL, **options)
-    assert f"{result}\n" == loopback.muster("results", result.job_id).stdout
+    assert f"{result}\n" == loopback.muster("results", result.job_id, "--verbose").stdout
     assert any("token limit" in note for note in result.notes) and all(note in str(result) for note in result.notes)
     assert any("--device has no effect" in warning for warning in result.warnings)
     assert result.raw["config"]["gen_kwargs"]["until"] == ["a,b"]
@@ -70,6 +70,7 @@ def test_result_has_the_commands_table_and_values(loopback):
 def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkeypatch, capsys):
     tasks = ["tinyMMLU", write_quiz(tmp_path / "quiz.jsonl")]
     options = {"prompt": "--force $(x) {question}", "gold_format": "text", "quiet": True, **SMALL}
+    options["group_by"] = "answer"
     local = muster.run(NEOX, tasks, local=True, **options)
     loopback.start_pool([[]])
     monkeypatch.setenv("MUSTER_SERVER", f"127.0.0.1:{free_port()}")
@@ -77,9 +78,12 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     job = muster.submit(NEOX, tasks, **address, **options)
     result = job.wait(output_path=tmp_path / "out", log_samples=True)
     assert result.tasks == local.tasks and len(result.tasks) == 2
+    groups = result["quiz"].groups["answer"]
+    assert list(groups) == ["11", "12"] and groups["11"].interval[0] < groups["11"].interval[1]
+    assert sum(group.value for group in groups.values()) / 2 == result["quiz"][groups["11"].metric].value
     assert "--force $(x) 10 + 1?" in next(tmp_path.glob("out/*/samples_quiz*")).read_text()
     assert (result.job_id, muster.Job(job.id, **address).state(), job.cancel()) == (job.id, "done", False)
-    assert muster.Job(job.id, **address).wait(quiet=True).tasks == result.tasks
+    assert muster.Job(job.id, **address).wait(quiet=True, group_by="answer").tasks == result.tasks
     assert capsys.readouterr() == ("", "")
     job.wait(quiet=False, output_path=tmp_path / "out")
     assert "written to" in capsys.readouterr().err

@@ -14,10 +14,11 @@ from muster.api.errors import (
 )
 from muster.api.jobs import Job, run, submit
 from muster.api.options import RunOptions, SubmitOptions
-from muster.api.results import Incomplete, Metric, Result, TaskResult
+from muster.api.results import GroupScore, Incomplete, Metric, Result, TaskResult
 
 __all__ = [
     "DiskError",
+    "GroupScore",
     "Incomplete",
     "Job",
     "JobCancelledError",

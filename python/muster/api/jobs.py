@@ -10,6 +10,7 @@ from typing import Literal, Unpack, cast
 from muster.api.errors import JobCancelledError, JobFailedError, MusterError, TryLaterError, UsageError
 from muster.api.options import (
     ConnectionOptions,
+    GroupingOptions,
     JobLocation,
     OutputOptions,
     RunOptions,
@@ -51,6 +52,7 @@ def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **option
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))
     job.warnings = tuple(output.warnings)
     job._grading = grading
+    job._grouping = {"group_by": options.get("group_by"), "verdict": options.get("verdict")}
     folder = options.get("include_path")
     job._scoring = {
         "score_locally": True,
@@ -72,6 +74,7 @@ class Job:
         self._quiet = quiet
         self._connection = flags(connection)
         self._scoring: WaitOptions = {}
+        self._grouping: GroupingOptions = {}
         self._grading: WaitOptions = {}
 
     def __repr__(self) -> str:
@@ -110,7 +113,10 @@ class Job:
 
         failure: JobFailedError | None = None
         for part in self._parts:
-            arguments = [part, "--wait", *self._connection, *flags(options)]
+            asked = {**self._grouping, **options}
+            if part != self._parts[-1]:  # Only files have columns, and their job is the last.
+                asked["group_by"] = None
+            arguments = [part, "--wait", *self._connection, *flags(asked)]
             output = call("results", arguments, quiet, functools.partial(is_late, part))
             try:
                 warnings += output.check(lines).warnings

@@ -34,7 +34,12 @@ class OutputOptions(TypedDict, total=False):
     log_samples: bool
 
 
-class WaitOptions(OutputOptions, total=False):
+class GroupingOptions(TypedDict, total=False):
+    group_by: Sequence[str] | str | None
+    verdict: Literal["muster", "lm_eval"] | None
+
+
+class WaitOptions(OutputOptions, GroupingOptions, total=False):
     scorer: Scorer
     rubric: str | None
     rubric_file: StrPath | None
@@ -47,7 +52,7 @@ class WaitOptions(OutputOptions, total=False):
     confirm_run_unsafe_code: bool
 
 
-class SubmitOptions(ConnectionOptions, total=False):
+class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     """The options of `submit`. `muster help run` explains them."""
 
     model_args: Mapping[str, object] | str | None
@@ -89,6 +94,8 @@ class SubmitOptions(ConnectionOptions, total=False):
     encoding: str | None
     keep_spaces: bool
     keep_quotes: bool
+    keep_columns: Sequence[str] | None
+    predict_only: bool
 
 
 class RunOptions(SubmitOptions, OutputOptions, total=False):

@@ -31,6 +31,21 @@ class Incomplete:
 
 
 @dataclass(frozen=True)
+class GroupScore:
+    """The score of the `items` documents that share one value of a column, with its 95% interval.
+
+    `value` is None if some of them are `ungraded`.
+    """
+
+    metric: str
+    value: float | None
+    stderr: float | None
+    interval: tuple[float, float] | None
+    items: int
+    ungraded: int
+
+
+@dataclass(frozen=True)
 class TaskResult:
     """A task or a group.
 
@@ -40,6 +55,7 @@ class TaskResult:
     `items` counts documents, and `samples` all their repeats. `cut_texts` and `unfinished_thinking` count samples.
     `misses` counts the generated texts that are not right, by cause, such as "no_answer".
     `reported` means that the submitter computed the scores, rather than the pool.
+    `groups` has the scores of the option group_by, by column and then by value.
 
     Only in a partial result can a task be `incomplete`, and then it has no `metrics`, or `provisional`, which means
     that redundancy="auto" had not finished checking its answers.
@@ -59,6 +75,7 @@ class TaskResult:
     incomplete: Incomplete | None = None
     provisional: bool = False
     misses: dict[str, int] = field(default_factory=dict)
+    groups: dict[str, dict[str, GroupScore]] = field(default_factory=dict)
 
     def __getitem__(self, metric: str) -> Metric:
         if self.incomplete:
@@ -148,6 +165,20 @@ def _read_incomplete(entry: dict[str, Any]) -> Incomplete:
     )
 
 
+def _read_groups(column: dict[str, Any]) -> dict[str, GroupScore]:
+    return {
+        one["value"]: GroupScore(
+            metric=column["metric"],
+            value=one["score"],
+            stderr=one["stderr"],
+            interval=None if None in (one["low"], one["high"]) else (one["low"], one["high"]),
+            items=one["n"],
+            ungraded=one["ungraded"],
+        )
+        for one in column["values"]
+    }
+
+
 def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
     entry, leaves = raw["results"][name], _leaves(raw, name)
     directions = {metric: higher for leaf in leaves for metric, higher in raw["higher_is_better"][leaf].items()}
@@ -182,6 +213,7 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
         unfinished_thinking=total("unfinished_thinking"),
         reported=total("reported") > 0,
         incomplete=next((_read_incomplete(one) for one in partial["incomplete"] if one["task"] == name), None),
+        groups={column: _read_groups(one) for column, one in raw["muster"].get("group_by", {}).get(name, {}).items()},
         provisional=not set(leaves).isdisjoint(partial["provisional"]),
         misses={cause: sum(counts.get(cause, 0) for counts in misses) for cause in causes},
     )
