@@ -11,6 +11,9 @@
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/pasted.h"
+#include "cli/output/help.h"
+#include "cli/output/invocation.h"
+#include "cli/output/shell_word.h"
 #include "cli/output/usage_error.h"
 
 namespace muster::cli {
@@ -44,6 +47,27 @@ bool lacks_subcommand(const CLI::App& command, const std::vector<std::string>& w
          (words.empty() || command.check_name(words.back()));
 }
 
+Invocation invocation_of(const CLI::App& command) {
+  const auto is_given = [&](const std::string& flag) {
+    return command.get_option_no_throw(flag) != nullptr && command.count(flag) > 0;
+  };
+  Invocation asked{.is_brief = command.get_option_no_throw("--verbose") != nullptr &&
+                               !is_given("--verbose") && !is_given("--json"),
+                   .is_local = is_given("--local")};
+  if (asked.is_local || is_given("--slurm")) {
+    asked.pool_flags = " --local";
+    return asked;
+  }
+  for (const std::string flag : {"--ip", "--port", "--token_file", "--proxy"}) {
+    if (!is_given(flag)) continue;
+    const std::string& value = command.get_option(flag)->results().back();
+    const bool has_password = flag == "--proxy" && value.find('@') != std::string::npos;
+    if (!has_password) asked.pool_flags += " " + flag + " " + shell_word(without_tokens(value));
+  }
+  if (is_given("--insecure")) asked.pool_flags += " --insecure";
+  return asked;
+}
+
 }  // namespace
 
 // CLI11 does so for a command that wants to be told when it is parsed.
@@ -64,17 +88,22 @@ int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
   const auto command = find_command(app, words);
   if (!command) return told(fail(command.error()));
   if (lacks_subcommand(**command, words)) {
-    std::cout << (*command)->help();
+    std::cout << short_help(**command);
     return exit_code(Code::kInvalidArgument);
   }
+  const bool wants_all_help = std::ranges::count(words, std::string("--help")) > 0;
   try {
     std::reverse(words.begin(), words.end());  // CLI11 takes them in reverse.
     app.parse(std::move(words));
+  } catch (const CLI::CallForHelp&) {
+    std::cout << (wants_all_help ? app.help() : short_help(**command));
+    return told(all_printed());
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() != 0) return told(fail(usage_error(**command, error)));
-    app.exit(error);  // Prints the help or the version.
+    app.exit(error);  // Prints the version.
     return told(all_printed());
   }
+  invocation() = invocation_of(**command);
   const Status status = commands.at(app.get_subcommands().front()->get_name())();
   if (status) return told(all_printed());
   return told(status);

@@ -46,13 +46,22 @@ TEST(Help, EveryWayOfAskingPrintsIt) {
   EXPECT_THAT(help, testing::ContainsRegex("researchers:\n  run .*operators:\n  token "));
   EXPECT_EQ(run_line("muster help").out, help);
   EXPECT_EQ(run_line("muster help").code, 0);
-  EXPECT_EQ(run_line("muster").out, help);
+  EXPECT_EQ(run_line("muster").out, run_line("muster -h").out);
   EXPECT_EQ(run_line("muster").code, 2);
   EXPECT_THAT(run_line("muster token").out, HasSubstr("Usage: muster token COMMAND"));
   EXPECT_THAT(run_line("muster help token revoke").out,
               HasSubstr("Usage: muster token revoke [OPTIONS] TOKEN\n"));
   EXPECT_THAT(run_line("muster token list -h").out, HasSubstr("Usage: muster token ls"));
   EXPECT_THAT(run_line("muster machine list -h").out, HasSubstr("Usage: muster machine ls"));
+}
+
+TEST(Help, TheShortOneFitsAScreenAndBeginsWithALocalExample) {
+  const std::string help = run_line("muster run -h").out;
+  EXPECT_LE(CLI::detail::split(help, '\n').size(), 40U);
+  EXPECT_LT(help.find("Examples:\n  muster run --local"), help.find("Usage:"));
+  EXPECT_THAT(help, HasSubstr("-t, --tasks TASK"));
+  EXPECT_THAT(help, Not(HasSubstr("--quorum_wait")));
+  EXPECT_THAT(run_line("muster run --help").out, HasSubstr("--quorum_wait"));
 }
 
 TEST(Help, ValuesHaveNames) {

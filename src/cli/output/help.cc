@@ -5,6 +5,8 @@
 #include <sstream>
 #include <vector>
 
+#include "cli/output/short_help.h"
+
 namespace muster::cli {
 namespace {
 
@@ -18,7 +20,7 @@ std::string upper_case(std::string text) {
 // `label` on the left, and `text` wrapped from `column` on.
 std::string help_row(const std::string& label, const std::string& text, size_t column) {
   std::string out, line = "  " + label;
-  if (line.size() + 2 > column) {
+  if (!label.empty() && line.size() + 2 > column) {
     out = line + "\n";
     line.clear();
   }
@@ -111,7 +113,8 @@ void add_option_rows(const CLI::App& app, HelpSections& sections) {
     sections.add(option->nonpositional() ? option->get_group() : "Arguments",
                  help_row(option_label(*option), option_text(*option), kFlagColumn));
   }
-  sections.add("Options", help_row("-h, --help", "Print this help", kFlagColumn));
+  sections.add("Options",
+               help_row("-h, --help", "Print a short help, or with --help all of it", kFlagColumn));
 }
 
 std::string usage_line(const CLI::App& app) {
@@ -126,7 +129,70 @@ std::string usage_line(const CLI::App& app) {
   return usage + "\n";
 }
 
+// The footer's text from its heading "Example:" or "Examples:" on.
+std::string examples_in_footer(const CLI::App& app) {
+  const std::string footer = app.get_footer();
+  const size_t start = footer.find("Example");
+  return start == std::string::npos ? "" : footer.substr(start) + "\n";
+}
+
+// The other commands are only named.
+void add_common_commands(const CLI::App& app, const std::vector<std::string>& names,
+                         HelpSections& sections) {
+  for (const std::string& name : names) {
+    for (const CLI::App* command : app.get_subcommands({})) {
+      if (command->get_name() != name) continue;
+      sections.add(command->get_group(),
+                   help_row(name, command->get_description(), kCommandColumn));
+    }
+  }
+  for (const char* heading : {kForResearchers, kForLenders, kForOperators, kForDevelopers}) {
+    std::vector<std::string> others;
+    for (const CLI::App* command : app.get_subcommands({})) {
+      if (command->get_group() == heading && std::ranges::count(names, command->get_name()) == 0)
+        others.push_back(command->get_name());
+    }
+    if (!others.empty()) sections.add(heading, help_row("", CLI::detail::join(others, ", "), 2));
+  }
+}
+
+// Each flag has only the first sentence of its description.
+void add_common_options(const CLI::App& app, const std::vector<std::string>& names,
+                        HelpSections& sections) {
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->nonpositional() || option->get_group().empty()) continue;
+    sections.add("Arguments", help_row(option_label(*option), option_text(*option), kFlagColumn));
+  }
+  for (const std::string& name : names) {
+    const CLI::Option* option = app.get_option_no_throw(name);
+    if (option == nullptr) continue;
+    const std::string text = option_text(*option);
+    sections.add("Common options",
+                 help_row(option_label(*option), text.substr(0, text.find(". ")), kFlagColumn));
+  }
+}
+
 }  // namespace
+
+std::string short_help(const CLI::App& command) {
+  const std::string path = command_path(command);
+  const auto* entry = std::ranges::find(kShortHelps, std::string_view(path), &ShortHelp::command);
+  std::string examples = examples_in_footer(command), ending;
+  HelpSections sections;
+  if (entry == std::end(kShortHelps)) {
+    add_command_rows(command, sections);
+    add_option_rows(command, sections);
+  } else {
+    const std::vector<std::string> names = CLI::detail::split(std::string(entry->rows), ' ');
+    const bool has_commands = !command.get_subcommands({}).empty();
+    (has_commands ? add_common_commands : add_common_options)(command, names, sections);
+    if (!entry->examples.empty()) examples = "Examples:\n" + std::string(entry->examples);
+    ending =
+        "\n'" + path + " --help' describes every " + (has_commands ? "command" : "option") + ".\n";
+  }
+  return command.get_description() + "\n\n" + (examples.empty() ? "" : examples + "\n") +
+         usage_line(command) + sections.text() + ending;
+}
 
 std::string command_path(const CLI::App& command) {
   const CLI::App* parent = command.get_parent();

@@ -22,6 +22,9 @@ class HelpFormatter final : public CLI::FormatterBase {
                         CLI::AppFormatMode mode) const override;
 };
 
+// The text of -h, which fits a screen: the examples, and then the rows of short_help.h.
+std::string short_help(const CLI::App& command);
+
 // "muster token create"
 std::string command_path(const CLI::App& command);
 
