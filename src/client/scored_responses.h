@@ -22,6 +22,7 @@ struct ScoredResponses {
   std::vector<pb::Metric> metrics;
   std::vector<std::string> notes;
   std::vector<std::optional<bool>> labels;  // As in Labels.
+  std::string model{};                      // Set if the command scores several runs.
 };
 
 // `path` is a samples file of muster or lm-eval, or a table with the columns response and target.

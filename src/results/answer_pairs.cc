@@ -35,7 +35,28 @@ std::string choice_text(const eval::Item& item, size_t index) {
   return text == label ? label : label + ". " + text;
 }
 
-std::string question_text(const eval::Item& item) {
+// Reads the document that begins with the item `next`, and moves that past it.
+Result<AnswerPair::Side> read_side(AnswerSource& source, const std::string& metric, size_t& next) {
+  AnswerPair::Side side;
+  for (; next < source.task.items.size(); ++next) {
+    const eval::Item item = source.task.items.read(next, eval::Detail::kRequests);
+    MUSTER_TRY(const pb::ItemResult* result, source.answers.at(next, item.requests.size()));
+    if (!side.samples.empty() && !result->continues_document()) break;
+    side.samples.push_back(shown_answer(item, *result, metric));
+  }
+  if (side.samples.empty()) return fail(Code::kDataLoss, "the job's pages lack some of its items");
+  return side;
+}
+
+Json answer_side_json(const AnswerPair::Side& side) {
+  Json json{{"score", side.score ? Json(*side.score) : Json()}};
+  for (const AnswerPair::Sample& sample : side.samples) json["responses"].push_back(sample.text);
+  return json;
+}
+
+}  // namespace
+
+std::string shown_question(const eval::Item& item) {
   const eval::Request& request = item.requests.front();
   std::string text = request.kind == eval::Kind::kRolling ? request.continuation
                                                           : without_examples(item, request.context);
@@ -46,14 +67,14 @@ std::string question_text(const eval::Item& item) {
 }
 
 // The items of a task that lm-eval scores do not know their right choice.
-std::string target_text(const eval::Scoring& scoring, const eval::Item& item) {
+std::string shown_target(const eval::Scoring& scoring, const eval::Item& item) {
   if (item.requests.front().kind == eval::Kind::kRolling) return "";
   const bool knows_gold = scoring.output == eval::Output::kMultipleChoice && is_choice_item(item);
   return knows_gold ? choice_text(item, static_cast<size_t>(item.gold)) : item.target;
 }
 
-AnswerPair::Sample sample_of(const eval::Item& item, const pb::ItemResult& result,
-                             const std::string& metric) {
+AnswerPair::Sample shown_answer(const eval::Item& item, const pb::ItemResult& result,
+                                const std::string& metric) {
   AnswerPair::Sample sample;
   if (metric.starts_with(wire::kScorerMetric)) {
     sample.grade = result.grade();
@@ -71,27 +92,6 @@ AnswerPair::Sample sample_of(const eval::Item& item, const pb::ItemResult& resul
   }
   return sample;
 }
-
-// Reads the document that begins with the item `next`, and moves that past it.
-Result<AnswerPair::Side> read_side(AnswerSource& source, const std::string& metric, size_t& next) {
-  AnswerPair::Side side;
-  for (; next < source.task.items.size(); ++next) {
-    const eval::Item item = source.task.items.read(next, eval::Detail::kRequests);
-    MUSTER_TRY(const pb::ItemResult* result, source.answers.at(next, item.requests.size()));
-    if (!side.samples.empty() && !result->continues_document()) break;
-    side.samples.push_back(sample_of(item, *result, metric));
-  }
-  if (side.samples.empty()) return fail(Code::kDataLoss, "the job's pages lack some of its items");
-  return side;
-}
-
-Json answer_side_json(const AnswerPair::Side& side) {
-  Json json{{"score", side.score ? Json(*side.score) : Json()}};
-  for (const AnswerPair::Sample& sample : side.samples) json["responses"].push_back(sample.text);
-  return json;
-}
-
-}  // namespace
 
 bool AnswerPair::has_changed() const {
   if (a.score) return a.score != b.score;
@@ -112,8 +112,8 @@ Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, Answe
     }
     const eval::Item item = a.task.items[first];
     pair.doc_id = item.doc_id;
-    pair.question = question_text(item);
-    pair.target = target_text(a.task.scoring, item);
+    pair.question = shown_question(item);
+    pair.target = shown_target(a.task.scoring, item);
     pair.columns = item.columns;
     take(pair);
   }

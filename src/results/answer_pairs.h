@@ -34,6 +34,12 @@ struct AnswerPair {
   [[nodiscard]] bool has_changed() const;
 };
 
+// An item's parts as a person reads them. The question lacks the examples and the chat template.
+std::string shown_question(const eval::Item& item);
+std::string shown_target(const eval::Scoring& scoring, const eval::Item& item);
+AnswerPair::Sample shown_answer(const eval::Item& item, const pb::ItemResult& result,
+                                const std::string& metric);
+
 struct AnswerSource {
   eval::TaskData task;
   wire::ItemCursor answers;

@@ -13,6 +13,7 @@
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
+#include "cli/output/invocation.h"
 #include "client/pool_client.h"
 #include "wire/job_state.h"
 #include "wire/runs/audience.h"
@@ -50,9 +51,8 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
     MUSTER_TRY(const pb::JobRow latest, find_latest_run(pool, row.job()));
     if (!change.has_name() && !wire::is_over(latest.state())) {
       return fail(Code::kFailed, job_with_name(latest) +
-                                     " is still running; wait for its end, or stop it with 'muster "
-                                     "cancel " +
-                                     row.job() + "'");
+                                     " is still running; wait for its end, or stop it with " +
+                                     quoted_command("cancel " + row.job()));
     }
     if (named.run > row.run())
       return fail(Code::kNotFound, job_with_name(row) + " has no run " + std::to_string(named.run));

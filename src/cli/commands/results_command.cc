@@ -130,6 +130,7 @@ void add_results_command(CLI::App& app, Commands& commands, client::HubDownload 
       ->group("Grading");
   add_group_by_flag(*command, options->output.group_by);
   add_verdict_flag(*command, options->output.lead);
+  add_verbose_flag(*command);
   auto* score = command->add_flag(
       "--score_locally", options->score_locally,
       "Compute the metrics of a job whose tasks this machine's lm-eval has built");

@@ -19,12 +19,15 @@
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
+#include "cli/jobs/scored_choices.h"
 #include "cli/local/kept_runs.h"
+#include "cli/output/invocation.h"
 #include "cli/output/score_output.h"
 #include "client/gradings.h"
 #include "client/rescoring.h"
 #include "client/scored_responses.h"
 #include "wire/job_state.h"
+#include "wire/model/model_label.h"
 #include "wire/results/grades.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/unfinished_run.h"
@@ -91,16 +94,23 @@ bool names_job(const std::string& source) {
 using TakeScores = std::function<void(const client::ScoredResponses&)>;
 
 Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, const RunName& name,
-                       const ChosenScorer& scorer, const TakeScores& take) {
+                       const ChosenScorer& scorer, bool is_in_sweep, const TakeScores& take_named) {
   MUSTER_TRY(pb::ItemsReply found, pool.items(name.job, name.run));
   pb::JobRow& row = *found.mutable_row();
   if (wire::is_snapshot(row)) pool.on_news("warning: job " + row.job() + " is " + row.reason());
   if (!wire::is_over(row.state())) {
-    return fail(Code::kTryLater, "job " + row.job() + " is still running; 'muster results " +
-                                     row.job() + " --wait' waits for it");
+    return fail(Code::kTryLater, "job " + row.job() + " is still running; " +
+                                     quoted_command("results " + row.job() + " --wait") +
+                                     " waits for it");
   }
   if (scorer.is_automatic())
     MUSTER_TRY_STATUS(client::show_grading(pool, row, options.scorer.kept));
+  const auto take = [&](const client::ScoredResponses& scored) {
+    if (!is_in_sweep && options.sources.size() == 1) return take_named(scored);
+    client::ScoredResponses named = scored;
+    named.model = wire::model_label(row.model());
+    take_named(named);
+  };
   bool has_any = false;
   client::RunGrading asked{
       .grading = scorer.on(pool, &row), .rubric = scorer.rubric, .only = options.task};
@@ -114,6 +124,9 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
     return {};
   };
   MUSTER_TRY_STATUS(client::grade_run(pool, row, asked));
+  if (!has_any && scorer.is_automatic()) {
+    MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, take));
+  }
   if (has_any) return {};
   return fail(Code::kUnsupported,
               "job " + row.job() + " has no generated answers to score" +
@@ -141,13 +154,14 @@ Status score_jobs(const ScoreOptions& options, const std::string& text, const Ch
   client::PoolClient pool(runs->access());
   if (is_id) {
     MUSTER_TRY(const RunName name, parse_run_name(text));
-    return score_job_texts(pool, options, name, scorer, take);
+    return score_job_texts(pool, options, name, scorer, /*is_in_sweep=*/false, take);
   }
   const auto rows = find_named_jobs(pool, text);
   if (!rows) return fail(Code::kNotFound, no_file + rows.error().message);
   if (rows->empty()) return fail(Code::kNotFound, no_file + "you have no run of that name");
   for (const pb::JobRow& row : *rows)
-    MUSTER_TRY_STATUS(score_job_texts(pool, options, {row.job(), row.run()}, scorer, take));
+    MUSTER_TRY_STATUS(
+        score_job_texts(pool, options, {row.job(), row.run()}, scorer, rows->size() > 1, take));
   return {};
 }
 
@@ -200,8 +214,7 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
   command
       ->add_option("source", options->sources,
                    "Names of runs, job ids or JOB.RUN, samples files of muster or lm-eval, or "
-                   "tables with the "
-                   "columns response and target, and optionally question and choices")
+                   "benchmark files with a column of responses")
       ->required();
   add_regrading_flags(*command, options->scorer, std::move(download));
   command

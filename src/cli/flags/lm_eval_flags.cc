@@ -8,6 +8,7 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/task_flags.h"
+#include "cli/flags/verdict_flags.h"
 #include "cli/output/shell_word.h"
 #include "eval/generation_kwargs.h"
 #include "wire/job_options.h"
@@ -268,6 +269,7 @@ void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions
   add_task_flags(command, flags, run);
   add_chat_flags(command, flags.chat);
   add_output_flags(command, flags);
+  add_verbose_flag(command)->group(kOutputGroup);
   command.final_callback([&command, &flags] {
     for (const CLI::Option* option : command.get_options()) {
       if (option->count() > 0 && option->nonpositional())

@@ -23,6 +23,12 @@ CLI::Option* add_verdict_flag(CLI::App& command, Lead& lead) {
       ->check(CLI::IsMember({"muster", "lm_eval"}));
 }
 
+// See Invocation::is_brief.
+inline CLI::Option* add_verbose_flag(CLI::App& command) {
+  return command.add_flag("--verbose")
+      ->description("Print every note on the scores, and how they were computed");
+}
+
 inline CLI::Option* add_group_by_flag(CLI::App& command, std::vector<std::string>& columns) {
   return command
       .add_option(

@@ -4,6 +4,7 @@
 
 #include "base/printable.h"
 #include "cli/local/local_run.h"
+#include "cli/output/invocation.h"
 #include "cli/output/marked_text.h"
 #include "cli/output/shell_word.h"
 #include "client/ended_run.h"
@@ -43,11 +44,15 @@ std::string first_disagreement(wire::ItemCursor answers, const pb::TaskResult& t
 
 std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output,
                                const std::string& flag) {
+  // The job may have later runs, unless this command has just computed it.
+  const std::string job = printable(run.job()) +
+                          (runs_locally() ? "" : "." + std::to_string(run.run())) +
+                          (output.is_local ? " --local" : invocation().pool_flags) + flag;
+  const std::string viewer = output.is_local ? ", run 'muster view' or" : "";
   if (std::ranges::any_of(run.result().tasks(), wire::is_ungraded) && !output.log_samples) {
-    const std::string start = "questions without targets get no score; to export their answers";
+    const std::string start = "questions without targets get no score; to read the answers";
     if (!runs_are_kept()) return start + ", add -o DIR --log_samples";
-    return start + ": muster results " + printable(run.job()) +
-           (output.is_local ? " --local" : "") + flag + " -o answers --log_samples";
+    return start + viewer + ": muster results " + job + " -o answers --log_samples";
   }
   pb::TaskResult all;
   for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
@@ -55,8 +60,7 @@ std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output,
       wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
   if (wire::count_of(most, all) == 0) return "";
   const bool is_kept = runs_are_kept();
-  const std::string job = printable(run.job()) + (output.is_local ? " --local" : "") + flag;
-  return std::string("to read the misses") +
+  return "to read the misses" + (is_kept ? viewer : "") +
          (is_kept || output.log_samples ? "" : ", add -o DIR --log_samples, and then run") +
          ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show " +
          std::string(wire::miss_name(most));
@@ -110,6 +114,7 @@ std::vector<std::string> grading_advice(client::PoolClient& pool, const pb::JobR
   }
   std::vector<std::string> lines{how_to_list_misses(run, output, flag)};
   if (lines.front().empty()) lines.clear();
+  invocation().has_named_next_step |= !lines.empty();
   if (!others.empty())
     lines.push_back("other gradings, for 'muster results --grading': " + printable(others));
   return lines;

@@ -11,6 +11,7 @@
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
+#include "cli/output/invocation.h"
 #include "wire/route.h"
 
 namespace muster::cli {
@@ -165,7 +166,8 @@ Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& p
       limit = {Code::kTryLater, "not submitted; run the command again later, or without --detach"};
     }
   }
-  if (sweep.running() > 0) pool.on_news("'muster results JOB... --wait' prints the summary");
+  if (sweep.running() > 0)
+    pool.on_news(quoted_command("results JOB... --wait") + " prints the summary");
   return sweep.exit_status();
 }
 

@@ -11,6 +11,7 @@
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
 #include "cli/local/local_run.h"
+#include "cli/output/invocation.h"
 #include "cli/output/plot_link.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
@@ -75,7 +76,9 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
   return results::Summary(std::move(rows));
 }
 
-std::string summary_text(const results::Summary& summary) {
+std::string summary_text(std::vector<results::SummaryRow> rows) {
+  for (results::SummaryRow& row : rows) row.run = with_shown_notes(std::move(row.run));
+  const results::Summary summary(std::move(rows));
   constexpr size_t kTextColumnsAtEnd = 2;  // Job and State.
   const auto cells = summary.table();
   std::vector<Table::Column> columns;
@@ -193,7 +196,9 @@ Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   print_event(job, accepted_line(reply));
   const std::string text = acceptance_text(reply);
   const std::string advice =
-      output_.prints_ids ? "; 'muster results " + reply.job() + " --wait' prints its table" : "";
+      output_.prints_ids
+          ? "; " + quoted_command("results " + reply.job() + " --wait") + " prints its table"
+          : "";
   view_.say(is_single() ? text + advice : job.model + ": " + text);
   if (output_.prints_ids && !output_.json) std::printf("%s\n", printable(reply.job()).c_str());
   std::fflush(stdout);
@@ -294,7 +299,7 @@ Status Sweep::write_model_files(const SweepJob& job) {
   MUSTER_TRY_STATUS(check_same_model(runs));
   const bool is_done =
       std::ranges::none_of(parts, [](const SweepJob& part) { return part.error.has_value(); });
-  if (is_done && !is_one_model() && !output_.json)
+  if (is_done && !is_one_model() && !output_.json && !invocation().hides_pool())
     view_.say(job.model + ": " + summary_line(job.row, job.page));
   std::vector<pb::ItemScores> item_scores;
   for (SweepJob& part : parts) {
@@ -329,7 +334,7 @@ void Sweep::finish(SweepJob& job) {
   if (is_single()) interrupt_.reset();
   const Status scored = score_locally(job);
   if (const Status graded = grade_locally(job); !graded) on_error(job, graded.error());
-  if (job_with_example(jobs_) == nullptr)
+  if (!invocation().is_brief && job_with_example(jobs_) == nullptr)
     job.example = quoted_disagreement(pool_, job.row, job.item_scores);
   if (!is_one_model()) print_event(job, done_line(job.row));
   if (job.has_run && running() > 0) show_early_scores(job);
@@ -417,10 +422,8 @@ Status Sweep::wait() {
 
 Status Sweep::detach() {
   if (is_single() && !runs_locally() && !output_.detaches_silently) {
-    view_.say(
-        "detached; the job keeps running. Run the same command to attach again, or 'muster "
-        "cancel " +
-        jobs_.front().row.job() + "' to stop the job");
+    view_.say("detached; the job keeps running. Run the same command to attach again, or " +
+              quoted_command("cancel " + jobs_.front().row.job()) + " to stop the job");
   }
   return fail(Code::kInterrupted, detach_message());
 }
@@ -437,7 +440,7 @@ std::string Sweep::detach_message() const {
   std::string text = "detached; jobs that keep running: " + std::to_string(running());
   if (unsubmitted > 0) text += "; models not submitted yet: " + std::to_string(unsubmitted);
   text += ". Run the same command to continue";
-  return ids.empty() ? text : text + ", or stop the jobs with 'muster cancel" + ids + "'";
+  return ids.empty() ? text : text + ", or stop the jobs with " + quoted_command("cancel" + ids);
 }
 
 // One line with the results, or else one for each job that is not done. The last of those has the
@@ -473,7 +476,8 @@ void Sweep::print_model_results() {
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
     for (const std::string& advice : grading_advice(pool_, job.row, output_)) view_.say(advice);
-    if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
+    if (job.row.state() == pb::JOB_STATE_DONE && !invocation().hides_pool())
+      view_.say(summary_line(job.row, job.page));
   }
 }
 
@@ -491,7 +495,7 @@ Status Sweep::print_summary() {
     line.update(summary.json());
     print_json_line(line);
   } else {
-    std::printf("%s", summary_text(summary).c_str());
+    std::printf("%s", summary_text(summary.rows()).c_str());
     if (const SweepJob* job = job_with_example(jobs_))
       std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
     std::printf("%s", grouped_summary_text(summary.rows()).c_str());
@@ -515,7 +519,8 @@ Status Sweep::conclude() {
   Status status = exit_status();
   if (!status && !written) view_.say(written.error().message);
   // After a success, the caller prints this.
-  if (computes_alone() && !(status && written)) view_.say(kNotCrossChecked);
+  if (computes_alone() && !invocation().hides_pool() && !(status && written))
+    view_.say(kNotCrossChecked);
   return status ? written : status;
 }
 

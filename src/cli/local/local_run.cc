@@ -19,6 +19,7 @@
 #include "cli/local/local_pool.h"
 #include "cli/local/local_run_folder.h"
 #include "cli/local/run_setup.h"
+#include "cli/output/invocation.h"
 #include "eval/bundle.h"
 #include "wire/failure.h"
 #include "wire/results/grades.h"
@@ -79,10 +80,12 @@ bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
 
 void print_closing_notes(const LocalRunTarget& target) {
   std::fflush(stdout);
-  if (computes_alone()) std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
+  if (computes_alone() && !invocation().hides_pool())
+    std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
   if (!runs_are_kept() || !has_kept_runs()) return;
-  std::fprintf(stderr, "kept on this machine; 'muster view' shows the %s\n",
-               target.served_models > 0 ? "conversations" : "scores and answers");
+  if (!invocation().has_named_next_step)
+    std::fprintf(stderr, "kept on this machine; 'muster view' shows the %s\n",
+                 target.served_models > 0 ? "conversations" : "scores and answers");
   if (const std::string warning = large_store_warning(); !warning.empty())
     std::fprintf(stderr, "muster: %s\n", printable(warning, 4000).c_str());
 }

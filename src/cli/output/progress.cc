@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/printable.h"
+#include "cli/output/invocation.h"
 #include "cli/output/terminal.h"
 #include "wire/failure.h"
 
@@ -19,6 +20,8 @@ constexpr size_t kMostWords = 1000;  // Bytes of a line.
 constexpr int64_t kBarWidth = 16;
 constexpr size_t kLeastColumns = 20;  // To draw in.
 constexpr auto kLineEvery = std::chrono::seconds(5);
+// A local run explains only a longer wait, because the reasons name the parts of a pool.
+constexpr auto kRoutineWait = std::chrono::seconds(10);
 constexpr double kMinRateSeconds = 3;  // A shorter measurement says little about the rest.
 
 std::string duration_text(double seconds) {
@@ -79,7 +82,8 @@ std::string ProgressView::rate(const pb::JobRow& row) const {
   // A waiting job has no rate.
   if (activity.machines() == 0 && !(row.reason().empty() && phase_words(row).empty())) return "";
   std::vector<std::string> words = generation_words(activity);
-  if (activity.machines() > 0) words.insert(words.begin(), machines_text(activity.machines()));
+  if (activity.machines() > 0 && !invocation().hides_pool())
+    words.insert(words.begin(), machines_text(activity.machines()));
   const std::chrono::duration<double> passed = shown_at_ - first_at_;
   const double done = items_done(row) - first_done_;
   const bool has_only_open_texts = activity.open_tokens() > 0 && row.settled_items() == 0;
@@ -113,7 +117,11 @@ std::string ProgressView::bar(const pb::JobRow& row, size_t columns) const {
 // Every new job has the cause kNoCoordinator until a coordinator first reports on it. It is true
 // only if the job is still unassigned at the next update.
 std::string ProgressView::reason_of(const pb::JobRow& row) {
+  const int phase = row.reason().empty() ? -1 : static_cast<int>(row.activity().phase());
+  if (std::exchange(waiting_phase_, phase) != phase) waits_since_ = shown_at_;
   if (row.reason().empty()) return phase_words(row);
+  if (invocation().hides_pool() && shown_at_ - waits_since_ < kRoutineWait)
+    return phase == pb::Activity::LOADING ? "loading the model" : phase_words(row);
   if (wire::waiting_cause(row) != Cause::kNoCoordinator) return waiting_words(row.reason());
   const bool is_unassigned = row.coordinator().empty();
   return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";
@@ -122,7 +130,8 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
 void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_point now) {
   shown_at_ = now;
   const std::string& limit = row.activity().limit();
-  if (!limit.empty() && shown_limits_.insert(limit).second) say(limit);
+  if (!limit.empty() && !invocation().hides_pool() && shown_limits_.insert(limit).second)
+    say(limit);
   // The rate is measured from the first answer, so that loading the model does not count.
   if (first_done_ < 0 && items_done(row) > 0) {
     first_done_ = items_done(row);
@@ -148,9 +157,9 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
                      row.activity().tokens_per_second() != last_token_rate_;
   const bool due = (moved && now - last_line_ > kLineEvery) || reason != last_reason_;
   if (!due || (!is_built && reason.empty())) return;
-  const std::string items = prefix_ + std::to_string(row.settled_items()) + " of " +
-                            std::to_string(row.total_items()) + " items settled" + rate(row) +
-                            behind;
+  const std::string items =
+      prefix_ + std::to_string(row.settled_items()) + " of " + std::to_string(row.total_items()) +
+      (invocation().hides_pool() ? " items done" : " items settled") + rate(row) + behind;
   std::fprintf(stderr, "%s%s\n", is_built ? items.c_str() : "", reason.c_str());
   last_done_ = items_done(row);
   last_tokens_ = row.activity().open_tokens();

@@ -4,12 +4,15 @@
 #include <cstdio>
 #include <iterator>
 #include <string_view>
+#include <utility>
 
 #include "base/printable.h"
+#include "cli/output/invocation.h"
 #include "cli/output/table.h"
 #include "results/results_file.h"
 #include "results/run_settings.h"
 #include "results/score_notes.h"
+#include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
@@ -46,7 +49,21 @@ std::string number_or_none(bool there, double value) {
 
 }  // namespace
 
-std::vector<std::string> table_notes(const pb::JobRow& row) { return results::run_notes(row); }
+pb::JobRow with_shown_notes(pb::JobRow row) {
+  if (!invocation().is_brief || !row.has_result()) return row;
+  for (pb::TaskResult& task : *row.mutable_result()->mutable_tasks()) {
+    wire::Notes notes = wire::notes_of(task);
+    std::erase_if(notes, [](const pb::Note& note) { return note.is_detail(); });
+    wire::set_notes(std::move(notes), task);
+  }
+  return row;
+}
+
+std::vector<std::string> table_notes(const pb::JobRow& row) {
+  std::vector<std::string> lines = results::run_notes(with_shown_notes(row));
+  if (invocation().is_brief) std::erase(lines, wire::kAboutScorerMetric);
+  return lines;
+}
 
 std::string results_table(const pb::JobRow& row) {
   const wire::ResultTable result = wire::result_table(wire::scores_of(row));

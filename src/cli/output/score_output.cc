@@ -44,6 +44,10 @@ std::string listed_program(const std::string& program) {
   return text;
 }
 
+std::string scored_title(const client::ScoredResponses& scored) {
+  return scored.set.name + (scored.model.empty() ? "" : " of " + scored.model);
+}
+
 }  // namespace
 
 Json scored_text_json(const client::ScoredResponses& scored, size_t text) {
@@ -61,6 +65,7 @@ Json scored_text_json(const client::ScoredResponses& scored, size_t text) {
   if (grade.miss() == pb::MISS_NOT_GRADED) line["correct"] = line["score"] = nullptr;
   if (!scored.labels.empty() && scored.labels[text]) line["label"] = *scored.labels[text];
   if (has_documents) line["sample"] = set.sample(text);
+  if (!scored.model.empty()) line["model"] = scored.model;
   return line;
 }
 
@@ -68,13 +73,16 @@ std::string scored_text_paragraph(const client::ScoredResponses& scored, size_t 
   const host::ResponseSet& set = scored.set;
   const eval::answers::Problem& problem = set.problems[set.texts[text].problem];
   const pb::Grade& grade = scored.grades[text];
-  const std::string head = printable(set.name) + ", " + set.place(text) + ": " +
+  const std::string head = printable(scored_title(scored)) + ", " + set.place(text) + ": " +
                            std::string(wire::miss_name(grade.miss())) +
                            (grade.reason().empty() ? "" : " (" + printable(grade.reason()) + ")");
   if (!grade.program().empty()) return head + "\n" + listed_program(grade.program());
+  // The target of a generating task that no scorer suits may be anything, such as a test program.
+  const bool is_pick = set.texts[text].text.empty() && !grade.answer().empty();
   const bool is_marked = grade.begin() < grade.end();
   return head + "\n" + listed_field("question: ", text_end(problem.question)) +
-         listed_field("target:   ", scored.scorer.empty() ? "" : listed_targets(problem.targets)) +
+         listed_field("target:   ",
+                      scored.scorer.empty() && !is_pick ? "" : listed_targets(problem.targets)) +
          listed_field("answer:   ", is_marked ? "" : printable(grade.answer())) +
          listed_field("response: ", marked_excerpt(set.texts[text].text, grade, kListedTextBytes));
 }
@@ -83,7 +91,7 @@ void ScoreSummary::add(const client::ScoredResponses& scored) {
   for (bool is_first = true; const pb::Metric& metric : scored.metrics) {
     const std::string name =
         scored.scorer.empty() ? metric.name() : wire::split_metric_name(metric.name()).metric;
-    rows_.push_back({is_first ? scored.set.name : "", scored.scorer, name,
+    rows_.push_back({is_first ? scored_title(scored) : "", scored.scorer, name,
                      score_cell(metric.value()), "±",
                      metric.has_stderr() ? score_cell(metric.stderr()) : "N/A",
                      is_first ? std::to_string(scored.grades.size()) : ""});
@@ -92,8 +100,8 @@ void ScoreSummary::add(const client::ScoredResponses& scored) {
   pb::TaskResult counts;
   for (const pb::Grade& grade : scored.grades) wire::count_grade(grade, counts);
   if (const std::string misses = wire::misses_in_words(counts); !misses.empty())
-    notes_.push_back(scored.set.name + ": " + misses);
-  for (const std::string& note : scored.notes) notes_.push_back(scored.set.name + ": " + note);
+    notes_.push_back(scored_title(scored) + ": " + misses);
+  for (const std::string& note : scored.notes) notes_.push_back(scored_title(scored) + ": " + note);
 }
 
 std::string ScoreSummary::text() const {

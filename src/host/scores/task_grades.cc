@@ -31,8 +31,10 @@ bool suits_targets(eval::answers::Scorer scorer, const eval::TaskData& task,
          2 * std::ranges::count_if(set.problems, has_short_target) > std::ssize(set.problems);
 }
 
-void add_scorer_note(const std::string& text, pb::TaskResult& result) {
-  wire::add_notes({wire::make_note(pb::Note::SCORER, text)}, result);
+void add_scorer_note(const std::string& text, pb::TaskResult& result, bool is_detail = false) {
+  pb::Note note = wire::make_note(pb::Note::SCORER, text);
+  note.set_is_detail(is_detail);
+  wire::add_notes({note}, result);
 }
 
 // The values of muster_acc follow all others.
@@ -79,7 +81,7 @@ void note_disagreements(const ResponseSet& set, const pb::ItemScores& items,
                         (is_right ? "right" : "wrong") + " that " + main->name() + " counts as " +
                         (is_right ? "wrong" : "right") + ", such as " +
                         set.place(static_cast<size_t>(first)),
-                    result);
+                    result, /*is_detail=*/is_right);
   }
 }
 

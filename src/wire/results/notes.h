@@ -51,7 +51,8 @@ void set_notes(Notes notes, Noted& result) {
   result.set_note(fit_sentence(join_notes(notes), kMaxTextBytes));
   result.clear_notes();
   for (const pb::Note& note : notes) {
-    *result.add_notes() = make_note(note.kind(), fit_sentence(note.text(), kMaxTextBytes));
+    pb::Note& added = *result.add_notes() = note;
+    added.set_text(fit_sentence(note.text(), kMaxTextBytes));
   }
 }
 

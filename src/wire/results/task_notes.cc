@@ -113,10 +113,7 @@ void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lin
     lines.push_back(std::to_string(tasks) +
                     " tasks have notes on their answers; the results file has them all.");
   }
-  if (!has_metric) return;
-  lines.push_back(std::string(kScorerMetric) +
-                  " is muster's own metric, not lm-eval's. The scorer named beside it finds "
-                  "the answer in a text of any form.");
+  if (has_metric) lines.emplace_back(kAboutScorerMetric);
 }
 
 std::string misses_line(const pb::TaskResult& task) {

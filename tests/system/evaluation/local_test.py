@@ -39,14 +39,14 @@ class Local(PoolTest):
         self.assertEqual((code, other_code), (0, 0), notes)
         self.assertRegex(table, r"\|tinyHellaswag\|.*\|acc .*\| +1\|exact")
         self.assertEqual(table, other_table)
-        self.assertIn("the result was not cross-checked", notes)
+        self.assertNotRegex(notes, "cross-checked|settled|finished in")
         self.assert_nothing_runs()
         self.assertEqual(self.folders(), [])
         self.assertCountEqual(os.listdir(self.path("state", "muster")), ["local-runs", "runs"])
 
     def test_a_sweep_with_a_failed_model_also_says_that_nothing_was_cross_checked(self):
         models = f"{NEOX},{self.path('missing')}"
-        done = self.muster("run", "--local", "--llm_name", models, "--tasks", "tinyMMLU", "--limit", "1")
+        done = self.muster("run", "--local", "--llm_name", models, "--tasks", "tinyMMLU", "--limit", "1", "--verbose")
         self.assertIn("1 of 2 models did not complete", done.stderr)
         self.assertEqual(done.stderr.count("the result was not cross-checked"), 1)
 

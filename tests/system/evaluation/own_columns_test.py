@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.chat_pool import ChatPoolTest
+from tests.support.processes import free_port
 from tests.support.programs import NEOX, ROOT
 
 QUIZ = "id,question,answer,topic,secret\n1,France?,Paris,old,s1\n2,Peru?,Lima,\x1b[2Jnew,s2\n3,Italy?,Rome,old,s3\n"
@@ -43,6 +44,7 @@ class OwnColumns(ChatPoolTest):
         self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
         self.check_columns()
         self.check_leading_verdict()
+        self.check_misses_in_the_terminal()
         self.check_questions_without_targets()
 
     def check_columns(self) -> None:
@@ -67,6 +69,17 @@ class OwnColumns(ChatPoolTest):
         self.assertNotIn("Lima", self.out("compare", "one", "two", "--show", "worse"))
         self.assertIn("same correct answers", self.out("compare", "one", "two", "--verdict", "lm_eval"))
         self.assertEqual(self.last_line("compare", "one", "two")["tasks"][0]["metric"], "exact_match")
+
+    def check_misses_in_the_terminal(self) -> None:
+        elsewhere = self.env | {"MUSTER_SERVER": f"127.0.0.1:{free_port()}"}
+        done = self.muster("results", "one", "--port", str(self.port), env=elsewhere)
+        self.assertRegex(done.stdout, r"\|\n\n(.*chat template.*\n)?quiz: by muster_acc, 2 of 3 texts are not right.*\n$")
+        self.assertIn("counts 1 of 3 texts as right", self.out("results", "one", "--verbose"))
+        hint = done.stderr.partition("to read the misses: muster ")[2].splitlines()[0]
+        self.assertIn("Cusco", self.muster(*hint.split(), env=elsewhere).stdout)
+        self.assertRegex(self.out("score", "one", "two", "--show", "misses"), "quiz of lab/two.*, document 2")
+        self.run_model("picks", FIRST, "--tasks", self.write("picks.csv", "question,A,B,answer\nq,x,y,A\nq,x,y,B\n"))
+        self.assertRegex(self.out("score", "picks", "--show", "misses"), r"target: +(A. x\n +answer: +B. y|B. y\n +answer: +A. x)")
 
     def check_questions_without_targets(self) -> None:
         flags = ("--tasks", self.write("open.csv", "prompt,note\nFrance?,a\nPeru?,b\n"), "--repeats", "2")

@@ -120,7 +120,7 @@ class Routes(ChatPoolTest, PagesTest):
 
     def see_job(self, name: str, job: str) -> None:
         self.seen[f"{name}: id"] = self.jobs[name] = job
-        self.seen[f"{name} again: table"] = self.command(MUSTER, "results", job, "-so", f"{name} again")
+        self.seen[f"{name} again: table"] = self.command(MUSTER, "results", job, "--verbose", "-so", f"{name} again")
         self.see_files(f"{name} again")
         self.seen[f"{name} again: JSON"] = parse_lines(self.command(MUSTER, "results", job, "--json"))
 
@@ -137,7 +137,7 @@ class Routes(ChatPoolTest, PagesTest):
                 self.see_api(f"{name}: samples of {task}", f"{run}/files/samples/{task}.jsonl")
 
     def see_run(self, name: str, tasks: str, *flags: str) -> None:
-        table = self.command(MUSTER, "run", "--llm_name", MODEL, "--tasks", tasks, *flags, "-so", name)
+        table = self.command(MUSTER, "run", "--llm_name", MODEL, "--tasks", tasks, *flags, "--verbose", "-so", name)
         self.seen[f"{name}: table"] = table
         self.see_files(name)
         job = json.loads(next(Path(self.path(name)).rglob("results_*")).read_text())["muster"]["job"]

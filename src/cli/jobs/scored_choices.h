@@ -1,0 +1,19 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/result.h"
+#include "client/pool_client.h"
+#include "client/scored_responses.h"
+
+namespace muster::cli {
+
+// Passes each complete multiple-choice task of an ended run to `take`, with the model's picks as
+// its texts and their stored verdicts. `only` is a task or group, or empty for all. Returns whether
+// there was any such task.
+Result<bool> read_scored_choices(client::PoolClient& pool, const pb::JobRow& row,
+                                 const std::string& only,
+                                 const std::function<void(const client::ScoredResponses&)>& take);
+
+}  // namespace muster::cli
