@@ -50,6 +50,8 @@ std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::Task
   Hasher hasher;
   hasher.add_field(score.task.task());
   hasher.add_field(score.metric.name());
+  if (const uint32_t edition = score.metric.traits().rules_edition())
+    hasher.add_field(std::to_string(edition));
   for (const pb::TaskResult* task : tasks) {
     hash_questions(run, *task, hasher);
     const std::string& version = task->grading().version();
@@ -79,6 +81,8 @@ std::vector<MainScore> scores_by(const pb::JobRow& run,
     score.metric = *metric;
     score.task = std::move(task);
     score.settings = describe_settings(score_settings(run, score.task));
+    if (wire::has_outdated_rules(score.metric))
+      score.settings.append(score.settings.empty() ? "" : ", ").append("earlier rules");
     score.key = key_of_score(run, members[score.task.task()], score);
   }
   return scores;

@@ -46,6 +46,21 @@ TEST(RunSettings, SeparateOlderScoresOnlyIfACorrectionMayHaveChangedThem) {
   EXPECT_TRUE(is_apart(run));
 }
 
+TEST(RunSettings, EarlierRulesSeparateOnlyTheirOwnScores) {
+  pb::JobRow earlier = chat_run("generate_until");
+  earlier.mutable_result()->mutable_tasks(0)->add_metrics()->mutable_traits()->set_is_of_scorer(
+      true);
+  pb::JobRow current = earlier;
+  current.mutable_result()
+      ->mutable_tasks(0)
+      ->mutable_metrics(1)
+      ->mutable_traits()
+      ->set_rules_edition(wire::kRulesEdition);
+  EXPECT_EQ(main_scores(earlier).at(0).key, main_scores(current).at(0).key);
+  EXPECT_NE(scorer_scores(earlier).at(0).key, scorer_scores(current).at(0).key);
+  EXPECT_THAT(scorer_scores(earlier).at(0).settings, HasSubstr("earlier rules"));
+}
+
 TEST(RunSettings, SeparateExactlyTheScoresThatTheyCanChange) {
   for (const auto& [output_type, distinct] :
        {std::pair("generate_until", 11U), {"multiple_choice", 8U}}) {

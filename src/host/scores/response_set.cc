@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/printable.h"
+#include "eval/answers/conventions.h"
 #include "eval/metric.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/repeat_metrics.h"
@@ -81,7 +82,10 @@ Result<GradedSet> grade_by_rules(const Grading& grading, const ResponseSet& set,
   GradedSet graded;
   graded.info.set_scorer(std::string(to_string(scorer)));
   MUSTER_TRY_STATUS(check_targets(scorer, set));
-  MUSTER_TRY(graded.readings, grade_with_scorer(scorer, samples, math_settings(scorer, grading)));
+  const eval::answers::Conventions conventions = conventions_of(set.problems);
+  MUSTER_TRY(graded.readings,
+             grade_with_scorer(scorer, samples, math_settings(scorer, grading), conventions));
+  graded.notes = notes_on(conventions, graded.readings);
   return graded;
 }
 
