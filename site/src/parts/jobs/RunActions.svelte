@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The owner's buttons on a run's page: rename, make private and remove.
+  // The owner's buttons on a run's page: rename, publish, make private and remove.
   import { DELETE, PATCH, answer, type Schemas } from '../../lib/api.ts';
   import { Form } from '../../lib/form.svelte.ts';
   import { go } from '../../lib/router.svelte.ts';
@@ -15,6 +15,7 @@
   const id = $props.id();
   const form = new Form();
   let renaming = $state<HTMLDialogElement>(), hiding = $state<{ ask: () => void }>(), removing = $state<{ ask: () => void }>();
+  let publishing = $state<{ ask: () => void }>();
   let name = $state('');
 
   function open(show: () => void) {
@@ -29,8 +30,8 @@
     changed(got);
     renaming?.close();
   }
-  async function make_private(): Promise<boolean> {
-    const got = await form.send(null, {}, () => patch({ private: true }));
+  async function change(body: Schemas['RunPatch']): Promise<boolean> {
+    const got = await form.send(null, {}, () => patch(body));
     if (got !== null && got !== true) changed(got);
     return got !== null;
   }
@@ -44,6 +45,7 @@
 {#snippet which()}<p>{#if detail.name !== undefined}<strong><bdi>{detail.name}</bdi></strong>:{/if} <bdi>{detail.model.label ?? detail.model.name}</bdi> on {task_names(detail)}, run {detail.run}.</p>{/snippet}
 
 <button onclick={() => { open(() => renaming?.showModal()); }}>Rename</button>
+{#if is_over && detail.can_publish && !detail.private && !session.is_local}<button onclick={() => { open(() => publishing?.ask()); }}>{detail.published ? 'Withdraw texts' : 'Publish texts'}</button>{/if}
 {#if is_over && !detail.private && !session.is_local}<button onclick={() => { open(() => hiding?.ask()); }}>Make private</button>{/if}
 {#if is_over}<button onclick={() => { open(() => removing?.ask()); }}>Remove</button>{/if}
 
@@ -56,10 +58,17 @@
     <div class="row"><button class="primary" disabled={form.is_busy}>Save name</button><button type="button" onclick={() => renaming?.close()}>Close</button></div>
   </form>
 </dialog>
-<Confirm bind:this={hiding} title="Make this run private?" act="Make run private" safe="Keep public" danger={make_private} problem={form.says}>
+<Confirm bind:this={hiding} title="Make this run private?" act="Make run private" safe="Keep public" danger={() => change({ private: true })} problem={form.says}>
   {@render which()}
   <p>Only its owner and operators will see the job and its runs. It leaves the leaderboard, and other users no longer reuse its answers. This cannot be undone.</p>
 </Confirm>
+{#if detail.can_publish}
+  {@const verb = detail.published ? 'Withdraw' : 'Publish'}
+  <Confirm bind:this={publishing} title="{verb} this run's texts?" act={verb} safe="Leave as it is" danger={() => change({ published: !detail.published })} problem={form.says}>
+    {@render which()}
+    <p>{detail.published ? 'Its texts and gradings get the audience that they had before. Readers keep what they have copied.' : 'Everyone who can open this page will read its system prompt, prompts, answers and gradings.'}</p>
+  </Confirm>
+{/if}
 <Confirm bind:this={removing} title="Remove this run?" act="Remove run" safe="Keep run" danger={remove} problem={form.says}>
   {@render which()}
   <p>Its scores and answers are erased, with the texts that no other run uses. This cannot be undone.</p>
