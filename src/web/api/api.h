@@ -14,6 +14,7 @@
 #include "web/http/kept_replies.h"
 #include "web/live/event_log.h"
 #include "web/live/pool_now.h"
+#include "web/verdicts/verdict_choice.h"
 
 namespace muster::web {
 
@@ -47,6 +48,7 @@ void add_machine_routes(Routes& routes, const ApiSources& sources);
 void add_item_routes(Routes& routes, const ApiSources& sources);
 void add_compare_routes(Routes& routes, const ApiSources& sources);
 void add_board_routes(Routes& routes, const ApiSources& sources);
+void add_checkpoint_routes(Routes& routes, const ApiSources& sources);
 void add_model_routes(Routes& routes, const ApiSources& sources);
 void add_reference_routes(Routes& routes, const ApiSources& sources);
 void add_download_routes(Routes& routes, const ApiSources& sources);
@@ -58,7 +60,8 @@ inline bool is_id(std::string_view text) { return is_hex(text, 16); }
 // those of the request (accounts/request_keys.h).
 tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured& captured,
                                        const std::optional<Caller>& caller,
-                                       std::string_view link_keys = "");
+                                       std::string_view link_keys = "",
+                                       const VerdictChoice& verdict = {});
 
 // The pool at its last look, or the problem that there was none.
 tl::expected<std::shared_ptr<const PoolNow>, Problem> pool_now(const ApiSources& sources);

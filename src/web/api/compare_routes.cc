@@ -31,6 +31,7 @@ struct CompareQuery {
   std::optional<Caller> caller;
   wire::JobViewer viewer;
   bool by_scorer = false;  // By muster's metric instead of the main one.
+  VerdictChoice verdict;
 };
 
 CompareQuery read_compare_query(Parameters& parameters) {
@@ -47,6 +48,9 @@ CompareQuery read_compare_query(Parameters& parameters) {
     parameters.refuse("only", "Use one of: both_right, only_a, only_b, both_wrong, changed.");
   }
   query.by_scorer = parameters.word("by", {"main", "muster"}) == "muster";
+  query.verdict = read_verdict(parameters);
+  if (query.by_scorer && query.verdict.is_asked)
+    parameters.refuse("by", "This parameter cannot be combined with verdict.");
   query.cursor = parameters.text("cursor", kMostCursor);
   query.size = static_cast<size_t>(page_size(parameters));
   return query;
@@ -99,6 +103,7 @@ Json side_json(const CompareQuery& query, const RunItems& run, const TaskCompari
 // A run's task. Its marks hold the verdicts of the main metric.
 struct ComparedRunTask : RunTask {
   const std::vector<double>* scorer_values = nullptr;  // By document. They replace the marks.
+  bool has_credit = false;  // Whether values other than 0 and 1 are shown and compared.
 };
 
 // The number of correct samples of a document that the task has.
@@ -138,6 +143,8 @@ PickedItems pick(const CompareQuery& query, const Pair& tasks, int64_t common, i
     if (number % in_a != 0) return false;
     const bool by_a = is_mostly_right(tasks.a, number / in_a),
                by_b = is_mostly_right(tasks.b, number / in_a);
+    if (query.only == "changed" && tasks.a.has_credit)
+      return tasks.a.scorer_values->at(number / in_a) != tasks.b.scorer_values->at(number / in_a);
     if (query.only == "changed") return by_a != by_b;
     return query.only.empty() || query.only == who_is_right(by_a, by_b);
   };
@@ -160,6 +167,8 @@ Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
                         : (first.result->marks() & wire::item_mark::kRight) != 0;
     json["text"] = std::move(text);
   }
+  const double credit = task.has_credit ? task.scorer_values->at(document) : 0;
+  if (credit != 0 && credit != 1) json["credit"] = finite(credit);
   if (first.samples == 1) return json;
   json["samples"] = {
       {"first", first.number}, {"count", first.samples}, {"right", right_samples(task, document)}};
@@ -204,9 +213,11 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
   if (wire::items_per_document(of_a.outline.result) == 0 ||
       wire::items_per_document(of_b.outline.result) == 0)
     return {};
-  if (query.by_scorer && !what.result) return {};
-  Pair tasks{{std::move(of_a), query.by_scorer ? &what.values_a : nullptr},
-             {std::move(of_b), query.by_scorer ? &what.values_b : nullptr}};
+  if (query.by_scorer && !what.result && !query.verdict.is_asked) return {};
+  const bool has_values = query.by_scorer && what.result.has_value();
+  const bool has_credit = has_values && query.verdict.is_asked && !what.has_samples;
+  Pair tasks{{std::move(of_a), has_values ? &what.values_a : nullptr, has_credit},
+             {std::move(of_b), has_values ? &what.values_b : nullptr, has_credit}};
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
   const std::string list = "compare " + query.a + " " + query.b + " " + what.task + " " +
@@ -277,13 +288,31 @@ const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::
   return nullptr;
 }
 
+// The comparison has chosen the task's metric. Without common verdicts, all answers are listed.
+void follow_verdict(const pb::JobRow& run, const TaskComparison& what, CompareQuery& query,
+                    Json& json) {
+  const TaskOutline task = outline_of(run, what.task);
+  query.by_scorer = what.metric.starts_with(wire::kScorerMetric);
+  const bool has_verdicts =
+      what.result && (query.by_scorer || has_right_answers(task.scoring, task.result));
+  json["has_verdicts"] = has_verdicts;
+  if (has_verdicts) return;
+  query.only.clear();
+  if (what.lacks_targets && !query.by_scorer)
+    json["sentence"] = "These questions have no targets, so the answers have no verdicts.";
+}
+
 Answer compare(const ApiSources& sources, const Request& request) {
-  Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor"});
+  Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor", "verdict"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(query.viewer, job_viewer(sources, request));
-  MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a, query.viewer));
-  MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b, query.viewer));
+  MUSTER_ANSWER(RunItems a, find_run_items(sources, query.a, query.viewer));
+  MUSTER_ANSWER(RunItems b, find_run_items(sources, query.b, query.viewer));
+  MUSTER_ANSWER(const auto gradings_a,
+                apply_verdict(sources.archive, query.verdict, query.viewer, a.row));
+  MUSTER_ANSWER(const auto gradings_b,
+                apply_verdict(sources.archive, query.verdict, query.viewer, b.row));
   // An upload's task shares nothing with a built-in one, whatever it is called.
   const wire::Route of_a = wire::route_of(a.row), of_b = wire::route_of(b.row);
   if (of_a.is_upload() != of_b.is_upload() &&
@@ -298,6 +327,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
     query.task.clear();
   results::CompareSources compared = compare_sources(sources.archive, query.task);
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
+  compared.lead = query.verdict.lead;
   const auto all = results::compare_runs(a, b, compared);
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
@@ -305,8 +335,10 @@ Answer compare(const ApiSources& sources, const Request& request) {
   for (const TaskComparison& one : all) {
     if (one.common > 0) json["tasks"].push_back(one.task);
   }
+  if (query.verdict.is_asked) json["gradings"] = common_gradings_json(gradings_a, gradings_b);
   if (what != nullptr) {
     add_result(*what, json);
+    if (query.verdict.is_asked) follow_verdict(a.row, *what, query, json);
     const auto added = add_items(sources, query, a, b, *what, json);
     if (!added) return tl::make_unexpected(added.error());
   }

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cctype>
 #include <charconv>
+#include <limits>
 #include <utility>
 
 #include "base/lower_case.h"
@@ -14,11 +15,15 @@
 #include "web/http/json_reply.h"
 #include "web/http/turn.h"
 #include "web/items/item_search.h"
+#include "web/items/stored_task.h"
 #include "web/json/citation.h"
 #include "web/json/grade_json.h"
 #include "web/json/job_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "web/verdicts/cause_cache.h"
+#include "web/verdicts/other_grades.h"
+#include "web/verdicts/verdict_json.h"
 #include "wire/job_state.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
@@ -33,16 +38,59 @@ constexpr int64_t kItemsOfAPage = 100, kMostItems = 4'294'967'295;
 constexpr size_t kShortSearchBytes = size_t{8} << 20U, kLongSearchBytes = size_t{256} << 20U;
 constexpr Rate kLongSearches{"long searches at", 0.2, 20};
 
-Answer tell_marks(const ApiSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"task"});
+// Set while a search reads more than kShortSearchBytes.
+using LongSearch = std::shared_ptr<std::atomic_flag>;
+
+// With what the requests for items share.
+struct ItemSources : ApiSources {
+  LongSearch long_search = std::make_shared<std::atomic_flag>();
+  std::shared_ptr<CauseCache> causes = std::make_shared<CauseCache>();
+};
+
+// A task whose marks follow the verdict that the request asks for.
+struct JudgedTask : RunTask {
+  VerdictChoice verdict;
+  RunGradings gradings;
+  std::shared_ptr<const ItemCauses> causes;  // Null unless a scorer decides.
+
+  [[nodiscard]] bool is_not_graded(size_t number) const {
+    return causes && causes->at(number) == pb::MISS_NOT_GRADED &&
+           wire::is_settled(wire::marks_of(marks[number]));
+  }
+};
+
+// The task as the caller may see it. It lays the chosen grading over `run`.
+tl::expected<JudgedTask, Problem> find_judged_task(const ItemSources& sources,
+                                                   const Request& request,
+                                                   const VerdictChoice& verdict, pb::JobRow& run,
+                                                   const std::string& name,
+                                                   const std::optional<Caller>& reader) {
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  MUSTER_ANSWER(RunGradings gradings, apply_verdict(sources.archive, verdict, viewer, run));
+  MUSTER_ANSWER(RunTask found, find_task(sources, run, name, reader));
+  JudgedTask task{std::move(found), verdict, std::move(gradings), nullptr};
+  if (!verdict.uses_scorer(task.outline.result)) return task;
+  MUSTER_ANSWER(task.causes,
+                sources.causes->get(sources.archive, run, task.outline.result, task.marks.size()));
+  mark_by_causes(*task.causes, task.marks);
+  return task;
+}
+
+Answer tell_marks(const ItemSources& sources, const Request& request, const Captured& captured) {
+  Parameters parameters(request, {"task", "verdict"});
+  const VerdictChoice verdict = read_verdict(parameters);
   const auto name = parameters.text("task", kMostTask);
   if (!name) parameters.refuse("task", "This parameter is required. Name a task.");
   MUSTER_ANSWER_CHECK(parameters);
   const std::string event = sources.events.last();
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
-  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, *name, std::nullopt));
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
+  MUSTER_ANSWER(const JudgedTask task,
+                find_judged_task(sources, request, verdict, job.row, *name, std::nullopt));
   Json json{{"job", job.row.job()}, {"run", job.row.run()}, {"task", *name}, {"marks", task.marks}};
   if (!wire::is_over(job.row.state())) json["event"] = event;
+  for (size_t number = 0; number < task.marks.size(); ++number) {
+    if (task.is_not_graded(number)) json["not_graded"].push_back(number);
+  }
   Reply reply = json_reply(json);
   set_tag(request, reply);
   return reply;
@@ -62,7 +110,7 @@ struct ItemQuery {
 
 bool is_filter(const std::string& word) {
   constexpr const char* kWords[] = {"right", "wrong",  "disagreed", "below",
-                                    "ties",  "failed", "open"};
+                                    "ties",  "failed", "open",      "not_graded"};
   return std::find(std::begin(kWords), std::end(kWords), word) != std::end(kWords);
 }
 
@@ -76,7 +124,7 @@ ItemQuery read_item_query(Parameters& parameters) {
   if (!query.only.empty() && !is_filter(query.only) && query.misses.empty()) {
     std::string words = "right, wrong, disagreed, below, ties, failed, open, misses";
     for (const pb::Miss miss : wire::kMisses) words.append(", ").append(wire::miss_name(miss));
-    parameters.refuse("only", "Use one of: " + words + ".");
+    parameters.refuse("only", "Use one of: " + words + ", not_graded.");
   }
   query.text = lower(parameters.text("q", kMostText).value_or(""));
   query.cursor = parameters.text("cursor", kMostCursor);
@@ -103,10 +151,30 @@ bool is_among(const std::string& only, char its_mark) {
   return (marks & mark::kTie) != 0;
 }
 
-bool takes(const ItemQuery& query, const RunTask& task, char its_mark) {
+// Without the task's causes, every item is a candidate for a cause.
+bool takes(const ItemQuery& query, const JudgedTask& task, size_t number) {
+  if (!query.misses.empty())
+    return !task.causes || query.misses.contains(static_cast<pb::Miss>(task.causes->at(number)));
+  if (query.only == "not_graded") return task.is_not_graded(number);
+  if (!is_among(query.only, task.marks[number])) return false;
   const bool needs_verdict = query.only == "right" || query.only == "wrong";
-  return (!needs_verdict || has_right_answers(task.outline.scoring, task.outline.result)) &&
-         is_among(query.only, its_mark);
+  return !needs_verdict || (task.verdict.has_verdicts(task.outline) && !task.is_not_graded(number));
+}
+
+bool needs_search(const ItemQuery& query, const JudgedTask& task) {
+  return !query.text.empty() || (!query.misses.empty() && !task.causes);
+}
+
+// It refers to both arguments.
+ItemSearch search_for(const ItemQuery& query, const JudgedTask& task) {
+  return {.task = task.name(),
+          .phrase = query.text,
+          .misses = query.misses,
+          .is_candidate = [&](size_t number) { return takes(query, task, number); },
+          .from = static_cast<size_t>(query.from),
+          .end = task.marks.size(),
+          .most = query.size,
+          .max_bytes = kShortSearchBytes};
 }
 
 int64_t count_misses(const ItemQuery& query, const RunTask& task) {
@@ -115,15 +183,14 @@ int64_t count_misses(const ItemQuery& query, const RunTask& task) {
   return count;
 }
 
-Json matching(const ItemQuery& query, const RunTask& task) {
+Json matching(const ItemQuery& query, const JudgedTask& task) {
   if (!query.text.empty()) return nullptr;
   if (!query.misses.empty()) return count_misses(query, task);
-  return std::count_if(task.marks.begin(), task.marks.end(),
-                       [&](char its_mark) { return takes(query, task, its_mark); });
+  int64_t count = 0;
+  for (size_t number = 0; number < task.marks.size(); ++number)
+    count += takes(query, task, number) ? 1 : 0;
+  return count;
 }
-
-// Set while a search reads more than kShortSearchBytes.
-using LongSearch = std::shared_ptr<std::atomic_flag>;
 
 // The marks hold neither texts nor causes, so prompts and results are read. Every search may read a
 // little. One at a time reads much more, and the other workers stay free for everybody else.
@@ -131,7 +198,6 @@ Result<PickedItems> pick_searched(const ApiSources& sources, const Request& requ
                                   const LongSearch& long_search, const pb::JobRow& run,
                                   TaskText& text, ItemSearch search) {
   const ItemRange range{static_cast<int64_t>(search.from), search.end, search.most};
-  search.max_bytes = kShortSearchBytes;
   MUSTER_TRY(FoundItems found, search_items(sources.archive, run, text, search));
   const bool is_unfinished = found.end < search.end && found.numbers.size() <= search.most;
   const auto turn = is_unfinished ? take_turn(long_search) : nullptr;
@@ -150,23 +216,13 @@ Result<PickedItems> pick_searched(const ApiSources& sources, const Request& requ
   return picked;
 }
 
-Result<PickedItems> pick_listed(const ApiSources& sources, const Request& request,
-                                const LongSearch& long_search, const pb::JobRow& run, RunTask& task,
-                                const ItemQuery& query) {
-  const auto is_taken = [&](size_t number) {
-    return !query.misses.empty() || takes(query, task, task.marks[number]);
-  };
-  if (query.misses.empty() && query.text.empty())
-    return pick_items({query.from, task.marks.size(), query.size}, is_taken);
+Result<PickedItems> pick_listed(const ItemSources& sources, const Request& request,
+                                const pb::JobRow& run, JudgedTask& task, const ItemQuery& query) {
+  const ItemSearch search = search_for(query, task);
+  if (!needs_search(query, task))
+    return pick_items({query.from, search.end, query.size}, search.is_candidate);
   if (!query.misses.empty() && count_misses(query, task) == 0) return PickedItems();
-  return pick_searched(sources, request, long_search, run, task.text,
-                       {.task = task.name(),
-                        .phrase = query.text,
-                        .misses = query.misses,
-                        .is_candidate = is_taken,
-                        .from = static_cast<size_t>(query.from),
-                        .end = task.marks.size(),
-                        .most = query.size});
+  return pick_searched(sources, request, sources.long_search, run, task.text, search);
 }
 
 tl::unexpected<Problem> text_is_private() {
@@ -176,16 +232,17 @@ tl::unexpected<Problem> text_is_private() {
                  "operators. For that of a gated data set, ask an operator.");
 }
 
-// The task that the path names, as the caller may see it.
-tl::expected<RunTask, Problem> task_for(const ApiSources& sources, const Request& request,
-                                        const pb::JobRow& run, const Captured& captured) {
+// With its texts, if the caller may read them.
+tl::expected<JudgedTask, Problem> task_for(const ItemSources& sources, const Request& request,
+                                           const VerdictChoice& verdict, pb::JobRow& run,
+                                           const std::string& name) {
   MUSTER_ANSWER(const auto caller, reader_of(sources, request, run));
-  return find_task(sources, run, captured.at("task"), caller);
+  return find_judged_task(sources, request, verdict, run, name, caller);
 }
 
 // The last rows are missing if the first ones have very long prompts.
 tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::JobRow& run,
-                                           RunTask& task, const std::vector<int64_t>& numbers,
+                                           JudgedTask& task, const std::vector<int64_t>& numbers,
                                            const std::string& phrase = "") {
   std::vector<int64_t> settled;
   for (const int64_t number : numbers) {
@@ -196,6 +253,7 @@ tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::
   for (const int64_t number : numbers) {
     MUSTER_ANSWER(const ItemView item, view_of(run, task, results, number));
     Json row = item_row_json(item);
+    add_verdict_to_row(task.verdict, task.outline, item, row);
     if (Json match = phrase.empty() ? Json() : match_json(item, phrase); !match.is_null())
       row["match"] = std::move(match);
     rows.push_back(std::move(row));
@@ -204,13 +262,13 @@ tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::
   return rows;
 }
 
-Answer list_items(const ApiSources& sources, const Request& request, const Captured& captured,
-                  const LongSearch& long_search) {
-  Parameters parameters(request, {"from", "only", "q", "limit", "cursor"});
+Answer list_items(const ItemSources& sources, const Request& request, const Captured& captured) {
+  Parameters parameters(request, {"from", "only", "q", "limit", "cursor", "verdict"});
   ItemQuery query = read_item_query(parameters);
+  const VerdictChoice verdict = read_verdict(parameters);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
-  MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
+  MUSTER_ANSWER(JudgedTask task, task_for(sources, request, verdict, job.row, captured.at("task")));
   if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
@@ -220,8 +278,7 @@ Answer list_items(const ApiSources& sources, const Request& request, const Captu
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     query.from = place.get<int64_t>();
   }
-  MUSTER_ANSWER(PickedItems picked,
-                pick_listed(sources, request, long_search, job.row, task, query));
+  MUSTER_ANSWER(PickedItems picked, pick_listed(sources, request, job.row, task, query));
   MUSTER_ANSWER(Json rows, item_rows_json(sources, job.row, task, picked.numbers, query.text));
   if (rows.size() < picked.numbers.size()) picked.next = picked.numbers[rows.size()];
   Reply reply =
@@ -259,12 +316,52 @@ std::vector<int64_t> sample_numbers(const RunTask& task, int64_t number) {
   return numbers;
 }
 
-Answer tell_item(const ApiSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"whole"});
+// The last item before `end` that the query takes, or null. A search reads forward, so it tries
+// growing stretches, until one is too long for a short search.
+Result<Json> previous_match(io::Archive& archive, const pb::JobRow& run, JudgedTask& task,
+                            const ItemQuery& query, size_t end) {
+  if (!needs_search(query, task)) {
+    while (end > 0 && !takes(query, task, end - 1)) --end;
+    return end > 0 ? Json(end - 1) : Json();
+  }
+  ItemSearch search = search_for(query, task);
+  for (search.most = kItemsOfAPage; end > 0; search.most *= 4) {
+    search.end = end;
+    search.from = end - std::min(end, search.most);
+    MUSTER_TRY(const FoundItems found, search_items(archive, run, task.text, search));
+    if (found.end < end) break;
+    if (!found.numbers.empty()) return Json(*found.numbers.rbegin());
+    end = search.from;
+  }
+  return Json();
+}
+
+Result<Json> neighbours_json(const ItemSources& sources, const Request& request,
+                             const pb::JobRow& run, JudgedTask& task, const ItemQuery& query,
+                             int64_t number) {
+  const auto next_in = [&](ItemQuery list) -> Result<Json> {
+    list.from = number + 1;
+    list.size = 1;
+    MUSTER_TRY(const PickedItems picked, pick_listed(sources, request, run, task, list));
+    return picked.numbers.empty() ? Json() : Json(picked.numbers.front());
+  };
+  Json json;
+  MUSTER_TRY(json["previous"],
+             previous_match(sources.archive, run, task, query, static_cast<size_t>(number)));
+  MUSTER_TRY(json["next"], next_in(query));
+  MUSTER_TRY(json["next_wrong"], next_in({.only = "wrong"}));
+  return json;
+}
+
+Answer tell_item(const ItemSources& sources, const Request& request, const Captured& captured) {
+  Parameters parameters(request, {"whole", "verdict", "only", "q"});
   const bool whole = parameters.flag("whole");
+  const ItemQuery query = read_item_query(parameters);
+  const VerdictChoice verdict = read_verdict(parameters);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
-  MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
+  MUSTER_ANSWER(JudgedTask task, task_for(sources, request, verdict, job.row, captured.at("task")));
+  if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
   MUSTER_ANSWER(const int64_t number, item_number(task, captured.at("number")));
   MUSTER_ANSWER(const auto results, results_of(sources.archive, job.row, task.name(), {number}));
   MUSTER_ANSWER(const ItemView item, view_of(job.row, task, results, number));
@@ -273,6 +370,13 @@ Answer tell_item(const ApiSources& sources, const Request& request, const Captur
   if (task.outline.samples > 1) {
     MUSTER_ANSWER(json["samples"],
                   item_rows_json(sources, job.row, task, sample_numbers(task, number)));
+  }
+  if (verdict.is_asked) {
+    add_verdict_to_item(verdict, task.outline, item, json);
+    MUSTER_ANSWER(json["other_grades"],
+                  other_grades_json(sources.archive, job.row, task.gradings, item));
+    MUSTER_ANSWER(json["neighbours"],
+                  neighbours_json(sources, request, job.row, task, query, number));
   }
   Reply reply = json_reply(json);
   set_tag(request, job.row, reply);
@@ -292,11 +396,14 @@ tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Capture
 // The run whose file is asked for. One that failed or was cancelled requires `partial`.
 tl::expected<JobNow, Problem> find_with_files(const ApiSources& sources, const Captured& captured,
                                               const Request& request) {
-  Parameters parameters(request, {"partial"});
+  Parameters parameters(request, {"partial", "verdict"});
+  const VerdictChoice verdict = read_verdict(parameters);
   const bool partial = parameters.flag("partial");
   MUSTER_ANSWER_CHECK(parameters);
-  if (!partial) return find_done(sources, captured, request);
-  MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
+  MUSTER_ANSWER(JobNow job, partial ? find_run(sources, captured, request)
+                                    : find_done(sources, captured, request));
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  MUSTER_ANSWER_DONE(apply_verdict(sources.archive, verdict, viewer, job.row));
   if (wire::is_over(job.row.state())) return job;
   return problem(ProblemKind::kConflict, "This run has no files until it has ended.");
 }
@@ -358,7 +465,8 @@ tl::expected<void, Problem> check_text(const RunTask& task) {
 // lm-eval's samples of a task.
 Answer tell_samples(const ApiSources& sources, const Request& request, const Captured& captured) {
   MUSTER_ANSWER(const JobNow job, find_with_files(sources, captured, request));
-  MUSTER_ANSWER(const RunTask task, task_for(sources, request, job.row, captured));
+  MUSTER_ANSWER(const auto reader, reader_of(sources, request, job.row));
+  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, captured.at("task"), reader));
   if (!task.is_kept)
     return problem(ProblemKind::kConflict, "This run has no answers for " + task.name() + ".");
   MUSTER_ANSWER_DONE(check_text(task));
@@ -367,6 +475,53 @@ Answer tell_samples(const ApiSources& sources, const Request& request, const Cap
                             "attachment; filename=\"samples_" + file_name_part(task.name()) + "_" +
                                 job.row.job() + "_" + std::to_string(job.row.run()) + ".jsonl\"");
   reply.body ? set_tag(request, job.row, reply) : make_private(reply);
+  return reply;
+}
+
+tl::expected<Json, Problem> column_scores_json(io::Archive& archive, const pb::JobRow& run,
+                                               const JudgedTask& task, const std::string& column) {
+  const pb::Metric* metric = wire::leading_metric(task.outline.result, task.verdict.lead);
+  if (metric == nullptr || !metric->traits().has_value_index())
+    return problem(ProblemKind::kConflict, "The items of " + task.name() + " have no scores.");
+  auto read = read_column_values(archive, run, task.outline.result, *metric, column);
+  if (!read && (read.error().code == Code::kUnsupported || read.error().code == Code::kNotFound)) {
+    return problem(
+        read.error().code == Code::kNotFound ? ProblemKind::kNotFound : ProblemKind::kConflict,
+        "The scores cannot be grouped: " + read.error().message + ".");
+  }
+  MUSTER_ANSWER(ColumnValues values, std::move(read));
+  const auto samples = static_cast<size_t>(task.outline.samples);
+  for (size_t i = 0; i < std::min(task.marks.size(), values.scores.size() * samples); ++i) {
+    if (task.is_not_graded(i))
+      values.scores[i / samples] = std::numeric_limits<double>::quiet_NaN();
+  }
+  Json items = Json::array();
+  for (const results::ValueScore& score : results::scores_by_value(values.cells, values.scores))
+    items.push_back(results::value_score_json(score));
+  const wire::MetricName name = wire::split_metric_name(metric->name());
+  return Json{{"column", values.cells.name},
+              {"metric", name.metric},
+              {"filter", name.filter},
+              {"items", std::move(items)}};
+}
+
+Answer get_column_scores(const ItemSources& sources, const Request& request,
+                         const Captured& captured) {
+  Parameters parameters(request, {"task", "group_by", "verdict"});
+  const auto name = parameters.text("task", kMostTask),
+             column = parameters.text("group_by", kMostText);
+  if (!name) parameters.refuse("task", "This parameter is required. Name a task.");
+  if (!column) parameters.refuse("group_by", "This parameter is required. Name a column.");
+  const VerdictChoice verdict = read_verdict(parameters);
+  MUSTER_ANSWER_CHECK(parameters);
+  MUSTER_ANSWER(JobNow job, find_done(sources, captured, request));
+  MUSTER_ANSWER(const JudgedTask task, task_for(sources, request, verdict, job.row, *name));
+  MUSTER_ANSWER_DONE(check_text(task));
+  if (!wire::route_of(job.row).is_upload())
+    return problem(ProblemKind::kNotFound, "Only a user's own file has columns.");
+  MUSTER_ANSWER(const Json json, column_scores_json(sources.archive, job.row, task, *column));
+  Reply reply = json_reply(json);
+  make_private(reply);
   return reply;
 }
 
@@ -394,18 +549,16 @@ Answer cite_run(const ApiSources& sources, const Request& request, const Capture
 }  // namespace
 
 void add_item_routes(Routes& routes, const ApiSources& sources) {
+  const ItemSources shared{sources};
   const auto add = [&](const char* path, const auto& answer) {
     routes.add("GET", std::string("/jobs/{job}/runs/{run}") + path,
                [=](const Request& request, const Captured& captured) {
-                 return answer(sources, request, captured);
+                 return answer(shared, request, captured);
                });
   };
   add("/marks", tell_marks);
-  add("/items/{task}",
-      [long_search = std::make_shared<std::atomic_flag>()](
-          const ApiSources& all, const Request& request, const Captured& captured) {
-        return list_items(all, request, captured, long_search);
-      });
+  add("/scores", get_column_scores);
+  add("/items/{task}", list_items);
   add("/items/{task}/{number}", tell_item);
   add("/files/results.json", tell_results);
   add("/files/samples/{task}.jsonl", tell_samples);

@@ -12,6 +12,7 @@
 #include "web/json/score_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "web/verdicts/verdict_json.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
@@ -71,6 +72,7 @@ struct JobQuery {
   size_t size = 0;
   std::string list;              // Which one it is, for its cursors.
   std::optional<Caller> caller;  // Who asks.
+  VerdictChoice verdict;
 
   [[nodiscard]] bool takes(const JobNow& job) const {
     return states.empty() ||
@@ -112,6 +114,7 @@ JobQuery read_job_query(Parameters& parameters) {
   query.filter.model = parameters.text("model", kMostModel).value_or("");
   query.filter.task = parameters.text("task", kMostTask).value_or("");
   query.filter.text = parameters.text("q", kMostText).value_or("");
+  query.verdict = read_verdict_of_list(parameters);
   read_machine(parameters, query);
   read_shares(parameters, query);
   query.size = static_cast<size_t>(page_size(parameters));
@@ -148,8 +151,10 @@ tl::expected<Json, Problem> page_of(const ApiSources& sources, const JobQuery& q
         return page;
       }
       place = io::Archive::Place{row.accepted_at_ms(), row.job(), row.run()};
-      const JobNow job = as_now(sources, std::move(row));
+      JobNow job = as_now(sources, std::move(row));
       if (!query.takes(job)) continue;
+      MUSTER_ANSWER_DONE(
+          apply_verdict(sources.archive, query.verdict, query.filter.viewer, job.row));
       page["items"].push_back(job_json(job));
       add_owner(job.row, query.caller, page["items"].back());
     }
@@ -159,7 +164,7 @@ tl::expected<Json, Problem> page_of(const ApiSources& sources, const JobQuery& q
 
 Answer list_jobs(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"state", "mine", "owner", "model", "task", "shares", "machine",
-                                  "q", "limit", "cursor"});
+                                  "q", "limit", "cursor", "verdict"});
   JobQuery query = read_job_query(parameters);
   const auto cursor = parameters.text("cursor", kMostCursor);
   const bool mine = parameters.flag("mine");
@@ -205,11 +210,12 @@ void add_ranks(Board& board, const pb::JobRow& row, Json& job) {
 }
 
 Answer tell_run(const ApiSources& sources, const Request& request, const Captured& captured) {
-  const Parameters parameters(request, {});
+  Parameters parameters(request, {"verdict"});
+  const VerdictChoice verdict = read_verdict(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
   MUSTER_ANSWER(const Json json,
-                run_detail(sources, captured, caller, request.field(kLinkKeysField)));
+                run_detail(sources, captured, caller, request.field(kLinkKeysField), verdict));
   Reply reply = json_reply(json);
   if (captured.contains("run")) set_tag(request, reply);
   if (caller) make_private(reply);
@@ -252,9 +258,11 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
 
 tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured& captured,
                                        const std::optional<Caller>& caller,
-                                       std::string_view link_keys) {
+                                       std::string_view link_keys, const VerdictChoice& verdict) {
   const std::string event = sources.events.last();
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, job_viewer(caller)));
+  MUSTER_ANSWER(const RunGradings gradings,
+                apply_verdict(sources.archive, verdict, job_viewer(caller), job.row));
   const std::string whole_command = command_of(job.row);
   hide_path(caller, job.row);
   MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job()));
@@ -277,6 +285,7 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
     if (report) json["report"] = report_json(report->report, report->at_ms);
   }
+  add_verdict_to_run(verdict, gradings, items, json);
   add_owner(job.row, caller, json);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;

@@ -230,7 +230,8 @@ tl::expected<std::vector<pb::JobRow>, Problem> find_model_runs(const ApiSources&
 }
 
 Answer tell_model(const ApiSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"commit"});
+  Parameters parameters(request, {"commit", "verdict"});
+  const VerdictChoice verdict = read_verdict_of_list(parameters);
   const std::string wanted = parameters.text("commit", 64).value_or("");
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto rows, find_model_runs(sources, request, captured));
@@ -246,7 +247,9 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   json["jobs"] = Json::array();
   MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
   for (size_t i = 0; i < std::min(rows.size(), kMostJobs); ++i) {
-    json["jobs"].push_back(job_json(as_now(sources, rows[i])));
+    JobNow job = as_now(sources, rows[i]);
+    MUSTER_ANSWER_DONE(apply_verdict(sources.archive, verdict, viewer, job.row));
+    json["jobs"].push_back(job_json(job));
     add_name(viewer, rows[i], json["jobs"].back());
   }
   MUSTER_ANSWER_DONE(add_reported_metrics(sources.archive, json["jobs"]));
@@ -260,13 +263,14 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
 }
 
 Answer tell_sweeps(const ApiSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"job"});
+  Parameters parameters(request, {"job", "verdict"});
+  const VerdictChoice verdict = read_verdict_of_list(parameters);
   const std::string job = parameters.text("job", 16).value_or("");
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto rows, find_model_runs(sources, request, captured));
   io::Archive::Filter visible;
   MUSTER_ANSWER(visible.viewer, job_viewer(sources, request));
-  return sweep_series_reply(sources.archive, rows, visible, job);
+  return sweep_series_reply(sources.archive, rows, visible, job, verdict);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "eval/item.h"
+#include "web/items/stored_grades.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
@@ -115,6 +116,7 @@ Result<std::map<int64_t, KeptResult>> results_of(io::Archive& archive, const pb:
                                                  const std::string& task,
                                                  const std::vector<int64_t>& numbers) {
   std::map<int64_t, KeptResult> results;
+  const StoredGrades grades(archive, run, task);
   for (size_t at = 0; at < numbers.size();) {
     const int64_t from = numbers[at], span = static_cast<int64_t>(numbers.size() - at);
     const bool follow_one_another = numbers.back() - from + 1 == span;
@@ -123,6 +125,7 @@ Result<std::map<int64_t, KeptResult>> results_of(io::Archive& archive, const pb:
                                           static_cast<uint32_t>(to)));
     const size_t before = at;
     for (io::KeptChunk& kept : chunks) {
+      MUSTER_TRY_STATUS(grades.apply_to(kept.chunk));
       const int64_t first = kept.chunk.first(), end = first + kept.chunk.results_size();
       for (; at < numbers.size() && numbers[at] < end; ++at) {
         auto& result = *kept.chunk.mutable_results(static_cast<int>(numbers[at] - first));

@@ -56,6 +56,8 @@ Json step_point_json(int64_t step, const results::StepSeries::Point& point) {
           {"notes", results::score_notes(*point.run, task)}};
 }
 
+}  // namespace
+
 Json step_series_json(const results::StepSeries& series) {
   const results::StepSeries::Point& first = series.points.begin()->second;
   const pb::TaskResult& task = first.score.task;
@@ -87,10 +89,11 @@ Json step_series_json(const results::StepSeries& series) {
           {"points", std::move(points)}};
 }
 
-}  // namespace
-
-Answer sweep_series_reply(io::Archive& archive, const std::vector<pb::JobRow>& runs,
-                          const io::Archive::Filter& visible, const std::string& job) {
+Answer sweep_series_reply(io::Archive& archive, std::vector<pb::JobRow> runs,
+                          const io::Archive::Filter& visible, const std::string& job,
+                          const VerdictChoice& verdict) {
+  for (pb::JobRow& run : runs)
+    MUSTER_ANSWER_DONE(apply_verdict(archive, verdict, visible.viewer, run));
   std::vector<pb::JobRow> anchors;
   for (const pb::JobRow& run : runs) {
     if (job.empty() || run.job() == job) anchors.push_back(run);
@@ -99,6 +102,8 @@ Answer sweep_series_reply(io::Archive& archive, const std::vector<pb::JobRow>& r
   std::vector<pb::JobRow> siblings;
   if (is_folder) {
     MUSTER_ANSWER(siblings, sibling_candidates(archive, anchors, visible));
+    for (pb::JobRow& run : siblings)
+      MUSTER_ANSWER_DONE(apply_verdict(archive, verdict, visible.viewer, run));
   }
   Json items = Json::array();
   for (const auto& series : results::step_series(anchors, is_folder ? siblings : runs)) {

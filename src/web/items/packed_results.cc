@@ -22,7 +22,11 @@ const std::string* response_text(const pb::ItemResult& texts, size_t index) {
 }  // namespace
 
 PackedResults::PackedResults(io::Archive& archive, const pb::JobRow& run, std::string task)
-    : archive_(archive), job_(run.job()), task_(std::move(task)), run_(run.run()) {}
+    : archive_(archive),
+      job_(run.job()),
+      task_(std::move(task)),
+      run_(run.run()),
+      grades_(archive, run, task_) {}
 
 Result<const io::PackedItems*> PackedResults::seek(size_t item) {
   for (; current_ < chunks_.size() && chunks_[current_].end <= item; ++current_) {
@@ -43,6 +47,7 @@ Result<const pb::ItemChunk*> PackedResults::without_texts() {
     const pb::PackedChunk& packed = chunks_.at(current_).packed;
     bytes_read_ += packed.chunk().size();
     MUSTER_TRY(results_, io::unpack_without_texts(packed).map_error(damaged_results));
+    MUSTER_TRY_STATUS(grades_.apply_to(*results_));
   }
   return &*results_;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/database/jobs/archive.h"
+#include "web/items/stored_grades.h"
 
 namespace muster::web {
 
@@ -37,6 +38,7 @@ class PackedResults {
   io::Archive& archive_;
   std::string job_, task_;
   uint32_t run_ = 0;
+  StoredGrades grades_;
   std::vector<io::PackedItems> chunks_;
   size_t current_ = 0;    // An index into `chunks_`.
   bool is_last_ = false;  // No chunk follows those in `chunks_`.

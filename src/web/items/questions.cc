@@ -120,6 +120,7 @@ Question question_of(const pb::PageItem& item, int64_t shots) {
   if (!doc.is_null()) question.doc = item.doc();
   if (!item.messages().empty()) question.messages = conversation_of(item.messages());
   if (item.has_parent()) question.parent = item.parent();
+  question.columns = item.columns();
   question.options = options_of(question, doc);
   question.subject = subject_of(doc);
   question.begins = headline_of(question, doc);

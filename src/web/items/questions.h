@@ -40,6 +40,7 @@ struct Question {
   std::optional<Digest> digest;    // Of its requests. Known only for a rebuilt item.
   Json messages = Json::array();   // Before the chat template; see conversation_of().
   std::optional<uint32_t> parent;  // The earlier item whose conversation it continues.
+  std::string columns{};  // A JSON object with the further columns of the user's file, or empty.
 };
 
 // An item of a page, which need not be well-formed. `shots` is its task's number of examples.

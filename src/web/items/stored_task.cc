@@ -9,6 +9,7 @@
 #include "muster/v1/pages.pb.h"
 #include "results/item_scores.h"
 #include "web/items/packed_results.h"
+#include "web/items/stored_grades.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
 
@@ -18,6 +19,7 @@ namespace {
 constexpr size_t kMaxComparedValues = 10'000, kMaxComparedBytes = 32u << 20;
 // Results are read without their texts, and take about 250 bytes each.
 constexpr size_t kMaxComparedResultBytes = size_t{64} << 20U;
+constexpr size_t kMaxGroupedBytes = size_t{64} << 20U;
 
 struct ReadBudget {
   size_t values = kMaxComparedValues, bytes = kMaxComparedBytes;
@@ -84,7 +86,22 @@ Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
                                  const std::string& task, uint32_t item) {
   MUSTER_TRY(auto chunks, archive.items(run.job(), run.run(), task, item, item + 1));
   if (chunks.empty()) return fail(Code::kNotFound, "an item's answers are not stored");
+  MUSTER_TRY_STATUS(StoredGrades(archive, run, task).apply_to(chunks.front().chunk));
   return std::move(chunks.front().chunk);
+}
+
+Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& run,
+                                        const pb::TaskResult& task, const pb::Metric& metric,
+                                        const std::string& column) {
+  ReadBudget budget{.values = SIZE_MAX, .bytes = kMaxGroupedBytes};
+  MUSTER_TRY(
+      const eval::TaskData data,
+      read_stored_task(archive, run, task.task(), static_cast<size_t>(task.items()), budget.bytes));
+  ColumnValues out;
+  MUSTER_TRY(out.cells, results::read_column(data.items, column));
+  MUSTER_TRY(out.scores, read_compared_values(archive, run, task, metric.traits().value_index(),
+                                              out.cells.values.size(), budget));
+  return out;
 }
 
 results::CompareSources compare_sources(io::Archive& archive, const std::string& shown) {

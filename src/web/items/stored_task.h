@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "io/database/jobs/archive.h"
+#include "results/column_scores.h"
 #include "results/run_comparison.h"
 
 namespace muster::web {
@@ -11,6 +13,16 @@ namespace muster::web {
 // The chunk of a task's results that contains an item. kNotFound if it is not stored.
 Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
                                  const std::string& task, uint32_t item);
+
+// Each document's cell in one of the user's columns, and its value under a metric.
+struct ColumnValues {
+  results::ColumnCells cells;
+  std::vector<double> scores;
+};
+// Errors are those of results::read_column() and Archive. kUnsupported: the task is too large.
+Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& run,
+                                        const pb::TaskResult& task, const pb::Metric& metric,
+                                        const std::string& column);
 
 // What one comparison may read beyond the marks: items' values, and the first documents of the
 // longer run. Both are limited, so that a request stays short. The task `shown` has limits of its

@@ -154,6 +154,8 @@ bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& resul
   }
   if (scoring.output == Output::kRolling || scoring.output == Output::kUnscored) return false;
   const eval::Metric* main = scoring.main();
+  if (main == nullptr && scoring.output == Output::kGenerate)
+    return wire::main_metric(result) != nullptr;  // Without it, the questions have no targets.
   return main == nullptr || main->measure != eval::Measure::kLoglikelihood;
 }
 

@@ -68,6 +68,8 @@ Json misses_json(const pb::TaskResult& task) {
   Json json{{"right", wire::count_of(pb::MISS_NONE, task)}};
   for (const pb::Miss miss : wire::kMisses)
     json[std::string(wire::miss_name(miss))] = wire::count_of(miss, task);
+  if (const int64_t count = wire::count_of(pb::MISS_NOT_GRADED, task); count > 0)
+    json["not_graded"] = count;
   add_grading_metric(task, json);
   return json;
 }
@@ -84,6 +86,23 @@ Json grade_json(const ItemView& item, bool whole) {
   json["marked"] = marked_text_json(grade, *text, whole ? ExcerptBytes() : kRowExcerpt);
   if (whole && !grade.program().empty()) json["program"] = grade.program();
   return json;
+}
+
+Json listed_text_json(const ItemView& item, wire::Lead lead) {
+  constexpr ExcerptBytes kAroundAnswer{70, 80, 200};
+  const auto text = generated_text(item);
+  if (!text) return nullptr;
+  pb::Grade span = item.result->grade();
+  if (lead == wire::Lead::kLmEval) {
+    const std::string answer = extracted_answer(item).value_or("");
+    const size_t at = answer == *text ? std::string::npos : text->rfind(answer);
+    span.set_begin(at == std::string::npos ? 0 : static_cast<uint32_t>(at));
+    span.set_end(at == std::string::npos ? 0 : static_cast<uint32_t>(at + answer.size()));
+  }
+  if (has_span_in(span, *text)) return marked_text_json(span, *text, kAroundAnswer);
+  return {{"before", first_bytes_of(*text, kAroundAnswer.before + kAroundAnswer.after)},
+          {"answer", ""},
+          {"after", ""}};
 }
 
 Json compared_text_json(const ItemView& item) {

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "web/json/item_json.h"
+#include "wire/results/leading_metric.h"
 
 // The grades of generated texts (wire/results/grades.h), as the API gives them.
 namespace muster::web {
@@ -13,6 +14,10 @@ Json misses_json(const pb::TaskResult& task);
 // out if the item's text is private. Unless `whole`, there is no program and the text is an
 // excerpt.
 Json grade_json(const ItemView& item, bool whole);
+
+// About two lines of a generated text, with the part that `lead` read. Null if the item is not
+// settled or is private.
+Json listed_text_json(const ItemView& item, wire::Lead lead);
 
 // A generated text as one side of a comparison: at most 3,500 bytes around its answer, the last
 // 2,000 bytes of its thinking, and its grade. Null if the item is not settled or is private.
