@@ -49,6 +49,7 @@ const kRoutes: Route[] = [
   route('/docs/problems', () => import('./pages/DocsProblems.svelte')),
   route('/docs/problems/:slug', () => import('./pages/DocsProblems.svelte')),
 ];
+const kCheckpoints: Load = () => import('./pages/Checkpoints.svelte');
 const kNotFound: Load = () => import('./pages/NotFound.svelte');
 
 export interface Found { load: Load; params: Record<string, string> }
@@ -61,11 +62,11 @@ function decoded(part: string): string {
   }
 }
 
-// The pages that `muster view` has. Its first page is the list of runs.
+// The pages that `muster view` has. Its first page is the table of checkpoints.
 const kLocalPages = /^\/(jobs|compare|leaderboard|models|docs)(\/|$)/;
 
 export function match(path: string, is_local = kBase !== ''): Found {
-  if (is_local && path === '/') return match('/jobs', true);
+  if (is_local && path === '/') return { load: kCheckpoints, params: {} };
   if (is_local && !kLocalPages.test(path)) return { load: kNotFound, params: {} };
   for (const { pattern, names, load } of kRoutes) {
     const found = pattern.exec(path);

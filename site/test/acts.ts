@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import type { Schemas } from '../src/lib/api.ts';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
-import { broken_words, settled } from './browser.ts';
+import { broken_words, settled, visible_answers } from './browser.ts';
 import { hex, kDropped, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
 import { kChatItem } from './fixtures_items.ts';
 import { pool } from './stand_in.ts';
@@ -90,8 +90,15 @@ await test('the keyboard: g l, /, j, Enter, ]', '', async (page) => {
   await page.keyboard.type('smol');
   await until('the search is in the URL', async () => (await at(page)) === '/jobs?q=smol');
 });
+await test('a run of a pool opens on its answers', 'user=lender', async (page) => {
+  for (const url of [run(5), `${run(kWithGroups)}?task=gsm8k`]) {
+    await shown(page, url);
+    const seen = [await visible_answers(page, 1280, 800), await visible_answers(page, 390, 844)] as const;
+    assert.ok(seen[0] >= 8 && seen[1] >= 2, `${url}: ${seen.join()}`);
+  }
+});
 await test('the item map goes by arrow keys', '', async (page) => {
-  await shown(page, run(5));
+  await shown(page, `${run(5)}?tab=map`);
   await page.getByRole('button', { name: /Map of 100 items/ }).focus();
   await page.keyboard.press('ArrowRight');
   await page.keyboard.press('ArrowRight');
@@ -99,7 +106,7 @@ await test('the item map goes by arrow keys', '', async (page) => {
   await until('item 2 is there', async () => (await at(page)).endsWith('/items/tinyMMLU/2'));
 });
 await test('a failed run of 2,500 tasks shows its scores in parts, and the incomplete ones apart', '', async (page) => {
-  await page.route(/\/api\/v1\/jobs\/\w+\/runs\/\d+$/, async (route) => {
+  await page.route(/\/api\/v1\/jobs\/\w+\/runs\/\d+\?/, async (route) => {
     const done = (await (await route.fetch()).json()) as Schemas['JobDetail'], first = done.task_details[0]!;
     const others = Array.from({ length: 2499 }, (_, i) => `subject_${i}`), tasks = [first.task, ...others];
     const metrics = [{ metric: 'acc', filter: 'none', value: 0.5, range: { low: 0.49, high: 0.51 } }];
@@ -109,12 +116,12 @@ await test('a failed run of 2,500 tasks shows its scores in parts, and the incom
     };
     await route.fulfill({ json: { ...done, state: 'failed', tasks, partial, task_details: tasks.map((task) => ({ ...first, task, scores: [] })) } });
   });
-  await shown(page, run(5));
+  await shown(page, `${run(5)}?tab=scores`);
   const status = page.getByRole('region', { name: 'Status' });
   assert.match((await status.textContent())!, /2 of 100 items failed.*between 0\.4900 and 0\.5100.*out of memory/s);
-  assert.equal(await status.locator('td.task').count(), 200);
+  assert.equal(await page.locator('td.task').count(), 200);
   await page.getByRole('searchbox', { name: 'Search scores by task' }).fill('subject_2498');
-  await until('one task is left', async () => (await status.locator('td.task').count()) === 1);
+  await until('one task is left', async () => (await page.locator('td.task').count()) === 1);
 });
 await test('a dialog: the safe button first, Esc, focus back', 'user=lender', async (page) => {
   await shown(page, run(0));
@@ -157,7 +164,7 @@ await test('signing in goes back to where one was', '', async (page) => {
   assert.equal(await page.getByLabel('Votes').inputValue(), '3');
 });
 await test('a copied command says so', '', async (page) => {
-  await shown(page, run(5));
+  await shown(page, `${run(5)}?tab=details`);
   await page.getByRole('button', { name: 'Copy the command' }).click();
   await page.waitForSelector('text=Copied');
   assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^muster run --llm_name EleutherAI\/pythia-14m /);
@@ -201,7 +208,7 @@ await test('a wrong answer and the correct choice differ by symbol and colour', 
   assert.notEqual(wrong[1], correct[1]);
 });
 await test('a job of a sweep links to its series, which has a task selector and a table', '', async (page) => {
-  await shown(page, run(8));
+  await shown(page, `${run(8)}?tab=scores`);
   assert.match((await page.locator('main h1').textContent())!, /@step3000/);
   await page.getByRole('link', { name: 'See the scores over training' }).click();
   const card = page.getByRole('region', { name: 'Scores over training' });
@@ -230,7 +237,7 @@ await test('at 390 px, names stay whole and choices use the full width', '', asy
   assert.ok(choice!.width > 270, `a choice is ${choice!.width} px wide`);
 });
 await test('over plain HTTP, where pages get no clipboard, an id is copied, too', '', async (page) => {
-  await shown(page, run(5));
+  await shown(page, `${run(5)}?tab=details`);
   await page.evaluate(() => void Object.defineProperty(navigator, 'clipboard', { value: undefined, configurable: true }));
   await page.getByRole('button', { name: 'Copy the job ID' }).click();
   await page.getByText('Copied', { exact: true }).waitFor();
@@ -254,7 +261,7 @@ await test('user text is text', 'user=operator', async (page) => {
   assert.equal(await page.locator('main script, main b').count(), 0);
 });
 await test('a job that failed leads to where it did, and is asked for again as it was', '', async (page) => {
-  await shown(page, run(4));
+  await shown(page, `${run(4)}?tab=details`);
   assert.match((await page.getByRole('link', { name: 'Run again' }).getAttribute('href'))!, /%40[0-9a-f]{40}&tasks=tinyMMLU&votes=2$/);
   await page.locator('summary', { hasText: 'Event log' }).click();
   await page.locator('details').getByRole('link', { name: 'tinyMMLU item 14', exact: true }).waitFor();
@@ -262,15 +269,12 @@ await test('a job that failed leads to where it did, and is asked for again as i
   await page.getByText('This item is not settled yet.').waitFor();
 });
 await test('a number of the legend leads to the list of those', '', async (page) => {
-  await shown(page, run(5));
-  const link = page.getByRole('link', { name: /^wrong \d/ }), scrolled = () => page.evaluate(() => scrollY);
-  await link.scrollIntoViewIfNeeded();
-  const before = await scrolled();
+  await shown(page, `${run(5)}?tab=map`);
+  const link = page.getByRole('link', { name: /^wrong \d/ });
   await link.click();
-  await until('the list has those alone, and is seen', async () => page.url().endsWith('?only=wrong') && (await scrolled()) > before + 50);
-  await settled(page);
+  await page.locator('#list [aria-current]', { hasText: 'Wrong' }).waitFor();
   await page.goBack();
-  await until('Back leads to the legend', async () => Math.abs((await scrolled()) - before) < 5);
+  await link.waitFor();
 });
 await test('what has settled since a filtered list was read waits until it is asked for', '', async (page) => {
   await shown(page, `${run(1)}?only=right`);
@@ -306,7 +310,7 @@ await test('on how many items of a task a vote disagreed leads to just so many',
 });
 await test('of a run that many machines answered all can be looked at', '', async (page) => {
   await page.route('**/machines?*', (route) => route.continue({ url: route.request().url().replace('limit=100', 'limit=10') }));
-  await shown(page, run(5));
+  await shown(page, `${run(5)}?tab=details`);
   await page.locator('summary', { hasText: 'Machines' }).click();
   const rows = page.locator('#machines tbody tr');
   await until('ten are there', async () => (await rows.count()) === 10);
@@ -349,7 +353,7 @@ await test('a running job moves: its number, its map, its title', '', async (pag
 await test('what is open of a running job is not read again with each item', '', async (page) => {
   let asked = 0;
   page.on('request', (request) => (asked += request.url().includes('/reasons?') ? 1 : 0));
-  await shown(page, run(1));
+  await shown(page, `${run(1)}?tab=details`);
   await page.locator('summary', { hasText: 'Event log' }).click();
   const first = await settled_items(page);
   await until('four more are settled', async () => (await settled_items(page)) >= first + 4);
@@ -638,37 +642,40 @@ await test('catalog: the leaderboard goes from a group to its parts, and to anot
   assert.match((await page.getByRole('link', { name: 'CSV', exact: true }).getAttribute('href'))!, /filter=flexible-extract/);
 });
 await test('kinds: a job shows its groups, and their tasks on request', '', async (page) => {
-  await shown(page, run(kWithGroups));
-  const names = page.getByRole('region', { name: 'Status' }).locator('td.task');
+  await shown(page, `${run(kWithGroups)}?tab=scores`);
+  const names = page.getByRole('region', { name: 'All scores' }).locator('td.task');
   await names.filter({ hasText: /^exams_stem/ }).waitFor();
   assert.equal(await names.filter({ hasText: /^exams_botany/ }).count(), 0);
   await page.getByRole('button', { name: /^Show the \d+ tasks of the groups$/ }).click();
   await names.filter({ hasText: /^exams_botany/ }).waitFor();
+  await page.getByRole('link', { name: 'Answers', exact: true }).click();
   await page.getByRole('combobox', { name: 'Task', exact: true }).selectOption('lambada_openai');
   await page.getByRole('columnheader', { name: 'Log-likelihood', exact: true }).waitFor();
 });
 await test('kinds: generated text stays text, beside its filters and its target', '', async (page) => {
   await shown(page, `${run(kWithGroups)}/items/gsm8k/1`);
   const generated = page.getByRole('region', { name: 'Generated text', exact: true });
+  await generated.getByText('Every verdict').click();
   await generated.getByRole('cell', { name: 'flexible-extract', exact: true }).waitFor();
   assert.match((await generated.locator('pre').textContent())!, /<script>alert\(1\)<\/script>/);
   assert.match((await page.getByRole('region', { name: 'Target', exact: true }).textContent())!, /#### 27/);
   assert.match((await page.locator('#votes-title').textContent())!, /reused from an earlier job/);
 });
-await test('grades: a cause leads to its texts, and an item explains two verdicts that differ', '', async (page) => {
-  await shown(page, run(kWithGroups));
+await test('grades: a cause leads to its texts, and one control switches every verdict', '', async (page) => {
+  await shown(page, `${run(kWithGroups)}?tab=scores`);
   await page.getByRole('note', { name: 'Notes' }).getByText('the model has a chat template').waitFor();
   await page.getByRole('list', { name: 'Misses by cause' }).getByRole('link', { name: /^Wrong answer/ }).click();
-  await page.getByRole('navigation', { name: 'Filter by cause' }).locator('[aria-current]', { hasText: 'Wrong answer' }).waitFor();
+  const filters = page.getByRole('navigation', { name: 'Filter items' });
+  await filters.locator('[aria-current]', { hasText: 'Wrong answer' }).waitFor();
   await page.locator('#list mark').first().waitFor();
-  assert.equal(await page.locator('#list').getByText('no answer found', { exact: true }).count(), 0);
-  await page.getByRole('navigation', { name: 'Filter by cause' }).getByRole('link', { name: /^Any cause/ }).click();
-  await page.locator('#list').getByText('no answer found', { exact: true }).first().waitFor({ state: 'attached' });
-  await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Wrong/ }).click();
-  await page.locator('#list tbody tr', { hasText: ', correct' }).first().getByRole('link').click();
-  await page.getByText('The task’s main metric counts this answer as wrong.').waitFor();
-  await page.getByText('muster_acc counts it as correct').waitFor();
-  await page.getByText('The main metric accepts only the task’s answer format').waitFor();
+  assert.deepEqual(new Set(await page.locator('td.outcome').allInnerTexts()), new Set(['Wrong']));
+  await filters.getByRole('link', { name: /^Wrong\s*\d/ }).click();
+  await page.locator('td.outcome', { hasText: 'No answer found' }).first().waitFor();
+  const wrong = async () => Number((await filters.locator('[aria-current] .count').textContent())!), by_scorer = await wrong();
+  await page.getByLabel('Verdict by').selectOption('lm-eval’s metric');
+  await until('more are wrong', async () => (await wrong()) > by_scorer);
+  await page.locator('#list tbody tr:has(mark)').first().getByRole('link').click();
+  await page.locator('main header').getByText('by lm-eval’s metric').waitFor();
   assert.match((await page.locator('pre mark').textContent())!, /^\d+$/);
 });
 await test('grades: the leaderboard and a comparison switch between the two metrics, and have the notes', '', async (page) => {
@@ -680,8 +687,9 @@ await test('grades: the leaderboard and a comparison switch between the two metr
   await page.getByRole('button', { name: /^1 note/ }).first().click();
   await page.locator(':popover-open', { hasText: 'the model has a chat template' }).waitFor();
   await shown(page, `/compare?a=${run_word(kWithGroups)}&b=${run_word(kDropped)}&task=gsm8k`);
-  await choose('muster_acc');
   await page.getByRole('heading', { name: 'gsm8k muster_acc, number' }).waitFor();
+  await page.getByLabel('Verdict by').selectOption('lm-eval’s metric');
+  await page.getByRole('heading', { name: 'gsm8k exact_match' }).waitFor();
   await page.getByRole('note', { name: 'Notes on B' }).waitFor();
 });
 await test('own work: a comparison has both texts side by side, and stacks them on a phone', '', async (page) => {
@@ -755,11 +763,11 @@ await test('chat: thinking is rendered on request, as text', '', async (page) =>
   assert.match((await page.locator('.thinking').textContent())!, /<script>alert\(1\)<\/script>.*<\/think>$/s);
 });
 await test('chat: a score with a standard error of 0 is drawn', '', async (page) => {
-  await page.route(/\/runs\/\d+$/, async (route) => {
+  await page.route(/\/runs\/\d+\?/, async (route) => {
     const response = await route.fetch();
     await route.fulfill({ response, body: (await response.text()).replace(/"(low|high)(_50)?":[\d.]+/g, '"$1$2":0') });
   });
-  await shown(page, run(5));
+  await shown(page, `${run(5)}?tab=scores`);
   await page.getByText('between 0.0000 and 0.0000').first().waitFor({ state: 'attached' });
 });
 await test('chat: the form submits any task with its settings', 'user=lender', async (page) => {
@@ -776,12 +784,13 @@ await test('chat: the form submits any task with its settings', 'user=lender', a
   });
 });
 await test('kinds: the items of a perplexity are neither correct nor wrong', '', async (page) => {
-  await shown(page, run(9));
+  await shown(page, `${run(9)}?tab=map`);
   await page.getByRole('button', { name: /^Map of 62 items of wikitext: 62 settled/ }).waitFor();
+  await shown(page, run(9));
   assert.equal(await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Wrong/ }).count(), 0);
 });
 await test('uploads: reported metrics are marked as not checked', 'user=lender', async (page) => {
-  await shown(page, run(kOfPlugin));
+  await shown(page, `${run(kOfPlugin)}?tab=scores`);
   await page.getByRole('heading', { name: 'Metrics reported by Ada, not checked', exact: true }).waitFor();
   assert.match((await page.locator('main h1').textContent())!, /tinyMMLU \(uploaded\)/);
 });
@@ -789,6 +798,7 @@ await test('uploads: a page says why it has no text', '', async (page) => {
   await shown(page, run(kOwnFile));
   await page.getByText('The text of an upload is for its submitter').waitFor();
   assert.equal(await page.getByRole('searchbox', { name: 'Search prompts' }).count(), 0);
+  await shown(page, `${run(kOwnFile)}?tab=details`);
   assert.equal(await page.getByRole('link', { name: /^samples_/ }).count(), 0);
   await shown(page, `${run(kDropped)}/items/gsm8k/2`);
   await page.getByText('The prompts of this run are no longer stored.').waitFor();

@@ -2,7 +2,7 @@
 import type { Found } from './contract.ts';
 import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
-import { item_for, row_for } from './fixtures_items.ts';
+import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
 import { model_sweeps } from './answers_sweeps.ts';
 import { account } from './answers_account.ts';
@@ -50,6 +50,17 @@ const kDownloads = [
   { name: 'muster-worker-image.tar.gz', bytes: 247_463_936, sha256: fx.hex(91, 64) },
 ];
 
+function matching_items(job: fx.JobFixture, task: fx.TaskFixture, q: URLSearchParams): number[] {
+  const only = q.get('only'), text = q.get('q')?.toLowerCase();
+  const bit = { right: 1, disagreed: 2, below: 4, ties: 8 }[only ?? ''];
+  const marks = marks_by_verdict(job, task, q);
+  return Array.from(marks, (_, i) => i).filter((i) => {
+    const bits = marks.charCodeAt(i) - 48, settled = (bits & 32) !== 0;
+    const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : bit === undefined ? (only === 'misses' ? fx.cause_of(job, task, i) !== 'right' : only === fx.cause_of(job, task, i)) : (bits & bit) !== 0));
+    return passes && (!text || task.row(i).question.toLowerCase().includes(text));
+  });
+}
+
 const kAnswers: Record<string, Ask> = {
   getPool: (_p, _q, _b, s) => ok(fx.pool_of(s)),
   getPoolMap: (_p, _q, _b, s) => ok(fx.map_of(s)),
@@ -77,31 +88,26 @@ const kAnswers: Record<string, Ask> = {
     const page = paged(all, q);
     return ok({ ...page, items: page.items.map((job) => fx.job_of(job, s)) });
   },
-  getJob: (p, _q, _b, s) => a_run(p, (job) => ok(fx.detail_of(job, s))),
-  getRun: (p, _q, _b, s) => a_run(p, (job) => (Number(p['run']) > job.run ? not_found(`job ${job.job.slice(0, 8)} has no run ${p['run']}`) : Number(p['run']) < job.run ? problem(410, 'gone', 'Gone', `what became of the items of run ${p['run']} was not kept`) : ok(fx.detail_of(job, s)))),
+  getJob: (p, _q, _b, s) => a_run(p, (job) => ok({ ...fx.detail_of(job, s), gradings: gradings_of(job) })),
+  getRun: (p, _q, _b, s) => a_run(p, (job) => (Number(p['run']) > job.run ? not_found(`job ${job.job.slice(0, 8)} has no run ${p['run']}`) : Number(p['run']) < job.run ? problem(410, 'gone', 'Gone', `what became of the items of run ${p['run']} was not kept`) : ok({ ...fx.detail_of(job, s), gradings: gradings_of(job) }))),
   listRunReasons: (p, q) => a_run(p, (job) => ok(paged(fx.reasons_of(job.job, job.run, null), q))),
   listRunMachines: (p, q, _b, s) => a_run(p, (job) => ok(paged(job.begun ? fx.machines_in(s).slice(1, 16).map((_, i) => fx.share_of(job, i + 1)) : [], q))),
-  getMarks: (p, q) => with_task(p, q.get('task'), (job, task) => ok({ job: job.job, run: job.run, task: task.task, marks: fx.marks_of(job, task), event: 'b0.1' })),
+  getMarks: (p, q) => with_task(p, q.get('task'), (job, task) => ok({ job: job.job, run: job.run, task: task.task, marks: marks_by_verdict(job, task, q), event: 'b0.1' })),
   listItems: (p, q, _b, s) => with_task(p, p['task'], (job, task) => {
     const n = fx.marks_of(job, task).length, only = q.get('only'), text = q.get('q')?.toLowerCase();
     const numbers = Array.from({ length: n }, (_, i) => i);
     if (!only && !text) {
       const from = Number(q.get('from') ?? 0), limit = Number(q.get('limit') ?? 100);
-      return ok({ items: numbers.slice(from, from + limit).map((i) => row_for(job, task, i, s)), text_status: fx.text_status(job, s), next: null, matching: n });
+      return ok({ items: numbers.slice(from, from + limit).map((i) => with_verdict(row_for(job, task, i, s), task, q)), text_status: fx.text_status(job, s), next: null, matching: n });
     }
-    const bit = { right: 1, disagreed: 2, below: 4, ties: 8 }[only ?? ''];
-    const marks = fx.marks_of(job, task);
-    const all = numbers.filter((i) => {
-      const bits = marks.charCodeAt(i) - 48, settled = (bits & 32) !== 0;
-      const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : bit === undefined ? (only === 'misses' ? fx.cause_of(job, task, i) !== 'right' : only === fx.cause_of(job, task, i)) : (bits & bit) !== 0));
-      return passes && (!text || task.row(i).question.toLowerCase().includes(text));
-    });
+    const all = matching_items(job, task, q);
     const page = paged(all, q, 100);
-    return ok({ items: page.items.map((i) => row_for(job, task, i, s)), text_status: fx.text_status(job, s), next: page.next, matching: text ? null : all.length });
+    return ok({ items: page.items.map((i) => with_verdict(row_for(job, task, i, s), task, q)), text_status: fx.text_status(job, s), next: page.next, matching: text ? null : all.length });
   }),
   getItem: (p, q, _b, s) => with_task(p, p['task'], (job, task) => {
-    const n = Number(p['number']);
-    return n < fx.marks_of(job, task).length ? ok(item_for(job, task, n, q.get('whole') === 'true', s)) : not_found(`${task.task} has ${fx.marks_of(job, task).length} items here; ${n} is none of them`);
+    const n = Number(p['number']), listed = matching_items(job, task, q), wrong = matching_items(job, task, new URLSearchParams({ only: 'wrong', verdict: q.get('verdict') ?? '' }));
+    const neighbours = { previous: listed.filter((i) => i < n).at(-1) ?? null, next: listed.find((i) => i > n) ?? null, next_wrong: wrong.find((i) => i > n) ?? null };
+    return n < fx.marks_of(job, task).length ? ok({ ...with_verdict(item_for(job, task, n, q.get('whole') === 'true', s), task, q), neighbours }) : not_found(`${task.task} has ${fx.marks_of(job, task).length} items here; ${n} is none of them`);
   }),
   getResultsFile: (p) => a_run(p, () => ok({ results: {}, configs: {}, versions: {} })),
   getSamplesFile: (p) => a_run(p, () => ({ status: 200, type: 'application/jsonl', body: '{"doc_id":0}\n' })),

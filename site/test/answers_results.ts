@@ -93,7 +93,7 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   if (!a || !b) return not_found('no job is called so');
   if (a.state !== 'done' || b.state !== 'done') return problem(409, 'conflict', 'Not as it is now', `job ${(a.state !== 'done' ? a : b).job.slice(0, 8)} is ${(a.state !== 'done' ? a : b).state}: it has no scores yet`);
   const tasks = a.tasks.filter((task) => b.tasks.includes(task)), task = query.has('task') ? tasks.find((one) => one.task === query.get('task')) : tasks[0];
-  const side = (job: fx.JobFixture) => ({ job: job.job, run: job.run, model: fx.model(job.model), score: task ? { ...fx.score_of(job, task).find((one) => (query.get('by') === 'muster' ? one.metric === 'muster_acc' : one.main))!, ...(task.kind === 'generate' && { notes: [fx.kTemplateNote] }) } : null });
+  const side = (job: fx.JobFixture) => ({ job: job.job, run: job.run, model: fx.model(job.model), score: task ? { ...fx.score_of(job, task).find((one) => (task.kind === 'generate' && query.get('verdict') === 'leading' ? one.metric === 'muster_acc' : one.main))!, ...(task.kind === 'generate' && { notes: [fx.kTemplateNote] }) } : null });
   if (!task) return ok({ a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: null, same_items: false, items_a: 100, items_b: 100, common: 0, counts: { both_right: 0, only_a: 0, only_b: 0, both_wrong: 0 }, difference: null, p: null, p_adjusted: null, test: null, sentence: null, items: [], next: null });
   const n_a = fx.marks_of(a, task).length, n_b = fx.marks_of(b, task).length, n = Math.min(n_a, n_b);
   const pairs = Array.from({ length: n }, (_, i) => ({ i, a: fx.answered(a.seed, fx.skill_of(a, task), task, i), b: fx.answered(b.seed, fx.skill_of(b, task), task, i) }));

@@ -77,6 +77,15 @@ export async function broken_words(page: Page): Promise<string[]> {
   });
 }
 
+// The number of a run's answers that fit wholly on the first screen of this size.
+export async function visible_answers(page: Page, width: number, height: number): Promise<number> {
+  const before = page.viewportSize()!;
+  await page.setViewportSize({ width, height });
+  const count = await page.locator('#list tbody tr').evaluateAll((rows) => rows.filter((row) => row.getBoundingClientRect().bottom + scrollY <= innerHeight).length);
+  await page.setViewportSize(before);
+  return count;
+}
+
 // How much wider than the window the page is, and what makes it so.
 export async function overflow(page: Page): Promise<string> {
   return page.evaluate(() => {

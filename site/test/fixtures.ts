@@ -208,7 +208,7 @@ export const skill_of = (job: JobFixture, task: TaskFixture) => ability(job.mode
 
 export const kTemplateNote = 'the model has a chat template, which this run does not use; for an instruct model, add --apply_chat_template';
 // muster's scorer accepts some texts that the main metric rejects.
-export function cause_of(job: JobFixture, task: TaskFixture, n: number): Schemas['Cause'] {
+export function cause_of(job: JobFixture, task: TaskFixture, n: number): Exclude<Schemas['Cause'], 'not_graded'> {
   return answered(job.seed, skill_of(job, task), task, n).right ? 'right' : (['right', 'wrong_answer', 'no_answer'] as const)[n % 3]!;
 }
 function misses_of(job: JobFixture, task: TaskFixture): Schemas['Misses'] {

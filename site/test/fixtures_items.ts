@@ -61,6 +61,21 @@ function without_text(item: Item): Item {
   return bare;
 }
 
+const is_by_scorer = (task: fx.TaskFixture, query: URLSearchParams) => task.kind === 'generate' && query.get('verdict') === 'leading';
+
+export function marks_by_verdict(job: fx.JobFixture, task: fx.TaskFixture, query: URLSearchParams): string {
+  const marks = fx.marks_of(job, task);
+  return is_by_scorer(task, query) ? Array.from(marks, (mark, n) => String.fromCharCode((mark.charCodeAt(0) & ~1) | Number(fx.cause_of(job, task, n) === 'right'))).join('') : marks;
+}
+
+export function with_verdict<T extends Item | Row>(item: T, task: fx.TaskFixture, query: URLSearchParams): T {
+  return is_by_scorer(task, query) ? { ...item, right: item.grade?.cause === 'right' } : item;
+}
+
+export function gradings_of(job: fx.JobFixture): fx.Schemas['Grading'][] {
+  return job.tasks.some((task) => task.kind === 'generate') ? [{ verdict: 'default', scorer: 'number', kind: 'rules', leads: true, shown: true }] : [];
+}
+
 export function item_for(job: fx.JobFixture, task: fx.TaskFixture, n: number, whole: boolean, scenario: fx.Scenario): Item {
   const text_status = fx.text_status(job, scenario);
   const item = of_its_kind({ ...fx.item_of(job, task, n, whole), kind: 'multiple_choice', uploaded: !task.public, text_status }, task, fx.cause_of(job, task, n));
@@ -74,7 +89,7 @@ export function row_for(job: fx.JobFixture, task: fx.TaskFixture, n: number, sce
     const { right, vote_count, generation, continuations = [], target, grade } = item_for(job, task, n, false, scenario), only = continuations.length === 1 ? continuations[0] : undefined;
     row = {
       ...row, gold: null, chosen: null, margin: null, tie: false, right, votes: vote_count, target: target?.split('\n').at(-1) ?? (only?.text || null),
-      answer: generation ? (generation.filters[0]?.text ?? generation.text!.slice(0, 120)) : null, loglikelihood: only?.loglikelihood ?? null, ...(grade && { grade }),
+      answer: generation ? (generation.filters[0]?.text ?? generation.text!.slice(0, 120)) : null, loglikelihood: only?.loglikelihood ?? null, ...(grade?.marked && { grade, text: grade.marked }),
     };
   }
   return fx.text_status(job, scenario) === 'shown' ? row : { ...row, question: '', subject: '', gold: null, target: null };

@@ -59,7 +59,9 @@ try {
   await page.getByText('Done', { exact: true }).waitFor({ timeout: kJob_ms });
   await is_well('a job that is done');
   seen['run'] = run;
-  seen['scores'] = await text_of('.standing table');
+  await page.getByRole('link', { name: 'Scores', exact: true }).first().click();
+  seen['scores'] = await text_of('[aria-label="All scores"] table');
+  await page.goBack();
 
   await page.locator('main [data-row]').first().click();
   await page.getByRole('heading', { name: /^Votes/ }).waitFor();

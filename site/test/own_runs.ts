@@ -21,14 +21,16 @@ async function check_page(): Promise<void> {
 }
 
 async function download_samples(): Promise<string> {
+  await page.getByRole('link', { name: 'Details', exact: true }).click();
   const address = await page.getByRole('link', { name: /^samples_/ }).evaluate((element: HTMLAnchorElement) => element.href);
   return (await page.request.get(address)).text();
 }
 
 async function manage_local_run(): Promise<void> {
-  await page.getByRole('link', { name, exact: true }).waitFor();
+  const run = page.locator('main [data-row]', { hasText: name });
+  await run.waitFor();
   await check_page();
-  await page.getByRole('link', { name, exact: true }).click();
+  await run.click();
   await page.getByText(text).first().waitFor();
   await page.reload();
   await page.getByText(text).first().waitFor();

@@ -4,11 +4,11 @@
 // LINK is the one that `muster view` printed, FOLDER receives the screenshots, and WORD is searched for among the wrong answers.
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { axe, launch, open, overflow, settled } from './browser.ts';
+import { axe, launch, open, overflow, settled, visible_answers } from './browser.ts';
 
 const [link, folder, word] = process.argv.slice(2) as [string, string, string];
 const browser = await launch();
-const { page, complaints, foreign } = await open(browser, link, '', { width: 1100, height: 800, dark: false });
+const { page, complaints, foreign } = await open(browser, link, '', { width: 1280, height: 800, dark: false });
 page.setDefaultTimeout(60_000);
 const texts_of = async (selector: string) => (await page.locator(selector).allInnerTexts()).map((text) => text.replace(/\s+/g, ' ').trim());
 
@@ -21,7 +21,7 @@ async function photograph(name: string, part?: string) {
 }
 
 // Waits until the list shows the reply to the request that `act` causes.
-async function with_list(act: () => Promise<void>) {
+async function with_list(act: () => Promise<unknown>) {
   const reply = page.waitForResponse((response) => response.url().includes('/items/questions?'));
   await act();
   const { items } = (await (await reply).json()) as { items: unknown[] };
@@ -30,7 +30,7 @@ async function with_list(act: () => Promise<void>) {
 
 try {
   await page.goto(link);
-  const first = page.getByRole('link', { name: /^first\b/ });
+  const first = page.getByRole('link', { name: / first$/ });
   await first.waitFor();
   await photograph('1-runs');
   const runs = await texts_of('main');
@@ -40,27 +40,42 @@ try {
   await changed_link.waitFor();
   await page.locator('#list tbody tr').first().waitFor();
   await photograph('2-run');
-  await with_list(() => page.getByRole('link', { name: /^Wrong answer:/ }).click());
+  assert.ok((await visible_answers(page, 1280, 800)) >= 8);
+  assert.ok((await visible_answers(page, 390, 844)) >= 2);
+  const verdicts = await texts_of('#list tbody .outcome');
+  await page.getByLabel('Verdict by').selectOption('lm-eval’s metric');
+  await page.getByRole('link', { name: /^Correct\s*0$/ }).waitFor();
+  await with_list(() => page.goBack());
+  await with_list(() => page.getByRole('link', { name: /^Wrong\s*\d/ }).click());
   await photograph('3-wrong', '#list');
-  const wrong = await texts_of('#list tbody .question');
+  const wrong = await texts_of('#list tbody tr');
+
+  // The keys step through the wrong answers, and lead back to their list.
+  await page.locator('#list tbody .answer').first().click();
+  await page.locator('a[rel=next]').waitFor();
+  await page.keyboard.press('j');
+  await page.getByRole('heading', { name: `questions item ${Number.parseInt(wrong[1]!, 10)}` }).waitFor();
+  await with_list(() => page.keyboard.press('u'));
+  assert.equal(new URL(page.url()).searchParams.get('only'), 'wrong');
   await with_list(() => page.getByRole('searchbox', { name: 'Search prompts and answers' }).fill(word));
-  await page.locator('#list').getByText(/^In the /).first().waitFor();
+  await page.locator('#list mark', { hasText: word }).first().waitFor();
   await photograph('4-search');
-  const found = await texts_of('#list tbody .question');
+  const found = await texts_of('#list tbody tr');
 
   await page.locator('#list tbody a').first().click();
   await page.getByRole('heading', { name: 'Conversation' }).waitFor();
   await photograph('5-item');
   const item = await texts_of('main');
 
-  await page.goBack();
-  await changed_link.click();
+  await page.getByRole('link', { name: 'Checkpoints' }).click();
+  for (const name of ['first', 'second']) await page.getByRole('checkbox', { name: `Compare ${name} on questions` }).check();
+  await page.getByRole('link', { name: 'Answers that changed' }).click();
   await page.getByRole('group', { name: 'Answer of B' }).first().waitFor();
   await photograph('6-changed', 'section:has([aria-label="Filter items"])');
   const changed = await texts_of('main li:has([aria-label="Answer of A"])');
 
   assert.deepEqual([complaints, foreign], [[], []]);
-  console.log(JSON.stringify({ runs: runs[0], wrong, found, item: item[0], changed }));
+  console.log(JSON.stringify({ runs: runs[0], verdicts, wrong, found, item: item[0], changed }));
 } catch (error) {
   await page.screenshot({ path: path.join(folder, 'failure.png'), fullPage: true });
   throw error;

@@ -11,7 +11,7 @@ export const kNoText: Record<Schemas['TextStatus'], string> = {
   other_release: 'The prompts are not available because another muster release created these items.',
 };
 
-type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'failure' | 'right' | 'choices' | 'metrics' | 'continuations' | 'scored_by' | 'generation' | 'grade'>;
+type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'failure' | 'right' | 'choices' | 'metrics' | 'continuations' | 'scored_by' | 'generation'>;
 
 function about_choices({ choices, right, metrics }: Judged): string {
   const gold = choices.filter((choice) => choice.gold), said = choices.find((choice) => choice.chosen)?.label, mass = metrics[0]?.value ?? null;
@@ -20,6 +20,11 @@ function about_choices({ choices, right, metrics }: Judged): string {
   if (said === undefined) return `The model’s choice is ${right ? 'correct' : 'wrong'}.`;
   if (gold.length !== 1 || right) return `The model chose ${said}, which is ${right ? 'correct' : 'wrong'}.`;
   return `The model chose ${said}, but the correct answer is ${gold[0]!.label}.`;
+}
+
+// A choice's label with its text, unless that only repeats the label.
+export function choice_words(label: string | null, text: string | undefined): string | null {
+  return label === null || text === undefined || text.trim() === label ? label : `${label}. ${text.trim()}`;
 }
 
 const kEndings: Record<Schemas['Ending'], string> = { end_token: 'end token', stop_string: 'stop string', limit: 'token limit' };
@@ -34,9 +39,9 @@ export function verdict(item: Judged): string {
   if (!item.settled) return 'This item is not settled yet.';
   if (item.kind === 'rolling') return `The text has a log-likelihood of ${nats(item.continuations?.[0]?.loglikelihood ?? null)} nats.`;
   if (item.generation?.finished_thinking === false) return 'The model never finished thinking, so it gave no answer.';
-  if (item.grade?.scorer !== undefined && item.right !== null) return `The task’s main metric counts this answer as ${item.right ? 'correct' : 'wrong'}.`;
   if (item.scored_by && item.right === null) return item.metrics.length > 0 ? 'This item is settled and scored.' : 'This item is settled. It has no score of its own so far.';
   if (item.scored_by && item.choices.length === 0) return `The answer is ${item.scored_by === 'submitter' ? 'reported' : 'scored'} as ${item.right ? 'correct' : 'wrong'}.`;
+  if (item.right === null && item.kind === 'generate') return 'This answer has no verdict.';
   if (item.right === null) return 'This item is settled. The pool does not score it.';
   if (item.kind === 'generate') return `The generated answer ${item.right ? 'matches' : 'does not match'} the target.`;
   if (item.kind === 'loglikelihood') return `Greedy decoding ${item.right ? 'gives' : 'does not give'} the expected continuation.`;

@@ -11,7 +11,7 @@ test.each([
   [{ choices: [choice('A', false, false), choice('B', false, true)] }, 'The model chose B, which is wrong.'],
   [{ choices: [choice('A', true, true), choice('B', false, false)], metrics: [{ metric: 'acc', value: 0.4 }] }, 'The model gives the true choices a probability of 0.4000.'],
   [{ kind: 'generate' as const, right: true }, 'The generated answer matches the target.'],
-  [{ kind: 'generate' as const, right: null }, 'This item is settled. The pool does not score it.'],
+  [{ kind: 'generate' as const, right: null }, 'This answer has no verdict.'],
   [{ kind: 'loglikelihood' as const }, 'Greedy decoding does not give the expected continuation.'],
   [{ kind: 'rolling' as const, right: null, continuations: [choice('A', false, false)] }, 'The text has a log-likelihood of -12.5000 nats.'],
 ])('the verdict on %j', (changes, text) => expect(verdict({ ...item, ...changes })).toBe(text));

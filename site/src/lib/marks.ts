@@ -1,6 +1,7 @@
 // An item's mark: one character, '0' + bits (docs/openapi.json, Marks).
 export const kRight = 1, kDisagreed = 2, kBelow = 4, kTie = 8, kTrusted = 16, kSettled = 32;
 const kFailed = kBelow;  // Without any other bit.
+const kNotGraded = 64;  // Only with_not_graded() sets it.
 const kZero = 48;
 
 export function bits_of(marks: string, index: number): number {
@@ -14,7 +15,7 @@ export type Look = 'open' | 'right' | 'wrong' | 'settled' | 'disagreed' | 'faile
 export function look_of(bits: number, is_judged = true): Look {
   if ((bits & kSettled) === 0) return bits === kFailed ? 'failed' : 'open';
   if (bits & kDisagreed) return 'disagreed';
-  if (!is_judged) return 'settled';
+  if (!is_judged || bits & kNotGraded) return 'settled';
   return bits & kRight ? 'right' : 'wrong';
 }
 
@@ -23,12 +24,9 @@ export function look_by(right: boolean | null): Look {
   return right === null ? 'settled' : right ? 'right' : 'wrong';
 }
 
-// The first item after `number` that is settled and not right. Null if there is none.
-export function next_wrong(marks: string, number: number): number | null {
-  for (let i = number + 1; i < marks.length; ++i) {
-    if ((bits_of(marks, i) & (kSettled | kRight)) === kSettled) return i;
-  }
-  return null;
+// Flags the items on which a judge gave no verdict. They count as neither right nor wrong.
+export function with_not_graded(marks: string, numbers: number[] = []): string {
+  return numbers.length === 0 ? marks : with_changes(marks, numbers, numbers.map((number) => String.fromCharCode(marks.charCodeAt(number) + kNotGraded)).join(''));
 }
 
 export interface MarkCounts { open: number; failed: number; right: number; wrong: number; disagreed: number; below: number; ties: number }
@@ -42,7 +40,7 @@ export function tally(marks: string): MarkCounts {
       ++counts[bits === kFailed ? 'failed' : 'open'];
       continue;
     }
-    ++counts[bits & kRight ? 'right' : 'wrong'];
+    if (!(bits & kNotGraded)) ++counts[bits & kRight ? 'right' : 'wrong'];
     if (bits & kDisagreed) ++counts.disagreed;
     if (bits & kBelow) ++counts.below;
     if (bits & kTie) ++counts.ties;

@@ -13,8 +13,10 @@ test('a tally counts a disputed item under its verdict, too, as the filters do',
   expect(marks.tally(right + wrong + disputed + tie_below + '0')).toEqual({ open: 1, failed: 0, right: 2, wrong: 2, disagreed: 1, below: 1, ties: 1 });
 });
 
-test('the next wrong item is neither pending nor failed', () => {
-  expect([0, 3, 4].map((number) => marks.next_wrong(wrong + '04' + disputed + wrong + right, number))).toEqual([4, 4, null]);
+test('an item that is not graded is neither right nor wrong', () => {
+  const flagged = marks.with_not_graded(wrong + wrong + right, [1]);
+  expect(marks.tally(flagged)).toMatchObject({ right: 1, wrong: 1, open: 0 });
+  expect(marks.look_of(marks.bits_of(flagged, 1))).toBe('settled');
 });
 
 test('a failed item is neither pending, wrong nor short of votes', () => {

@@ -8,12 +8,13 @@
   import Fourfold from '../parts/scores/Fourfold.svelte';
   import Interval from '../parts/scores/Interval.svelte';
   import IntervalKey from '../parts/scores/IntervalKey.svelte';
-  import MetricChoice from '../parts/scores/MetricChoice.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
   import Notes from '../parts/scores/Notes.svelte';
   import Pager from '../parts/controls/Pager.svelte';
   import RunPicker from '../parts/jobs/RunPicker.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import VerdictChoice from '../parts/scores/VerdictChoice.svelte';
+  import { verdict_of } from '../parts/scores/verdict.ts';
   import { run_label } from '../parts/scores/comparison.ts';
   import { GET, type Schemas } from '../lib/api.ts';
   import { count, score, signed } from '../lib/format.ts';
@@ -22,7 +23,7 @@
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
-  import { metric, run_path } from '../lib/words.ts';
+  import { is_of_scorer, metric, run_path } from '../lib/words.ts';
   import { go, place, with_query } from '../lib/router.svelte.ts';
 
   const kRun = /^[0-9a-f]{16}\.[1-9][0-9]{0,8}$/;
@@ -31,8 +32,9 @@
   const side = (name: string) => (kRun.test(place.query.get(name) ?? '') ? place.query.get(name)! : null);
   const a = $derived(side('a')), b = $derived(side('b'));
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
-  const by = $derived(place.query.get('by') === 'muster' ? ('muster' as const) : undefined);
-  const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, by, only, cursor: place.query.get('cursor') ?? undefined });
+  const verdict = $derived(verdict_of(place.query));
+  const has_answers_first = place.query.has('only');
+  const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, verdict, only, cursor: place.query.get('cursor') ?? undefined });
   const comparison = resource((signal) => GET('/compare', { params: { query }, signal }), { when: () => a !== null && b !== null, identity: () => `${a}|${b}` });
   const data = $derived(a !== null && b !== null ? comparison.data : null);
   // The one that was chosen stays among them, though these two may have no item of it in common.
@@ -42,6 +44,8 @@
     const scores = [data?.a.score, data?.b.score].filter((one): one is Schemas['Score'] => one != null);
     return axis_of(scores.flatMap((one) => [one.value ?? NaN, one.interval?.low ?? NaN, one.interval?.high ?? NaN]));
   });
+  const has_texts = $derived(data?.items.some((item) => item.a.text ?? item.b.text) ?? false);
+  const has_verdicts = $derived(data?.has_verdicts !== false);
   const unit = $derived(data?.has_samples ? 'document' : 'item');
   // A chance stays on one line.
   const unbroken = (sentence: string) => sentence.replace(/p [=<] /, (words) => words.replaceAll(' ', '\u00a0'));
@@ -50,7 +54,11 @@
 
 <svelte:head><title>{data ? `${run_label(data.a)} and ${run_label(data.b)}` : 'Compare'} · muster</title></svelte:head>
 
-<h1>Compare</h1>
+<div class="row apart">
+  <h1>Compare</h1>
+  {#if data?.has_muster_acc || data?.gradings?.length}<VerdictChoice gradings={data.gradings} changes={{ task: data.task }} />
+  {:else if comparison.problem && verdict !== 'leading'}<a href={with_query({ by: null })}>Compare by the runs’ own scorer</a>{/if}
+</div>
 <div class="pickers no-print">
   <RunPicker side="a" chosen={a} name={data ? run_label(data.a) : null} other={a === null ? b : null} />
   <button class="small" onclick={swap} disabled={a === null && b === null}>Swap</button>
@@ -67,50 +75,51 @@
           <p class="row"><label for="task">Task</label><select id="task" value={task} onchange={(event) => go(with_query({ task: event.currentTarget.value }))}>{#each tasks as one (one)}<option value={one}>{one}</option>{/each}</select></p>
         {/if}
       {/snippet}
-      {#if data.has_muster_acc || by}<MetricChoice by_muster={by !== undefined} path={(other) => with_query({ by: other, task: data.task })} />{/if}
       {#if data.task === null}
         {@render task_picker()}
-        <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common{by ? ' that have muster_acc' : ''}, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
+        <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
-        {#if by === undefined && data.has_muster_acc}
-          <p>That is by the main metric, which accepts only the task’s answer format. <a href={with_query({ by: 'muster', task: data.task })}>Compare the runs by the answers found in the texts</a></p>
-        {/if}
         {@render task_picker()}
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
         {:else if data.a.score?.uploaded && !session.is_local}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
         {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
-        {#if by === undefined || data.test}<section class="card stack">
-          <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
-          {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
-            {#if one.score}
-              <div class="line"><span class="strong">{letter}</span><span class="who">{#if one.name !== undefined}<strong class="cut" dir="auto">{one.name}</strong>{/if}<ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
+        {#snippet scores()}
+          {#if data.a.score ?? data.b.score}<section class="card stack">
+            <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
+            {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
+              {#if one.score}
+                <div class="line"><span class="strong">{letter}</span><span class="who">{#if one.name !== undefined}<strong class="cut" dir="auto">{one.name}</strong>{/if}<ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
+              {/if}
+            {/each}
+            <div class="line"><span></span><span></span><span></span><AxisLine {axis} most={5} /></div>
+            {#if data.difference}
+              {@const own = axis_of([data.difference.low, data.difference.high, 0])}
+              <div class="line"><span></span><span class="strong">B − A</span><span class="strong">{signed(data.difference.value, 4)}</span><Interval axis={own} value={data.difference.value} interval={data.difference} zero /></div>
+              <div class="line"><span></span><span></span><span></span><AxisLine axis={own} most={5} /></div>
             {/if}
-          {/each}
-          <div class="line"><span></span><span></span><span></span><AxisLine {axis} most={5} /></div>
-          {#if data.difference}
-            {@const own = axis_of([data.difference.low, data.difference.high, 0])}
-            <div class="line"><span></span><span class="strong">B − A</span><span class="strong">{signed(data.difference.value, 4)}</span><Interval axis={own} value={data.difference.value} interval={data.difference} zero /></div>
-            <div class="line"><span></span><span></span><span></span><AxisLine axis={own} most={5} /></div>
-          {/if}
-          <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
-          {#if data.test}<p class="caption">The runs are compared {unit} by {unit} with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
-          <Notes notes={data.a.score?.notes} title="Notes on A" />
-          <Notes notes={data.b.score?.notes} title="Notes on B" />
-        </section>{/if}
-        {#if data.test === 'mcnemar' || (data.test && data.has_samples)}
+            <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
+            {#if data.test}<p class="caption">The runs are compared {unit} by {unit} with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
+            <Notes notes={data.a.score?.notes} title="Notes on A" />
+            <Notes notes={data.b.score?.notes} title="Notes on B" />
+          </section>{/if}
+        {/snippet}
+        <!-- A link to the answers that changed shows those first. -->
+        {#if !has_answers_first}{@render scores()}{/if}
+        {#if data.test === 'mcnemar' || (data.test && data.has_samples) || has_texts || (data.test && is_of_scorer(data.a.score ?? { metric: '' }))}
           <section class="card stack">
-            <h2>{data.has_samples ? 'Correct samples by document' : 'Items'}</h2>
+            <h2>{data.has_samples && has_verdicts ? 'Correct samples by document' : 'Items'}</h2>
             {#if data.test === 'mcnemar'}<Fourfold counts={data.counts} />
-            {:else}<Filters name="only" label="Filter documents" choices={kByMajority} />{/if}
+            {:else if has_verdicts}<Filters name="only" label="Filter documents" choices={kByMajority} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
             {#if data.items.length === 0}<Empty says={only === 'changed' ? 'Both runs get the same questions right.' : 'No items match this filter.'} />
-            {:else if data.items.some((item) => item.a.text ?? item.b.text)}<CompareTexts items={data.items} a={data.a} b={data.b} task={data.task} by_muster={by !== undefined} is_filtered={only !== undefined} />
+            {:else if has_texts}<CompareTexts items={data.items} a={data.a} b={data.b} task={data.task} verdict={has_verdicts ? verdict : null} is_filtered={only !== undefined} />
             {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
             <Pager next={data.next} />
           </section>
         {/if}
+        {#if has_answers_first}{@render scores()}{/if}
       {/if}
     {/snippet}
   </Shown>

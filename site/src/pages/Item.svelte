@@ -11,20 +11,23 @@
   import LongText from '../parts/display/LongText.svelte';
   import Missing from '../parts/display/Missing.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
-  import NextWrong from '../parts/items/NextWrong.svelte';
   import Prompt from '../parts/items/Prompt.svelte';
   import Samples from '../parts/items/Samples.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import Verdict from '../parts/items/Verdict.svelte';
   import VoteList from '../parts/items/VoteList.svelte';
   import When from '../parts/display/When.svelte';
-  import { disagreement, grade_sentence } from '../parts/items/grades.ts';
+  import { filter_of, kFilterWords, with_filter } from '../parts/items/filters.ts';
+  import { grade_behind, grading_metric } from '../parts/items/grades.ts';
+  import { verdict_of } from '../parts/scores/verdict.ts';
   import { with_link_keys } from '../lib/access/link_keys.ts';
   import { GET } from '../lib/api.ts';
-  import { counted, margin } from '../lib/format.ts';
+  import { counted, kNone, margin } from '../lib/format.ts';
   import { kNoText, verdict } from '../lib/item_words.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { look_by } from '../lib/marks.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { place } from '../lib/router.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { is_by_length, item_path, run_path } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
@@ -32,37 +35,43 @@
   // svelte-ignore state_referenced_locally
   const job = params['job']!, run = Number(params['run']), task = params['task']!, number = Number(params['number']);
   let whole = $state(false);
-  const item = resource((signal) => GET('/jobs/{job}/runs/{run}/items/{task}/{number}', { params: { path: { job, run, task, number }, query: whole ? { whole } : {} }, signal }));
+  const query = $derived({ verdict: verdict_of(place.query), only: filter_of(place.query), q: place.query.get('q') ?? undefined });
+  const item = resource((signal) => GET('/jobs/{job}/runs/{run}/items/{task}/{number}', { params: { path: { job, run, task, number }, query: whole ? { ...query, whole } : query }, signal }));
   listen(() => (item.data && !item.data.settled ? [`job:${job}`] : []), {
     marks: (event) => event.job === job && event.run === run && event.task === task && event.numbers.includes(number) && item.again(),
     resync: () => item.again(),
   });
-  const raw = $derived(with_link_keys(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true`));
+  const raw = $derived(with_link_keys(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true&verdict=${encodeURIComponent(query.verdict)}`));
+  const path = (other: number) => with_filter(item_path(job, run, task, other), place.query);
+  const filter_words = $derived([...(query.only ? [kFilterWords[query.only]] : []), ...(query.q ? [`“${query.q}”`] : [])].join(', '));
 </script>
 
 <svelte:head><title>{task} item {number} · {item.data?.model.label ?? item.data?.model.name ?? 'muster'}</title></svelte:head>
 
 <nav class="row apart no-print" aria-label="Items">
   <span class="row">
-    {#if number > 0}<a class="button small" rel="prev" href={item_path(job, run, task, number - 1)}>‹ {number - 1}</a>{/if}
-    {#if item.data && number + 1 < item.data.items}<a class="button small" rel="next" href={item_path(job, run, task, number + 1)}>{number + 1} ›</a>{/if}
-    {#if typeof item.data?.right === 'boolean'}<NextWrong {job} {run} {task} {number} has_scorer={item.data.grade?.scorer !== undefined} />{/if}
-    <a class="small-text" href="{run_path(job, run)}?task={encodeURIComponent(task)}">All items</a>
+    <a class="small-text" rel="up" title="Key: u" href={with_filter(`${run_path(job, run)}?task=${encodeURIComponent(task)}`, place.query)}>{filter_words === '' ? 'All items' : `Items: ${filter_words}`}</a>
+    {#if item.data?.neighbours}
+      {@const { previous, next, next_wrong } = item.data.neighbours}
+      {#if previous !== null}<a class="button small" rel="prev" title="Key: k or [" href={path(previous)}>‹ {previous}</a>{/if}
+      {#if next !== null}<a class="button small" rel="next" title="Key: j or ]" href={path(next)}>{next} ›</a>{/if}
+      {#if next_wrong !== null && filter_words === ''}<a class="button small" href={path(next_wrong)}>Next wrong answer</a>{/if}
+    {/if}
   </span>
   <span class="row small-text"><Copy text={location.href} what="the link" label="Copy link" /><a href={raw}>Raw JSON</a></span>
 </nav>
 <Shown of={item} what="This item" bars={8}>
   {#snippet missing(problem)}<Missing {problem} what="item" asked="{task} {number}" />{/snippet}
   {#snippet children(data)}
+    {@const grade = grade_behind(query.verdict, data.grade)}
     <header class="stack tight">
       <h1><bdi>{data.task}</bdi> item {data.number}</h1>
       <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.sample}<span>document {data.sample.document}, sample {data.sample.index + 1} of {data.sample.count}</span>{/if}{#if data.uploaded}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
-      <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{:else if data.failure !== undefined}<Cell look="failed" size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
+      {#if data.columns}<dl class="small-text facts" aria-label="Columns">{#each data.columns as column, index (index)}<div><dt class="second" dir="auto">{column.name}</dt> <dd dir="auto">{column.value || kNone}</dd></div>{/each}</dl>{/if}
       {#if data.grade}
-        {@const sentence = grade_sentence(data.grade)}
-        {@const why = disagreement(data.grade, data.right)}
-        {#if sentence !== ''}<p class="verdict">{#if data.grade.scorer !== undefined}<Cell look={look_by(data.grade.cause === 'right')} size={16} />{/if}{sentence}</p>{/if}
-        {#if why !== ''}<p class="second small-text">{why}</p>{/if}
+        <p class="row baseline"><span class="verdict"><Verdict right={data.right} {grade} credit={data.credit} /></span><span class="second">{data.scored_by === 'submitter' ? 'as reported, ' : ''}by <bdi>{grading_metric(grade ?? {})}</bdi>{#if grade?.reason}: <bdi>{grade.reason}</bdi>{/if}</span></p>
+      {:else}
+        <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{:else if data.failure !== undefined}<Cell look="failed" size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
       {/if}
     </header>
     {#if data.failure}<section class="card" aria-labelledby="cause-title"><h2 id="cause-title">Cause</h2><LongText text={data.failure} /></section>{/if}
@@ -71,12 +80,12 @@
       <Conversation messages={data.messages} earlier={data.parent === undefined ? undefined : item_path(job, run, task, data.parent)} />
       <details><summary class="second small-text">The exact prompt, with the chat template</summary><Prompt item={data} show_all={() => (whole = true)} {raw} /></details>
     {:else if data.prompt !== ''}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
-    {#if data.generation}<Generated generation={data.generation} grade={data.grade} />{/if}
+    {#if data.generation}<Generated generation={data.generation} grade={data.grade} other_grades={data.other_grades} />{/if}
     {#if data.grade?.program}<section class="card" aria-labelledby="program-title"><h2 id="program-title">Program that was run</h2><LongText text={data.grade.program} /></section>{/if}
     {#if data.continuations?.length}<Continuations item={data} />{/if}
     {#if data.choices.length > 0}<Choices item={data} />{/if}
     {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><LongText text={data.target} /></section>{/if}
-    {#if data.sample && data.samples}<Samples item={data} place={data.sample} samples={data.samples} />{/if}
+    {#if data.sample && data.samples}<Samples item={data} place={data.sample} samples={data.samples} verdict={query.verdict} />{/if}
     {#if data.metrics.length > 0 && (data.scored_by || data.sample)}<ItemMetrics item={data} />{/if}
     {#if data.settled && (!session.is_local || data.vote_count.wanted > 1)}<VoteList item={data} />{/if}
     {#if data.document !== undefined}<details class="card"><summary>Document</summary><LongText text={data.document} /></details>{/if}
@@ -86,6 +95,8 @@
 
 <style>
   .facts { display: flex; flex-wrap: wrap; gap: 0.1rem 1.25rem; align-items: center; min-width: 0 }
+  dl, dd { margin: 0 }
+  dt, dd { display: inline }
   summary { cursor: pointer }
   details[open] summary { margin-bottom: 0.5rem }
   .model { max-width: 30rem; min-width: 0; display: inline-flex }

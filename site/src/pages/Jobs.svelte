@@ -27,7 +27,7 @@
     q: place.query.get('q') ?? undefined, model: place.query.get('model') ?? undefined, task: place.query.get('task') ?? undefined,
     machine: place.query.get('machine') ?? undefined, cursor: place.query.get('cursor') ?? undefined,
   });
-  const page = resource((signal) => GET('/jobs', { params: { query: filters }, signal }));
+  const page = resource((signal) => GET('/jobs', { params: { query: { ...filters, verdict: 'leading' } }, signal }));
   const pool = resource((signal) => GET('/pool', { signal }));
   const counts = $derived(pool.data?.jobs);
   const all = $derived(counts ? kStates.reduce((sum, state) => sum + counts[state], 0) : null);
@@ -50,7 +50,7 @@
         ++fresh;
       }
     },
-    result: (event) => page.change((data) => with_scores(data, event)),
+    result: (event) => (session.is_local ? page.again() : page.change((data) => with_scores(data, event))),
     resync: () => (page.again(), pool.again()),
   });
   $effect(() => {

@@ -129,7 +129,8 @@
       {/if}
       {#if data.items.length === 0}
         {@const of_which = `${view.show ? '' : 'all items of '}${shown_tasks.join(' or ')}`}
-        {#if data.models === 0}<Empty says="There are no results yet."><SubmitLink /></Empty>
+        {#if data.models === 0 && session.is_local}<Empty says="Only public benchmarks are ranked. The scores on your own files are in the table of checkpoints."><a class="button" href="/">Checkpoints</a></Empty>
+        {:else if data.models === 0}<Empty says="There are no results yet."><SubmitLink /></Empty>
         {:else}
           <Empty says={view.q ? `No model matching “${view.q}” has been evaluated on ${of_which}.` : `No model has been evaluated on ${of_which} yet.`}>
             {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<SubmitLink />{/if}

@@ -29,7 +29,7 @@
   // svelte-ignore state_referenced_locally
   const organisation = params['organisation']!, [name, commit] = split_once(params['name']!, '@');
   const asked = organisation === '-' ? name : `${organisation}/${name}`;
-  const detail = resource((signal) => GET('/models/{organisation}/{name}', { params: { path: { organisation, name }, query: commit === '' ? {} : { commit } }, signal }));
+  const detail = resource((signal) => GET('/models/{organisation}/{name}', { params: { path: { organisation, name }, query: { verdict: 'leading', ...(commit !== '' && { commit }) } }, signal }));
   const compared = $derived(detail.data?.jobs.find((job) => job.state === 'done' && !job.uploaded && job.model.commit === detail.data?.model.commit));
   // Its runs as they go, and its scores once there are others.
   listen(() => ['pool'], {
@@ -107,7 +107,7 @@
                 <td class="right wide">{count(one.cell.n)}</td>
                 <td class="wide">{one.cell.votes} of {one.cell.votes_wanted}</td>
                 <td><a href={board_path(one.column)}>{rank(one.rank)}</a></td>
-                <td class="wide">{#if one.neighbour && (one.column.is_tested !== false || is_compared_by_scorer(one.column))}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}{is_of_scorer(one.column) ? '&by=muster' : ''}">compare<span class="visually-hidden"> with {one.neighbour.model.label ?? one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
+                <td class="wide">{#if one.neighbour && (one.column.is_tested !== false || is_compared_by_scorer(one.column))}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}{is_of_scorer(one.column) ? '&by=default' : '&by=main'}">compare<span class="visually-hidden"> with {one.neighbour.model.label ?? one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
               </tr>
             {/each}
           </tbody>

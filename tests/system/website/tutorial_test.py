@@ -67,11 +67,12 @@ class Tutorial(ChatPoolTest):
         return json.loads(subprocess.run(command, cwd=ROOT / "site", stdout=subprocess.PIPE, check=True).stdout)
 
     def check_pages(self, seen: dict[str, list[str]]) -> None:
-        self.assertRegex(seen["runs"], r"second.*0\.8333.*first.*0\.7500")
+        self.assertRegex(seen["runs"], r"0\.8333 second.*0\.7500 first")
+        self.assertEqual(seen["verdicts"], ["Wrong" if i in MISTAKES["first"] else "Correct" for i in range(len(ROWS))])
         self.assertEqual(len(seen["wrong"]), 3)
         for text, (row, reply) in zip(seen["wrong"], MISTAKES["first"].items(), strict=True):
-            self.assertIn(f"{ROWS[row]['question']} {reply}", text)
-        self.assertEqual(seen["found"], [f"{ROWS[0]['question']} In the answer: It is <b>Sydney</b>."])
+            self.assertIn(f"{ROWS[row]['question']} {ROWS[row]['answer']} {reply} Wrong", text)
+        self.assertEqual(seen["found"], [f"0 {ROWS[0]['question']} Canberra It is <b>Sydney</b>. Wrong"])
         self.assertRegex(seen["item"], rf"user {re.escape(ROWS[0]['question'])}.*<b>Sydney</b>.*{ROWS[0]['answer']}")
         expected = [
             r"0 .*Only B correct.*first Wrong.*<b>Sydney</b>.*second Correct.*Canberra",

@@ -12,7 +12,7 @@
     { to: '/compare', text: 'Compare', at: (path: string) => path === '/compare' },
     { to: '/join', text: 'Lend a machine', at: (path: string) => path === '/join' },
   ];
-  const local = [{ to: '/', text: 'Runs', at: (path: string) => path === '/' || path.startsWith('/jobs') }, ...all.filter((link) => ['/compare', '/leaderboard'].includes(link.to))];
+  const local = [{ to: '/', text: 'Checkpoints', at: (path: string) => path === '/' }, { to: '/jobs', text: 'Runs', at: (path: string) => path.startsWith('/jobs') }, ...all.filter((link) => link.to === '/compare')];
   const links = $derived(session.is_local ? local : all.filter((link) => link.to !== '/compare' || !session.lacks('items')));
   const more = $derived(session.is_local ? [] : [
     ...(session.user && !session.lacks('machines') ? [{ to: '/machines/mine', text: 'My machines' }] : []),

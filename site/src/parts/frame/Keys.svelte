@@ -7,8 +7,8 @@
 
   const places: Record<string, string> = { p: '/', l: '/leaderboard', j: '/jobs', c: '/compare' };
   const list: [string[], string][] = [
-    [['/'], 'Search this page'], [['j', 'k'], 'Next or previous row'], [['Enter'], 'Open the selected row'],
-    [['[', ']'], 'Previous or next item'], [['g', 'p'], session.is_local ? 'Go to the first page' : 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], 'Go to Jobs'],
+    [['/'], 'Search this page'], [['j', 'k'], 'Next or previous row or answer'], [['Enter'], 'Open the selected row'],
+    [['[', ']'], 'Previous or next item in the filter'], [['u'], 'Back to the list of items'], [['g', 'p'], session.is_local ? 'Go to the first page' : 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], 'Go to Jobs'],
     [['g', 'c'], 'Go to Compare'], [['?'], 'Show this list'],
   ];
 
@@ -16,9 +16,12 @@
     return target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName));
   }
 
+  const follow = (relation: string) => document.querySelector<HTMLElement>(`main a[rel=${relation}]`)?.click();
+
   // Rows mark themselves: the link in one that opens it has data-row.
   function move(by: 1 | -1) {
     const rows = [...document.querySelectorAll<HTMLElement>('main [data-row]')].filter((row) => row.offsetParent !== null);
+    if (rows.length === 0) return follow(by > 0 ? 'next' : 'prev');
     const at = rows.indexOf(document.activeElement as HTMLElement);
     rows[at < 0 ? (by > 0 ? 0 : rows.length - 1) : at + by]?.focus();
   }
@@ -45,9 +48,8 @@
         event.preventDefault();
         search.focus();
       }
-    } else if (key === '[' || key === ']') {
-      document.querySelector<HTMLElement>(`main a[rel=${key === '[' ? 'prev' : 'next'}]`)?.click();
-    }
+    } else if (key === '[' || key === ']') follow(key === '[' ? 'prev' : 'next');
+    else if (key === 'u') follow('up');
   }
 </script>
 

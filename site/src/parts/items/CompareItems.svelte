@@ -2,17 +2,17 @@
   // Items that both answered: what each chose, by how much.
   import type { Schemas } from '../../lib/api.ts';
   import { kNone, margin } from '../../lib/format.ts';
+  import { choice_words } from '../../lib/item_words.ts';
   import { item_path } from '../../lib/words.ts';
   import Cell from './Cell.svelte';
   import Definition from '../display/Definition.svelte';
   let { items, a, b, task }: { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; task: string } = $props();
   const has_samples = $derived(items.some((item) => item.a.samples ?? item.b.samples));
   const has_texts = $derived(items.some((item) => item.a.chosen_text !== undefined));
-  const with_text = (label: string | null, text: string | undefined) => (label === null || text === undefined || text.trim() === label ? label : `${label}. ${text.trim()}`);
 </script>
 
 {#snippet said(answer: Schemas['CompareAnswer'], href: string, who: string)}
-  <a {href} class="said" data-row={who === 'A' ? '' : undefined}>{#if !answer.samples}<Cell look={answer.right ? 'right' : 'wrong'} />{/if}<span class="cut" dir="auto" title={answer.chosen_text ?? answer.answer}>{answer.samples ? `${answer.samples.right}/${answer.samples.count}` : (with_text(answer.chosen, answer.chosen_text) ?? answer.answer ?? kNone)}</span><span class="visually-hidden"> {answer.samples ? `samples of ${who} are correct` : `chosen by ${who}, ${answer.right ? 'correct' : 'wrong'}`}</span></a>
+  <a {href} class="said" data-row={who === 'A' ? '' : undefined}>{#if !answer.samples}<Cell look={answer.right ? 'right' : 'wrong'} />{/if}<span class="cut" dir="auto" title={answer.chosen_text ?? answer.answer}>{answer.samples ? `${answer.samples.right}/${answer.samples.count}` : (choice_words(answer.chosen, answer.chosen_text) ?? answer.answer ?? kNone)}</span><span class="visually-hidden"> {answer.samples ? `samples of ${who} are correct` : `chosen by ${who}, ${answer.right ? 'correct' : 'wrong'}`}</span></a>
 {/snippet}
 
 <table class={['table', has_texts && 'texts']}>
@@ -22,7 +22,7 @@
       <tr>
         <td>{item.number}</td>
         <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not shown'}</span></td>
-        <td class="cut" dir="auto" title={item.gold_text ?? item.target}>{with_text(item.gold, item.gold_text) ?? item.target ?? kNone}</td>
+        <td class="cut" dir="auto" title={item.gold_text ?? item.target}>{choice_words(item.gold, item.gold_text) ?? item.target ?? kNone}</td>
         <td>{@render said(item.a, item_path(a.job, a.run, task, item.a.samples?.first ?? item.number), 'A')}</td>
         <td>{@render said(item.b, item_path(b.job, b.run, task, item.b.samples?.first ?? item.number), 'B')}</td>
         {#if !has_samples}<td class="right margins">{margin(item.a.margin)} / {margin(item.b.margin)}</td>{/if}

@@ -1,29 +1,34 @@
 <script lang="ts">
   // The texts that two runs generated, side by side. A question on which they agree is folded, unless a filter chose it.
   import type { Schemas } from '../../lib/api.ts';
+  import { place } from '../../lib/router.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import { run_label } from '../scores/comparison.ts';
+  import { carrying } from '../scores/verdict.ts';
   import ComparedText from './ComparedText.svelte';
-  interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; task: string; by_muster: boolean; is_filtered: boolean }
-  let { items, a, b, task, by_muster, is_filtered }: Props = $props();
+  interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; task: string; verdict: string | null; is_filtered: boolean }
+  let { items, a, b, task, verdict, is_filtered }: Props = $props();
 
   const marked_by = $derived(items.flatMap((item) => [item.a.text, item.b.text]).find((text) => text?.marked.answer)?.grade);
+  const path = (side: Schemas['CompareSide'], number: number) => carrying(item_path(side.job, side.run, task, number), place.query, ['by']);
+  const is_right_or_wrong = (answer: Schemas['CompareAnswer']) => verdict === 'lm_eval' || (verdict !== null && answer.credit === undefined && answer.text?.grade?.cause !== 'not_graded');
   function outcome({ a: of_a, b: of_b }: Schemas['CompareItem']): string {
+    if (!is_right_or_wrong(of_a) || !is_right_or_wrong(of_b)) return '';
     if (of_a.right === of_b.right) return of_a.right ? 'Both correct' : 'Both wrong';
     return `Only ${of_a.right ? 'A' : 'B'} correct`;
   }
 </script>
 
-{#if marked_by}<p class="second small-text">Underlined: the answer that {marked_by.scorer === undefined ? 'the main metric' : 'muster_acc'} found.</p>{/if}
+{#if marked_by}<p class="second small-text">Underlined: the answer that {marked_by.scorer === undefined ? 'lm-eval’s metric' : 'muster_acc'} found.</p>{/if}
 <ul class="plain-list">
   {#each items as item (item.number)}
     <li>
-      <details open={is_filtered || item.a.right !== item.b.right}>
+      <details open={is_filtered || outcome(item) === '' || item.a.right !== item.b.right}>
         <summary><span class="second">{item.number}</span> <bdi>{item.question || 'Text not shown'}</bdi> <span class="second small-text no-wrap">{outcome(item)}</span></summary>
         {#if item.target}<p class="small-text"><span class="second">Target:</span> <bdi>{item.target}</bdi></p>{/if}
         <div class="pair">
-          <ComparedText letter="A" name={run_label(a)} answer={item.a} href={item_path(a.job, a.run, task, item.a.samples?.first ?? item.number)} {by_muster} />
-          <ComparedText letter="B" name={run_label(b)} answer={item.b} href={item_path(b.job, b.run, task, item.b.samples?.first ?? item.number)} {by_muster} />
+          <ComparedText letter="A" name={run_label(a)} answer={item.a} href={path(a, item.a.samples?.first ?? item.number)} {verdict} />
+          <ComparedText letter="B" name={run_label(b)} answer={item.b} href={path(b, item.b.samples?.first ?? item.number)} {verdict} />
         </div>
       </details>
     </li>

@@ -1,71 +1,79 @@
 <script lang="ts">
-  // Items, a row each: the question, what is right, what was said, by how much, and who agreed.
+  // Items, a row each: the question, the target, the answer with the part that was read, and one verdict.
   import type { Schemas } from '../../lib/api.ts';
   import { kNone, margin, nats } from '../../lib/format.ts';
-  import { ending } from '../../lib/item_words.ts';
-  import { look_by } from '../../lib/marks.ts';
+  import { choice_words, ending } from '../../lib/item_words.ts';
+  import { go, place } from '../../lib/router.svelte.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
-  import Pips from './Pips.svelte';
   import Cell from './Cell.svelte';
-  import { kCauseWords } from './grades.ts';
+  import { with_filter } from './filters.ts';
+  import { grade_behind } from './grades.ts';
   import MarkedAnswer from './MarkedAnswer.svelte';
-  import ScorerVerdict from './ScorerVerdict.svelte';
-  let { items, job, run, task }: { items: Schemas['ItemRow'][]; job: string; run: number; task: string } = $props();
-  const kind = $derived(items[0]?.kind ?? 'multiple_choice');
-  const has_target = $derived(kind === 'multiple_choice' || items.some((item) => item.target));
+  import Pips from './Pips.svelte';
+  import Verdict from './Verdict.svelte';
+  type Row = Schemas['ItemRow'];
+  let { items, job, run, task, verdict }: { items: Row[]; job: string; run: number; task: string; verdict: string } = $props();
+
   const kHeads: Record<Schemas['ItemKind'], string> = { multiple_choice: 'Chosen', generate: 'Answer', loglikelihood: 'Log-likelihood', rolling: 'Log-likelihood' };
-  const expected = (item: Schemas['ItemRow']) => item.gold ?? item.target ?? kNone;
-  // An item with several requests, or with private text, has no single answer to show.
-  const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => ((kind === 'generate' ? item.answer : item.loglikelihood) ?? null) !== null));
-  const has_scorer = $derived(items.some((item) => item.grade?.scorer !== undefined));
+  const kind = $derived(items[0]?.kind ?? 'multiple_choice');
+  const has_target = $derived(items.some((item) => item.gold ?? item.target));
+  const has_verdicts = $derived(items.some((item) => item.right !== null || item.grade !== undefined || !item.settled));
   const has_votes = $derived(!session.is_local || items.some((item) => item.votes.wanted > 1));
-  const said = (item: Schemas['ItemRow']) => (has_answers ? (item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null)) : 'settled');
-  const remarks = (item: Schemas['ItemRow']) => [
+  const path = (item: Row) => with_filter(item_path(job, run, task, item.number), place.query);
+  const remarks = (item: Row) => [
+    ...(item.columns ?? []).filter(({ value }) => value !== '').map(({ name, value }) => `${name}: ${value}`),
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
     ...(item.ending === 'limit' || item.finished_thinking === false ? [ending(item)] : []),
-    ...(item.grade?.cause === 'does_not_compile' ? [kCauseWords.does_not_compile.toLowerCase()] : []),
     ...(item.parent === undefined ? [] : [`continues item ${item.parent}`]),
     ...(item.tool_result === undefined ? [] : [`tool result: ${item.tool_result}`]),
-    ...(item.failure ? [item.failure] : []),
   ].join(' · ');
-  function in_short(item: Schemas['ItemRow']): string {
-    if (kind === 'multiple_choice') return `chose ${said(item)}, correct ${expected(item)}, margin ${margin(item.margin)}`;
-    return [has_answers ? `${kHeads[kind].toLowerCase()} ${said(item)}` : 'settled', ...(item.target ? [`target ${item.target}`] : [])].join(', ');
+
+  // A click anywhere in a row opens it, unless it selects text. The keyboard uses the row's link.
+  function open(event: MouseEvent, item: Row) {
+    if (!(event.target as Element).closest('a, button') && getSelection()?.isCollapsed !== false) go(path(item));
   }
 </script>
 
-<table class={['table', kind !== 'multiple_choice' && 'texts', has_scorer && 'scored', kind === 'generate' && !has_target && !has_scorer && 'replies']}>
+<table class={['table', kind]}>
   <thead>
     <tr>
-      <th>Item</th><th>{kind === 'rolling' ? 'Text' : 'Question'}</th>
-      {#if has_target}<th class="answer">{#if kind === 'multiple_choice'}<Definition term="gold" text="Correct" />{:else}Target{/if}</th>{/if}
-      <th class="answer">{has_scorer ? 'Main metric' : has_answers ? kHeads[kind] : 'Status'}</th>
-      {#if has_scorer}<th class="answer"><Definition term="muster_acc" text="muster_acc" /></th>{/if}
-      {#if kind === 'multiple_choice'}<th class="right answer"><Definition term="margin" text="Margin" /></th>{/if}
-      {#if has_votes}<th class="votes"><Definition term="votes" text="Votes" /></th>{/if}
+      <th class="number">Item</th><th>{kind === 'rolling' ? 'Text' : 'Question'}</th>
+      {#if has_target}<th class="target">Target</th>{/if}
+      <th class="answer">{kHeads[kind]}</th>
+      {#if has_verdicts}<th class="outcome">Verdict</th>{/if}
+      {#if kind === 'multiple_choice'}<th class="right extra"><Definition term="margin" text="Margin" /></th>{/if}
+      {#if has_votes}<th class="extra votes"><Definition term="votes" text="Votes" /></th>{/if}
     </tr>
   </thead>
   <tbody>
     {#each items as item (item.number)}
-      <tr>
-        <td class="number"><a href={item_path(job, run, task, item.number)} data-row>{item.number}</a></td>
+      {@const remark = remarks(item)}
+      <tr onclick={(event) => open(event, item)}>
+        <td class="number"><a href={path(item)} data-row>{item.number}</a></td>
         <td class="question">
-          <span class={['text', 'cut', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
-          {#if item.match}<span class="excerpt second">In the {item.match.in}: <bdi><MarkedAnswer text={item.match.marked} /></bdi></span>
-          {:else if item.grade?.marked}<span class="excerpt second" dir="auto"><MarkedAnswer text={item.grade.marked} /></span>{/if}
-          {#if remarks(item) !== ''}<span class="caption">{remarks(item)}</span>{/if}
-          <span class="phone second">
-            {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> {#if has_votes}<Pips votes={item.votes} bare={!item.votes.reused} />{/if}{:else if item.failure !== undefined}<Cell look="failed" /> failed{:else}not settled yet{/if}
-          </span>
-          {#if has_scorer && item.grade}<span class="phone second">muster_acc: <ScorerVerdict grade={item.grade} /></span>{/if}
+          <span class={['lines', remark !== '' && 'single', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
+          {#if remark !== ''}<span class="lines single caption" title={remark}>{remark}</span>{/if}
+          {#if item.match && item.match.in !== 'answer'}<span class="second">In the {item.match.in}: <bdi><MarkedAnswer text={item.match.marked} /></bdi></span>{/if}
         </td>
-        {#if has_target}<td class="answer cut" dir="auto" title={item.target}>{expected(item)}</td>{/if}
-        <td class="answer">{#if item.settled}<span class="said"><Cell look={look_by(item.right)} /><span class="cut" dir="auto" title={item.answer}>{said(item)}</span>{#if item.right !== null}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span>{/if}</span>{:else if item.failure !== undefined}<span class="said"><Cell look="failed" />failed</span>{:else}<span class="second">pending</span>{/if}</td>
-        {#if has_scorer}<td class="answer">{#if item.grade}<ScorerVerdict grade={item.grade} />{/if}</td>{/if}
-        {#if kind === 'multiple_choice'}<td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>{/if}
-        {#if has_votes}<td class="votes"><Pips votes={item.votes} /></td>{/if}
+        {#if has_target}<td class="target"><span class="lines" dir="auto" title={item.gold_text ?? item.target}>{choice_words(item.gold, item.gold_text) ?? item.target ?? kNone}</span></td>{/if}
+        <td class="answer">
+          <span class="lines" dir="auto">
+            {#if item.match?.in === 'answer'}<MarkedAnswer text={item.match.marked} />
+            {:else if item.text}<MarkedAnswer text={item.text} />
+            {:else}{item.failure ?? choice_words(item.chosen, item.chosen_text) ?? item.answer ?? (kind === 'generate' ? kNone : nats(item.loglikelihood ?? null))}{/if}
+          </span>
+        </td>
+        {#if has_verdicts}
+          <td class="outcome">
+            {#if item.settled}<Verdict right={item.right} grade={grade_behind(verdict, item.grade)} credit={item.credit} />
+            {:else if item.failure !== undefined}<span class="failed"><Cell look="failed" />failed</span>
+            {:else}<span class="second">pending</span>{/if}
+          </td>
+        {/if}
+        {#if kind === 'multiple_choice'}<td class="right extra">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>{/if}
+        {#if has_votes}<td class="extra"><Pips votes={item.votes} /></td>{/if}
       </tr>
     {/each}
   </tbody>
@@ -73,22 +81,35 @@
 
 <style>
   .table { table-layout: fixed }
-  th:first-child { width: 4rem }
-  .answer { width: 5.5rem }
-  .texts .answer { width: 18% }
-  .replies .answer { width: 40% }
-  .scored .answer { width: 13% }
-  .votes { width: 11rem }
-  .excerpt { display: block; font-family: var(--mono); font-size: var(--size-12); unicode-bidi: plaintext; text-align: left }
-  .text { display: block }
-  .said { display: inline-flex; align-items: center; gap: 0.4rem; max-width: 100% }
-  .short { max-width: calc(100% - 1.25rem) }
-  .phone { display: none }
+  tbody tr { cursor: pointer }
+  tbody tr:focus-within { background: var(--selected) }
+  .table td { vertical-align: top }
+  th.number { width: 3.75rem }
+  th.target, th.answer { width: 18% }
+  .generate th.target { width: 12% }
+  .generate th.answer { width: 42% }
+  th.outcome { width: 7rem }
+  th.extra { width: 5.5rem }
+  th.votes { width: 9.5rem }
+  .lines { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2; overflow: hidden }
+  .failed { display: inline-flex; align-items: center; gap: 0.4rem }
   .number a { display: inline-block; min-width: 1.5rem; min-height: 1.5rem }
+  @media (min-width: 1024px) { .single { -webkit-line-clamp: 1; line-clamp: 1 } }
+  @media (max-width: 1023px) {
+    .extra { display: none }
+    .answer .lines { -webkit-line-clamp: 3; line-clamp: 3 }
+  }
+  /* On a phone, a row has the question, the answer below it, and then the target beside the verdict. */
   @media (max-width: 639px) {
-    .answer, .votes { display: none }
-    th:first-child { width: 3.25rem }
-    .text { white-space: normal; display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2; overflow: hidden }
-    .phone { display: flex; flex-wrap: wrap; gap: 0.35rem; align-items: center; padding-top: 0.2rem }
+    thead { display: none }
+    tbody tr { display: grid; grid-template-columns: auto minmax(0, 1fr) auto; gap: 0.1rem 0.4rem; padding-block: 0.5rem; border-top: 1px solid var(--hairline) }
+    .table td { height: auto; padding: 0; border: 0 }
+    .number { grid-area: 1 / 1 / 4 }
+    .question { grid-area: 1 / 2 / auto / 4 }
+    .question > :first-child { font-weight: 600 }
+    .answer { grid-area: 2 / 2 / auto / 4 }
+    .target { grid-area: 3 / 2; color: var(--text-2) }
+    .target span::before { content: 'Target: ' }
+    .outcome { grid-area: 3 / 3 }
   }
 </style>

@@ -3,37 +3,37 @@
   import type { Schemas } from '../../lib/api.ts';
   import { count, kNone } from '../../lib/format.ts';
   import { ending } from '../../lib/item_words.ts';
-  import { look_by } from '../../lib/marks.ts';
+  import { place as address } from '../../lib/router.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import Cell from './Cell.svelte';
-  import ScorerVerdict from './ScorerVerdict.svelte';
-  let { item, place, samples }: { item: Schemas['Item']; place: Schemas['SamplePlace']; samples: Schemas['ItemRow'][] } = $props();
+  import { with_filter } from './filters.ts';
+  import { grade_behind } from './grades.ts';
+  import Verdict from './Verdict.svelte';
+  let { item, place, samples, verdict }: { item: Schemas['Item']; place: Schemas['SamplePlace']; samples: Schemas['ItemRow'][]; verdict: string } = $props();
 
   const first = $derived(item.number - place.index);
   const listed_from = $derived(samples[0]?.number ?? first), listed_to = $derived(listed_from + samples.length);
-  const has_scorer = $derived(samples.some((one) => one.grade?.scorer !== undefined));
-  const path = (number: number): string => item_path(item.job, item.run, item.task, number);
+  const path = (number: number): string => with_filter(item_path(item.job, item.run, item.task, number), address.query);
 </script>
 
 <section class="card stack tight" aria-labelledby="samples-title">
   <div class="row apart">
     <h2 id="samples-title">Samples of document {place.document}</h2>
-    {#if samples.every((one) => one.right !== null)}<span class="second small-text">{samples.filter((one) => one.right).length} of {samples.length} correct{has_scorer ? ` by the main metric, ${count(samples.filter((one) => one.grade?.cause === 'right').length)} by muster_acc` : ''}</span>{/if}
+    {#if samples.every((one) => one.right !== null)}<span class="second small-text">{samples.filter((one) => one.right).length} of {samples.length} correct</span>{/if}
   </div>
-  <table class={['table', has_scorer && 'scored']}>
-    <thead><tr><th class="short">Sample</th><th>{has_scorer ? 'Main metric' : 'Answer'}</th>{#if has_scorer}<th>muster_acc</th>{/if}<th class="short right">Tokens</th><th class="ending">Ending</th></tr></thead>
+  <table class="table">
+    <thead><tr><th class="short">Sample</th><th>Answer</th><th>Verdict</th><th class="short right">Tokens</th><th class="ending">Ending</th></tr></thead>
     <tbody>
       {#each samples as one (one.number)}
+        {@const grade = grade_behind(verdict, one.grade)}
         <tr class={{ chosen: one.number === item.number }}>
           <td><a class="number" href={path(one.number)} aria-current={one.number === item.number ? 'page' : undefined}>{one.number - first + 1}</a></td>
+          <td class="cut" dir="auto">{(grade?.scorer === undefined ? one.answer : grade.answer) || kNone}</td>
           <td>
-            {#if one.settled}
-              <span class="answer"><Cell look={look_by(one.right)} /><span class="cut" dir="auto" title={one.answer}>{one.answer ?? kNone}</span></span>
-              {#if one.right !== null}<span class="visually-hidden">{one.right ? 'correct' : 'wrong'}</span>{/if}
+            {#if one.settled}<Verdict right={one.right} {grade} credit={one.credit} />
             {:else if one.failure !== undefined}<span class="answer"><Cell look="failed" />failed</span>
             {:else}<span class="second">pending</span>{/if}
           </td>
-          {#if has_scorer}<td>{#if one.grade}<ScorerVerdict grade={one.grade} />{/if}</td>{/if}
           <td class="right">{one.tokens === undefined ? kNone : count(one.tokens)}</td>
           <td>{ending(one)}</td>
         </tr>
@@ -52,7 +52,7 @@
   .table { table-layout: fixed }
   .short { width: 4rem }
   .ending { width: 29% }
-  @media (max-width: 639px) { .scored tr > :nth-last-child(-n + 2) { display: none } }
+  @media (max-width: 639px) { tr > :nth-last-child(-n + 2) { display: none } }
   .number { display: inline-block; min-width: 2.5rem; min-height: 1.5rem; padding-left: 0.4rem }
   .answer { display: inline-flex; align-items: center; gap: 0.4rem; max-width: 100% }
 </style>

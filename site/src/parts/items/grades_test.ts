@@ -1,20 +1,19 @@
 import { expect, test } from 'vitest';
-import { causes_in, disagreement, grade_sentence } from './grades.ts';
+import { causes_in, grade_behind, verdict_words } from './grades.ts';
 
-test.each([
-  [{ cause: 'right', scorer: 'number', reason: 'the marked answer' }, 'muster_acc counts it as correct: the marked answer.'],
-  [{ cause: 'cut_at_limit', scorer: 'math' }, 'muster_acc counts it as wrong: cut at the limit.'],
-  [{ cause: 'does_not_compile', reason: 'line 1' }, 'Cause: does not compile (line 1).'],
-  [{ cause: 'right' }, ''],
-] as const)('the sentence on %j', (grade, text) => {
-  expect(grade_sentence(grade)).toBe(text);
+test('a verdict names its cause or its partial credit', () => {
+  expect(verdict_words(true, { cause: 'right' })).toBe('Correct');
+  expect(verdict_words(false, { cause: 'cut_at_limit' })).toBe('Cut at the limit');
+  expect(verdict_words(null, { cause: 'not_graded' })).toBe('Not graded');
+  expect(verdict_words(false, { cause: 'wrong_answer' }, 0.25)).toBe('Scored 0.25');
+  expect(verdict_words(null)).toBe('');
 });
 
-test('only two verdicts that differ are explained', () => {
-  expect(disagreement({ cause: 'right', scorer: 'number' }, false)).toMatch(/answer format/);
-  expect(disagreement({ cause: 'no_answer', scorer: 'number' }, true)).toMatch(/final answer/);
-  for (const right of [true, null]) expect(disagreement({ cause: 'right', scorer: 'number' }, right)).toBe('');
-  expect(disagreement({ cause: 'right' }, false)).toBe('');
+test('a scorer’s cause is not given for lm-eval’s verdict', () => {
+  const grade = { cause: 'no_answer', scorer: 'number' } as const;
+  expect(grade_behind('leading', grade)).toBe(grade);
+  expect(grade_behind('lm_eval', grade)).toBeUndefined();
+  expect(grade_behind('lm_eval', { cause: 'does_not_compile' })).toBeDefined();
 });
 
 test('only the causes that occur are listed', () => {

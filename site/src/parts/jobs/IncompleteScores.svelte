@@ -19,7 +19,7 @@
       {#each shown as one (one.task)}
         {@const failed = `${count(one.failed_items)} of ${counted(one.items, 'item')} failed`}
         <li>
-          <p><strong><bdi>{one.task}</bdi></strong>: {#if one.failed_items === 0}scoring failed{:else if detail.tasks.includes(one.task)}<a href={with_query({ task: one.task, only: 'failed', q: null, from: null })} data-changes="list">{failed}</a>{:else}{failed}{/if}{one.provisional ? ' (provisional)' : ''}</p>
+          <p><strong><bdi>{one.task}</bdi></strong>: {#if one.failed_items === 0}scoring failed{:else if detail.tasks.includes(one.task)}<a href={with_query({ task: one.task, only: 'failed', q: null, from: null, tab: null })} data-changes="list">{failed}</a>{:else}{failed}{/if}{one.provisional ? ' (provisional)' : ''}</p>
           {#each one.metrics as value (`${value.metric},${value.filter}`)}
             <p class="small-text">{metric(value.metric, value.filter)} is {score(value.value)} without the failed items.{value.range ? ` The complete score is between ${score(value.range.low)} and ${score(value.range.high)}.` : ''}</p>
           {/each}

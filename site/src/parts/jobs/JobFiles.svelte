@@ -12,8 +12,9 @@
   let problem = $state('');
   const kMaxListed = 6;
   const is_partial = $derived(['failed', 'cancelled'].includes(detail.state));
-  const query = $derived(is_partial ? '?partial=true' : '');
-  const sampled = $derived(session.lacks('samples') ? [] : detail.task_details.filter((task) => (task.is_public || detail.is_readable !== false) && (!is_partial || task.digest !== null)));
+  const grading = $derived(detail.gradings?.find((one) => one.shown && one.verdict !== 'default'));
+  const query = $derived(is_partial ? '?partial=true' : grading ? `?verdict=${encodeURIComponent(grading.verdict)}` : '');
+  const sampled = $derived(session.lacks('samples') ? [] : detail.task_details.filter((task) => (task.is_public || task.is_readable === true || detail.is_readable !== false) && (!is_partial || task.digest !== null)));
 
   async function ask(event: ToggleEvent) {
     if (event.newState !== 'open' || cite) return;

@@ -67,7 +67,7 @@
           {#each shown as one, index (index)}
             <span class="scores small-text">
               <span>{#if all.length > 1 || job.reported_metrics}<bdi class="second">{one.task}</bdi>{/if} <bdi class="second">{one.metric}</bdi>&nbsp;<strong>{score(one.value)}</strong></span>
-              {#if one.by_scorer}<span><bdi class="second">{one.by_scorer.metric}</bdi>&nbsp;<strong>{score(one.by_scorer.value)}</strong></span>{/if}
+              {#if one.by_lm_eval}<span><bdi class="second">{one.by_lm_eval.metric}</bdi>&nbsp;<span class="second">{score(one.by_lm_eval.value)}</span></span>{/if}
               {#if labels.size > 1 && one.label !== ''}<span class="second">{one.label}</span>{/if}
             </span>
           {/each}

@@ -8,7 +8,6 @@
   import Notes from '../scores/Notes.svelte';
   import ScoreTable from '../scores/ScoreTable.svelte';
   import ByTask from './ByTask.svelte';
-  import IncompleteScores from './IncompleteScores.svelte';
   import Misses from './Misses.svelte';
   let { detail }: { detail: Schemas['JobDetail'] } = $props();
 
@@ -40,4 +39,3 @@
   {#if !detail.run_settings?.lm_eval_version}<LmEvalNote has_tiny_tasks={detail.tasks.some((task) => task.startsWith('tiny'))} />{/if}
 {/if}
 <Misses tasks={detail.task_details} />
-{#if incomplete.length > 0}<IncompleteScores {detail} {incomplete} />{/if}

@@ -10,7 +10,7 @@
 
   const rows = $derived(tasks.flatMap(({ task, misses }) => {
     const causes = causes_in(misses), missed = causes.reduce((sum, cause) => sum + cause.count, 0);
-    return misses && missed > 0 ? [{ task, causes, missed, texts: missed + misses.right, metric: grading_metric(misses) }] : [];
+    return misses && missed > 0 ? [{ task, causes, missed, texts: missed + misses.right + (misses.not_graded ?? 0), metric: grading_metric(misses) }] : [];
   }));
 </script>
 
@@ -22,7 +22,7 @@
         {#each shown as row (row.task)}
           <li class="row">
             <span><strong><bdi>{row.task}</bdi></strong>: {count(row.missed)} of {counted(row.texts, 'text')} missed <span class="second">by {row.metric}</span></span>
-            {#each row.causes as cause (cause.value)}<a href={with_query({ task: row.task, only: cause.value, q: null, from: null })} data-changes="list">{cause.text}: {count(cause.count)}</a>{/each}
+            {#each row.causes as cause (cause.value)}<a href={with_query({ task: row.task, only: cause.value, q: null, from: null, tab: null })} data-changes="list">{cause.text}: {count(cause.count)}</a>{/each}
           </li>
         {/each}
       </ul>

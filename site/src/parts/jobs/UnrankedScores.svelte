@@ -28,7 +28,7 @@
             <span class="second small-text" dir="auto">{[one.settings, job.model.options ?? ''].filter((part) => part !== '').join(', ')}</span>
           </span>
           <span><bdi class="second small-text">{one.metric}</bdi>&nbsp;<strong>{score(one.value)}</strong></span>
-          <span>{#if one.by_scorer}<bdi class="second small-text">{one.by_scorer.metric}</bdi>&nbsp;<strong>{score(one.by_scorer.value)}</strong>{/if}</span>
+          <span>{#if one.by_lm_eval}<bdi class="second small-text">{one.by_lm_eval.metric}</bdi>&nbsp;<span class="second">{score(one.by_lm_eval.value)}</span>{/if}</span>
           <span class="second small-text">{session.is_local ? one.label.replace('uploaded', 'own questions') : one.label}{#if job.ended_at_ms !== null}, <When ms={job.ended_at_ms} />{/if}</span>
         </li>
       {/each}

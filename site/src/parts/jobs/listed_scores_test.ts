@@ -20,7 +20,7 @@ test.each<[Partial<Schemas['Job']>, string]>([
   expect(listed(job)).toMatchObject([{ task: 'sums', value: 0.25, label }]);
 });
 
-test('muster_acc stands beside the main metric', () => {
+test('muster_acc precedes lm-eval’s metric', () => {
   const upload_scores = [score({ filter: 'extract', muster_acc: { metric: 'muster_acc', filter: 'number', value: 0.5 } })];
-  expect(listed({ upload_scores })).toMatchObject([{ metric: 'exact_match, extract', by_scorer: { metric: 'muster_acc, number', value: 0.5 } }]);
+  expect(listed({ upload_scores })).toMatchObject([{ metric: 'muster_acc, number', value: 0.5, by_lm_eval: { metric: 'exact_match, extract', value: 0.25 } }]);
 });

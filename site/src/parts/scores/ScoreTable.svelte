@@ -30,7 +30,7 @@
       <tr>
         <td class="task" style:--depth={depths.get(value.task) ?? 0}><Underscored text={value.task} /><span class="phone second"><Underscored text={metric(value.metric, value.filter)} />{value.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(value.n)}</span></td>
         <td class="wide">{value.shots}</td>
-        <td class="wide">{metric(value.metric, value.filter)}{#if value.main && with_scorer.has(value.task)}<span class="second">&nbsp;(main)</span>{/if}{#if !value.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
+        <td class="wide">{metric(value.metric, value.filter)}{#if value.main && !is_of_scorer(value) && with_scorer.has(value.task)}<span class="second">&nbsp;(lm-eval)</span>{/if}{#if !value.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
         <td class="right strong">{score(value.value)}</td>
         <td class="plot">
           {#if value.value !== null && !is_share(value, value.value) && !value.interval}<span class="second">no interval</span>

@@ -3,4 +3,4 @@
   import Definition from '../display/Definition.svelte';
 </script>
 
-<p class="second small-text">The main metric follows lm-eval and needs the task’s answer format. <Definition term="muster_acc" text="muster_acc" /> finds the answer in a response of any form.</p>
+<p class="second small-text">lm-eval’s metric needs the task’s answer format. <Definition term="muster_acc" text="muster_acc" /> finds the answer in a response of any form.</p>

@@ -2,8 +2,7 @@
   // Leads from a sweep to the answers that changed between two of its checkpoints.
   import { count } from '../../lib/format.ts';
   import type { Series } from '../../lib/sweep.ts';
-  import { is_of_scorer } from '../../lib/words.ts';
-  import { changed_path } from './comparison.ts';
+  import { by_metric_of, changed_path } from './comparison.ts';
   let { series, marked }: { series: Series; marked: number | null } = $props();
 
   let from = $state<number>(), to = $state<number>();
@@ -20,6 +19,6 @@
   <p class="row small-text no-print">
     <label class="row">From {series.unit} <select bind:value={() => a.step, (step) => (from = step)}>{@render steps()}</select></label>
     <label class="row">to {series.unit} <select bind:value={() => b.step, (step) => (to = step)}>{@render steps()}</select></label>
-    <a class="button small" href={changed_path(a, b, series.task, is_of_scorer(series))}>Answers that changed</a>
+    <a class="button small" href={changed_path(a, b, series.task, by_metric_of(series))}>Answers that changed</a>
   </p>
 {/if}

@@ -4,7 +4,7 @@
   import { type Series, score_scale, step_scale } from '../../lib/sweep.ts';
   import { capital, metric } from '../../lib/words.ts';
   import Notes from './Notes.svelte';
-  let { series, marked }: { series: Series; marked: number | null } = $props();
+  let { series, marked, has_notes = true }: { series: Series; marked: number | null; has_notes?: boolean } = $props();
 
   const kLeft = 48, kRight = 8, kTop = 8, kBottom = 44, kTickWidth = 56;  // Pixels.
   let width = $state(0), hovered = $state<number | null>(null);
@@ -19,7 +19,7 @@
   const is_dense = $derived(points.length * 12 > width);
   const shown = $derived(points.find((point) => point.step === (hovered ?? marked)) ?? points.at(-1));
   const description = $derived(points.length === 0 ? 'No checkpoint has a score.'
-    : `${series.task} goes from ${score(points[0]!.value)} at ${series.unit} ${count(points[0]!.step)} to ${score(points.at(-1)!.value)} at ${series.unit} ${count(points.at(-1)!.step)}. The table below lists every checkpoint.`);
+    : `${series.task} goes from ${score(points[0]!.value)} at ${series.unit} ${count(points[0]!.step)} to ${score(points.at(-1)!.value)} at ${series.unit} ${count(points.at(-1)!.step)}. The table lists every checkpoint.`);
 
   function hover(event: PointerEvent & { currentTarget: Element }) {
     const at = event.clientX - event.currentTarget.getBoundingClientRect().left;
@@ -64,7 +64,7 @@
     {#if scores.is_log}The score axis is logarithmic.{/if}
   </figcaption>
 </figure>
-{#if shown}<Notes notes={shown.notes} title="Notes on {shown.name}" />{/if}
+{#if shown && has_notes}<Notes notes={shown.notes} title="Notes on {shown.name}" />{/if}
 
 <style>
   figure { margin: 0; min-width: 0 }

@@ -15,7 +15,7 @@
   let { model }: { model: Schemas['ModelRef'] } = $props();
 
   const path = untrack(() => model_parameters(model));
-  const sweeps = resource((signal) => GET('/models/{organisation}/{name}/sweeps', { params: { path }, signal }));
+  const sweeps = resource((signal) => GET('/models/{organisation}/{name}/sweeps', { params: { path, query: { verdict: 'leading' } }, signal }));
   // The checkpoints of a sweep of folders have different names, but the same text before their first digit.
   const stem = (name: string) => name.replace(/\d.*/, '');
   listen(() => ['pool'], { result: (event) => stem(event.job.model) === stem(model.name) && sweeps.soon() });

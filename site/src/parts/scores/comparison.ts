@@ -1,13 +1,19 @@
 // Names and links for comparing two runs.
 import type { Schemas } from '../../lib/api.ts';
-import { run_word } from '../../lib/words.ts';
+import { is_of_scorer, run_word } from '../../lib/words.ts';
+import { kByLmEval } from './verdict.ts';
 
 interface Run { job: string; run: number }
 
-// The list of the questions that exactly one of two runs gets right.
-export function changed_path(a: Run, b: Run, task: string, by_muster = false): string {
-  const query = new URLSearchParams({ a: run_word(a.job, a.run), b: run_word(b.job, b.run), task, only: 'changed', ...(by_muster && { by: 'muster' }) });
+// The list of the questions that exactly one of two runs gets right. `by` is null for the leading verdict.
+export function changed_path(a: Run, b: Run, task: string, by: string | null = null): string {
+  const query = new URLSearchParams({ a: run_word(a.job, a.run), b: run_word(b.job, b.run), task, only: 'changed', ...(by !== null && { by }) });
   return `/compare?${query.toString()}`;
+}
+
+// The value of `by` that compares two runs by this score's metric.
+export function by_metric_of(score: { metric: string }): string | null {
+  return is_of_scorer(score) ? null : kByLmEval;
 }
 
 // The run's name, or else its model's.
