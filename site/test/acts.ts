@@ -303,6 +303,7 @@ await test('a choice that is a letter says what it stands for', '', async (page)
 });
 await test('on how many items of a task a vote disagreed leads to just so many', '', async (page) => {
   await shown(page, run(5));
+  await page.getByRole('link', { name: /^\d+ disputed$/ }).click();
   const link = page.getByRole('link', { name: /^\d+ items? of tinyHellaswag$/ });
   const said = Number.parseInt((await link.textContent())!, 10);
   await link.click();

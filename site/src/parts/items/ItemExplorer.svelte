@@ -91,8 +91,8 @@
     const { settled, disagreed, below, failed = 0 } = task.counts, answered = settled ?? 0;
     return { open: task.items - answered - failed, failed, right: answered, wrong: answered, disagreed: disagreed ?? 0, below: below ?? 0, ties: 0 };
   });
-  // A single cause would repeat the filter of wrong answers.
-  const causes = $derived(causes_in(task.misses).filter((cause, _, all) => cause.value === miss || (all.length > 1 && (is_by_scorer || task.misses?.scorer === undefined))));
+  // The usual cause would read like the filter of all wrong answers.
+  const causes = $derived(causes_in(task.misses).filter((cause) => cause.value === miss || (cause.value !== 'wrong_answer' && (is_by_scorer || task.misses?.scorer === undefined))));
   const all_choices = $derived([
     { value: '', text: 'All', count: size },
     ...(is_judged ? [{ value: 'right', text: 'Correct', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
@@ -177,5 +177,6 @@
   .unknown { visibility: hidden }
   #list { padding-block: 0.75rem }
   .find { display: flex; flex: 1 1 18rem; justify-content: flex-end; gap: 0.5rem; min-width: 0; font-size: var(--size-13) }
-  .find select { max-width: 50% }
+  .find select { max-width: min(50%, 14rem) }
+  @media (max-width: 639px) { #list :global(.filters) { flex-wrap: nowrap; overflow-x: auto } }
 </style>

@@ -88,6 +88,7 @@
   th.target, th.answer { width: 18% }
   .generate th.target { width: 12% }
   .generate th.answer { width: 42% }
+  .generate:has(.votes) th.answer { width: 33% }
   th.outcome { width: 7rem }
   th.extra { width: 5.5rem }
   th.votes { width: 9.5rem }

@@ -7,5 +7,5 @@
 {text.before}{#if text.answer !== ''}<mark>{text.answer}</mark>{/if}{text.after}
 
 <style>
-  mark { background: var(--selected); color: var(--text); font-weight: 600; border-bottom: 2px solid var(--link); padding-inline: 0.1em }
+  mark { background: var(--selected); color: var(--text); font-weight: 600; box-shadow: inset 0 -2px var(--link); padding-inline: 0.1em }
 </style>

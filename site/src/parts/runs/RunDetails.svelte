@@ -7,6 +7,7 @@
   import { listen } from '../../lib/live.svelte.ts';
   import { with_options } from '../../lib/model_options.ts';
   import { resource } from '../../lib/resource.svelte.ts';
+  import { with_query } from '../../lib/router.svelte.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { item_path, run_path } from '../../lib/words.ts';
   import Command from '../controls/Command.svelte';
@@ -20,7 +21,7 @@
   import Timeline from '../jobs/Timeline.svelte';
   let { detail: data, is_over }: { detail: Schemas['JobDetail']; is_over: boolean } = $props();
 
-  const kMinReload_ms = 5_000;
+  const kMinReload_ms = 5_000, kMaxDisputed = 5;
   const job = $derived(data.job), run = $derived(data.run), run_state = $derived(data.state);
   let wants_reasons = $state(false), wants_machines = $state(location.hash === '#machines'), machines_from = $state<string>();
   const reasons = resource((signal) => GET('/jobs/{job}/runs/{run}/reasons', { params: { path: { job, run }, query: { limit: 200 } }, signal }), { when: () => wants_reasons, identity: () => run_state });
@@ -38,6 +39,7 @@
   // The log may be newer than the run's count.
   const happened = $derived(Math.max(data.reasons, reasons.data?.items.length ?? 0));
   const below = $derived(data.task_details.reduce((sum, task) => sum + (task.counts.below ?? 0), 0));
+  const disputed = $derived(data.task_details.filter((one) => (one.counts.disagreed ?? 0) > 0));
   const local_command = (command: string) => command.replace(/^muster run/, '$& --local').replace(/ --redundancy \w+$/, '');
 </script>
 
@@ -48,6 +50,9 @@
   {#if !session.is_local}<span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>{/if}
   {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
 </p>
+{#if disputed.length > 0}
+  <p class="second small-text">Machines disagreed on {#each disputed.slice(0, kMaxDisputed) as one, i (one.task)}{i > 0 ? ', ' : ''}<a href={with_query({ task: one.task, only: 'disagreed', q: null, from: null, tab: null })}>{counted(one.counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${one.task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</p>
+{/if}
 <JobSettings settings={data.run_settings ?? {}} />
 <div class="columns">
   <div class="stack">

@@ -11,7 +11,7 @@
   import VerdictChoice from '../scores/VerdictChoice.svelte';
   let { detail, task, verdict }: { detail: Schemas['JobDetail']; task: Schemas['JobTask']; verdict: string } = $props();
 
-  const kMaxScores = 3, kMaxDisputed = 2;
+  const kMaxScores = 3;
   const is_done = $derived(detail.state === 'done');
   const groups = $derived(detail.partial?.groups ?? detail.groups ?? []);
   const all = $derived([...(detail.partial?.scores ?? []), ...[...detail.task_details, ...groups].flatMap((one) => one.scores)]);
@@ -20,11 +20,10 @@
   const names = $derived(outermost.slice(0, kMaxScores).includes(task.task) ? outermost.slice(0, kMaxScores) : [...outermost.slice(0, kMaxScores - 1), task.task]);
   const scores = $derived(names.flatMap((name) => score_by(scores_of.get(name) ?? [], verdict) ?? []));
   const more = $derived(outermost.filter((name) => !names.includes(name)).length);
-  const disputed = $derived(detail.task_details.filter((one) => (one.counts.disagreed ?? 0) > 0));
   // Until a task is scored, only lm-eval's metric has verdicts on generated text.
   const has_choice = $derived((detail.gradings ?? []).length > 0 || (!is_done && task.output_type === 'generate_until'));
 
-  const answers_path = (name: string, only: string | null = null) => with_query({ task: name, only, q: null, from: null, tab: null });
+  const answers_path = (name: string) => with_query({ task: name, only: null, q: null, from: null, tab: null });
   // A judge that left answers without a verdict gives a range instead of a score.
   const upper_bound = (of: Schemas['Score']) => (of.metric.includes('at_least') ? scores_of.get(of.task)?.find((one) => one.metric === of.metric.replace('at_least', 'at_most')) : undefined);
 </script>
@@ -39,7 +38,7 @@
           <p>
             <strong class="value">{score(one.value)}{upper ? ` to ${score(upper.value)}` : ''}</strong>
             {#if upper}incomplete: some answers are not graded
-            {:else if one.is_proportion && one.higher_is_better && one.value !== null}{count(Math.round(one.value * one.n))} of {count(one.n)} correct
+            {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} correct
             {:else}on {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}{/if}
           </p>
           <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, first ${count(one.n)} of ${count(one.documents)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95%: {range(one.interval.low, one.interval.high)}</span>{/if}</p>
@@ -53,11 +52,9 @@
       <p class="second small-text remarks">
         {#if is_done}<span><span>Done</span>{detail.ended_at_ms === null ? '' : ` in ${span((detail.ended_at_ms - detail.accepted_at_ms) / 1000)}`}</span>{/if}
         {#if more > 0}<a href={with_query({ tab: 'scores' })}>{counted(more, 'more score')}</a>{/if}
+        {#if detail.disagreed}<a href={with_query({ tab: 'details' })}>{count(detail.disagreed)} disputed</a>{/if}
         <NotesButton notes={task.notes ?? detail.notes} about={task.task} />
       </p>
-      {#if is_done && disputed.length > 0}
-        <p class="second small-text">Machines disagreed on {#each disputed.slice(0, kMaxDisputed) as one, i (one.task)}{i > 0 ? ', ' : ''}<a href={answers_path(one.task, 'disagreed')}>{counted(one.counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${one.task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</p>
-      {/if}
     </div>
   </section>
 {/if}
