@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import random
+import shutil
 import statistics
 import time
 from collections.abc import Callable, Iterator
@@ -150,7 +151,37 @@ def throughput(options: argparse.Namespace) -> None:
     )
 
 
-CASES = {"latency": latency, "engine_cpu": engine_cpu, "throughput": throughput}
+def two_models(_: argparse.Namespace) -> None:
+    def turns(served: Served, names: list[str], label: str) -> list[str]:
+        prompts = zip(names, numbered(label, len(names)), strict=True)
+        return [
+            served.post(TEXT, {"model": name, "prompt": text, "max_tokens": 16, "temperature": 0}).text
+            for name, text in prompts
+        ]
+
+    def cost_of(names: list[str]) -> Cost:
+        with new_pool() as pool:
+            for name in set(names):
+                config = Path(shutil.copytree(SMOL, pool.path(name)), "config.json")
+                config.chmod(0o644)
+                config.write_text(json.dumps(json.loads(config.read_text()) | {"_name_or_path": name}))
+            served = pool.serve([pool.path(name) for name in set(names)], "--local", "--no_keep").ready()
+            turns(served, names, "Warm")
+            before = set(processes_with(f"MUSTER_STAND_IN={pool.folder}"))
+            cost = measure(pool, lambda: turns(served, names * 4, "Turn"))
+            assert before == set(processes_with(f"MUSTER_STAND_IN={pool.folder}")), "an engine was restarted"
+            return cost
+
+    one, two = cost_of(["chat", "chat"]), cost_of(["chat", "user"])
+    assert one.texts == two.texts, "the texts differ"
+    print(
+        f"SmolLM2-135M under --local, 8 turns of 16 tokens: two models take {two.engine_cpu:.1f} s of engine CPU in "
+        f"{two.seconds:.1f} s; one model: {one.engine_cpu:.1f} s in {one.seconds:.1f} s; "
+        f"ratio {two.engine_cpu / one.engine_cpu:.2f}"
+    )
+
+
+CASES = {"latency": latency, "engine_cpu": engine_cpu, "throughput": throughput, "two_models": two_models}
 
 
 def main() -> None:

@@ -89,14 +89,21 @@ class Harness(ServeTest):
         tools = [{"type": "function", "function": {"name": "f"}}]
         served.chat(say("<tool_call>{"), tools=tools)
         served.chat(say("long"), max_tokens=2)
+        served.chat(say("<think>Hm."), response_format={"type": "json_object"})
+        served.chat(say("<think>Hm."))
         served.chat("Hello", **{"\x1b[2J": 1})
         self.assertEqual(served.stop(), 130)
         self.assertEqual(
-            [line.replace(self.model, "M") for line in served.lines[-4:]],
+            [line.replace(self.model, "M") for line in served.lines[-5:]],
             [
-                "muster: a request got the status 400: ' [2J' is not supported; remove it",
-                "muster: M: 2 replies, 0 reused, 1 cut at the token limit, 1 with a malformed call; fewest votes: 2",
+                "muster: a request got the status 400: ' [2J' is not supported; remove it, "
+                "or name it in --ignore_fields",
+                "muster: M: 4 replies, 0 reused, 1 cut at the token limit, 1 with a malformed call, "
+                "1 with only thinking, 1 retried for the required format, 1 not in the required format; "
+                "fewest votes: 2",
                 "muster: M: job 0123456789abcdef, https://pool.example/jobs/0123456789abcdef",
+                "muster: the next run gets new samples; with --replay, "
+                "it gets the earlier ones and reuses their answers",
                 "muster: 1 request was refused, and 0 got an error to retry",
             ],
         )
@@ -106,6 +113,8 @@ class Harness(ServeTest):
         with socket.create_server(("127.0.0.1", 0)) as taken:
             for models, flags, code, words in [
                 ([self.model], ["--listen", f"127.0.0.1:{taken.getsockname()[1]}"], 69, "with --listen"),
+                ([self.model], ["--alias", "gpt-4o=other"], 2, "'other' is not served"),
+                ([self.model], ["--api_key", "two words"], 2, "visible ASCII"),
                 ([self.model, "lab/absent"], [], 78, "there is no model lab/absent"),
             ]:
                 served = self.pool.serve(models, *flags, "--", "touch", marker)
@@ -162,12 +171,26 @@ class Local(ServeTest):
         self.assertEqual(runs[0].wait(300), 3, runs[0].lines)
         self.assertEqual((runs[0].count("1 reply, 0 reused"), runs[0].count("can read all prompts")), (2, 0))
         self.assert_nothing_is_left()
+        self.assertEqual(runs[0].count("'muster view' shows the conversations"), 1, runs[0].lines)
         jobs = self.pool.muster("jobs", "--local").stdout
         self.assertEqual((jobs.count("trial/chat"), jobs.count("trial/judge")), (1, 1), jobs)
 
-        runs.append(self.pool.serve(models, "--local", "--", *harness))
+        runs.append(self.pool.serve(models, "--local", "--replay", "--", *harness))
         self.assertEqual((runs[1].wait(300), runs[1].count("1 reply, 1 reused")), (3, 2), runs[1].lines)
         self.assertEqual(runs[1].printed, runs[0].printed)
+
+    def test_two_models_that_take_turns_are_loaded_once(self) -> None:
+        served = self.pool.serve(
+            [self.model, self.pool.model("user")], "--local", "--device=cpu", "--api_key=none"
+        ).ready()
+        served.wait_for("any user of this machine")
+        served.key, engines = "any", []
+        for turn in range(3):
+            for name in ("chat", "user"):
+                self.assertEqual(served.chat(f"Turn {turn}", model=name, max_tokens=2).status, 200)
+            engines.append({pid for pid in self.processes() if "--fd" in flags_of(pid)})
+        self.assertEqual((len(engines[0]), engines[-1]), (2, engines[0]))
+        self.assertEqual(served.post("/completions", {"prompt": "A"}, Origin="null").status, 403)
 
 
 class Slurm(ServeTest):

@@ -29,7 +29,10 @@ class Harnesses(unittest.TestCase):
         self.pool.start_scripted(4)
         self.pool.environment |= {"XDG_DATA_HOME": self.pool.path("data"), "HF_HOME": self.pool.path("hf")}
 
-    def run_inspect(self, models: list[str], name: str) -> tuple[list[list[str]], list[str]]:
+    def work(self) -> list[str]:
+        return [prompt for prompt in self.pool.recorded("work") if "the model is ready" not in prompt]
+
+    def run_inspect(self, models: list[str], name: str, *own_flags: str) -> tuple[list[list[str]], list[str]]:
         """Returns the sorted transcripts, and muster's messages."""
         inspect = [str(Path(sys.executable).with_name("inspect")), "eval", "tests/serve/inspect_task.py"]
         flags = [
@@ -42,7 +45,7 @@ class Harnesses(unittest.TestCase):
             "--log-dir",
             self.pool.path(name),
         ]
-        served = self.pool.serve(models, "--", *inspect, *flags)
+        served = self.pool.serve(models, *own_flags, "--", *inspect, *flags)
         self.assertEqual(served.wait(600), 0, served.lines + served.printed)
         (file,) = Path(self.pool.path(name)).glob("*sums*.json")
         log = json.loads(file.read_text())
@@ -60,16 +63,19 @@ class Harnesses(unittest.TestCase):
         first, _ = self.run_inspect(models, "first")
         self.assertEqual(len({transcript[1] for transcript in first}), 6, "the epochs are different samples")
         self.assertIn("Idea", first[0][1])
-        work = self.pool.recorded("work")
+        work = self.work()
         self.assertEqual(len(work), 2 * 18)
 
-        second, lines = self.run_inspect(models, "second")
+        second, lines = self.run_inspect(models, "second", "--replay")
         self.assertEqual(second, first)
-        self.assertEqual(self.pool.recorded("work"), work)
+        self.assertEqual(self.work(), work)
         self.assertIn("12 replies, 12 reused", "\n".join(lines))
 
     def test_lm_evals_local_chat_completions(self) -> None:
-        rows = [{"question": say(f"{word}\n\nMore"), "answer": "yes"} for word in ("yes", "no", "yes", "yes")]
+        rows = [
+            {"question": say(f"<think>A\n\nB</think>\n\n{word}\n\nMore"), "answer": "yes"}
+            for word in ("yes", "no", "yes", "yes")
+        ]
         Path(self.pool.path("rows.jsonl")).write_text("".join(json.dumps(row) + "\n" for row in rows))
         task = {
             "task": "words",

@@ -1,6 +1,8 @@
 """The endpoint's API with the package `openai`, above a stand-in for `muster ask`. All tests share one endpoint."""
 
+import contextlib
 import json
+import select
 import socket
 import unittest
 import urllib.parse
@@ -10,8 +12,8 @@ from typing import Any
 import openai
 
 from tests.serve import formats
-from tests.serve.script import say
-from tests.serve.support import CHAT, FORMATS, TEXT, Json, ServePool, at_once, reply_of, user
+from tests.serve.script import say, say_any
+from tests.serve.support import CHAT, FORMATS, TEXT, Json, Reply, ServePool, abandon, at_once, reply_of, user
 from tests.support.descendants import flags_of, processes_with
 from tests.support.waiting import eventually
 
@@ -29,9 +31,10 @@ class Api(unittest.TestCase):
         Path(models[-1], "generation_config.json").write_text(
             '{"temperature": 0.6, "top_k": 20, "max_new_tokens": 500}'
         )
-        cls.served = cls.pool.serve(models, "--gen_kwargs", "top_k=7,top_p=0.9", "--seed", "5").ready()
+        flags = ["--gen_kwargs", "top_k=7,top_p=0.9", "--seed=5", "--alias=gpt-4o=qwen-json", "--ignore_fields=a,extra"]
+        cls.served = cls.pool.serve(models, *flags, env={"MUSTER_API_KEY": "my-secret"}).ready()
         cls.addClassCleanup(cls.served.stop)
-        cls.client = openai.OpenAI(base_url=cls.served.url, api_key=cls.served.key, max_retries=0)
+        cls.client = openai.OpenAI(base_url=cls.served.url, api_key="my-secret", max_retries=0)
         cls.addClassCleanup(cls.client.close)
 
     def tearDown(self) -> None:
@@ -54,7 +57,9 @@ class Api(unittest.TestCase):
 
     def test_models(self) -> None:
         listed = [(Path(model.id).name, model.max_model_len) for model in self.client.models.list()]
-        self.assertEqual(listed, [(form, 4096) for form in FORMATS])
+        self.assertEqual(listed, [(form, 4096) for form in (*FORMATS, "gpt-4o")])
+        self.assertEqual(self.create("Hello", model="gpt-4o").model, "gpt-4o")
+        self.served.wait_for("gemma4: format of calls: gemma4")
         self.assertEqual(self.client.models.retrieve("llama3").id, self.pool.path("llama3"))
         with self.assertRaisesRegex(openai.NotFoundError, "'gpt-4' is not served; use one of"):
             self.create("Hello", model="gpt-4")
@@ -78,6 +83,9 @@ class Api(unittest.TestCase):
         reply = self.client.completions.create(model="qwen-json", prompt=prompts, n=2, stop=".")
         self.assertEqual([(one.index, one.text) for one in reply.choices], list(enumerate(["ab", "ab", "c", "c"])))
         self.assertEqual(self.last_request()["context"], prompts[1])
+        ids = list(say("From ids").encode())
+        for prompt in (ids, [ids]):
+            self.assertEqual(self.served.post(TEXT, {"model": "llama3", "prompt": prompt}).text, "From ids")
         kept = {"model": "qwen-json", "prompt": prompts[0], "skip_special_tokens": False}
         self.assertEqual(self.served.post(TEXT, kept).text, "a<|im_end|>b.")
         chunks = self.client.completions.create(model="qwen-json", prompt=prompts[1], stream=True)
@@ -93,6 +101,7 @@ class Api(unittest.TestCase):
                 self.assertEqual((choice.finish_reason, choice.message.content), ("tool_calls", None))
                 thinks = form in formats.THINKS
                 self.assertEqual(getattr(choice.message, "reasoning_content", ""), "Plan 7." * thinks)
+                self.assertEqual(getattr(choice.message, "reasoning", ""), "Plan 7." * thinks)
                 first = self.lines()[-1]
 
                 answer = say(formats.thinking(form, "Good.") + formats.answer(form, "Written."))
@@ -114,6 +123,29 @@ class Api(unittest.TestCase):
         self.assertEqual(len(message(two, parallel_tool_calls=False).tool_calls), 1)
         self.assertEqual(message(two, tool_choice="none").content, two)
         self.assertEqual(message("<tool_call>{").content, "<tool_call>{")
+
+    def test_a_forced_call_follows_the_thinking(self) -> None:
+        question = say_any(formats.thinking("qwen-json", "Hm.") + formats.call("qwen-json", {"count": 1}))
+        choice = {"type": "function", "function": {"name": formats.NAME}}
+        message = self.create(question, tools=[formats.TOOL], tool_choice=choice).choices[0].message
+        self.assertEqual((message.reasoning, message.tool_calls[0].function.arguments), ("Hm.", '{"count": 1}'))
+        self.assertTrue(self.last_request()["context"].endswith(f'"{formats.NAME}", "arguments":'))
+
+    def test_a_reply_that_does_not_fit_is_retried_with_samples_of_its_own(self) -> None:
+        def ask(*texts: str, **fields: Any) -> tuple[list[str], list[tuple[int, int]]]:
+            reply = self.create(say_any(*texts), model="llama3", response_format={"type": "json_object"}, **fields)
+            sent = (line["requests"][0] for line in self.lines(say_any(*texts)))
+            return [one.message.content for one in reply.choices], [(one["seed"], one["repeat"]) for one in sent]
+
+        texts, samples = ask("{never", n=2)
+        self.assertEqual((texts, len(set(samples))), (["{never"] * 2, 8))
+        self.assertEqual([repeat for seed, repeat in samples if seed == 5], [0, 1])
+        self.served.wait_for("warning: .*llama3: a reply does not fit.*not JSON")
+        self.assertEqual(len(ask("{greedy", temperature=0)[1]), 1)
+        self.assertEqual(len(ask("{too long", max_tokens=2)[1]), 1)
+        texts, samples = ask("{no", "{}", "{} Done.", "{}\n", n=16)
+        self.assertEqual(set(texts), {"{}"})
+        self.assertGreater(len(samples), 16)
 
     def test_a_stream_waits_with_comments_and_has_the_same_reply(self) -> None:
         text = formats.thinking("qwen-json", "Hm.") + "Now: " + formats.call("qwen-json", ARGUMENTS)
@@ -184,8 +216,10 @@ class Api(unittest.TestCase):
         for fields, param in [
             ({"logprobs": True}, "logprobs"),
             ({"logit_bias": {"5": 1}}, "logit_bias"),
-            ({"response_format": {"type": "json_object"}}, "response_format"),
-            ({"tool_choice": "required", "tools": [formats.TOOL]}, "tool_choice"),
+            ({"response_format": {"type": "structural_tag"}}, "response_format"),
+            ({"tool_choice": "required"}, "tool_choice"),
+            ({"length_penalty": 2}, "length_penalty"),
+            ({"bad_words": ["a"]}, "bad_words"),
             ({"tool_choice": {"type": "function", "function": {"name": "f"}}}, "tool_choice"),
             ({"guided_regex": "a+"}, "guided_regex"),
             ({"chat_template_kwargs": {"chat_template": "x"}}, "chat_template_kwargs.chat_template"),
@@ -194,11 +228,14 @@ class Api(unittest.TestCase):
             ({"temperature": "hot"}, "temperature"),
         ]:
             self.assert_error(self.served.chat("Hello", model="llama3", **fields), 400, param, param)
-        for fields in ({"prompt": [1, 2]}, {"prompt": [[1]]}, {"echo": True}, {"logprobs": 0}, {"suffix": "x"}):
+        for fields in ({"prompt": [1, 999]}, {"prompt": [[200]]}, {"echo": True}, {"logprobs": 0}, {"suffix": "x"}):
             (param,) = fields
             self.assert_error(self.served.post(TEXT, {"model": "llama3", "prompt": "a"} | fields), 400, param, param)
         idle = {"logprobs": False, "logit_bias": {}, "response_format": {"type": "text"}, "user": "a", "audio": None}
+        idle |= {"length_penalty": 1.0, "bad_words": [], "spaces_between_special_tokens": False, "request_id": "a"}
+        idle |= {"prompt_cache_options": {}, "extra": 1, "top_k": -1, "max_new_tokens": 9}
         self.assertEqual(self.served.chat("Hello", model="llama3", tools=[], **idle).status, 200)
+        self.assertEqual((self.last_request()["top_k"], self.last_request()["max_tokens"]), (0, 9))
         with self.assertRaisesRegex(openai.NotFoundError, "vllm/NAME"):
             self.client.responses.create(model="llama3", input="Hello")
 
@@ -206,18 +243,35 @@ class Api(unittest.TestCase):
         for body in (b"", b"[]", b"\xff{", b'{"n": NaN}', b'{"model": "\\ud800"}', b"[" * 100_000):
             self.assert_error(self.served.post(CHAT, body), 400, None)
         for key in ("", "Bearer ", "Bearer wrong", "Bearer é"):
-            self.assert_error(self.served.post("/models", None, Authorization=key), 401, None, "API key")
+            self.assert_error(self.served.post(CHAT, {}, Authorization=key), 401, None, "API key")
+        for path in ("/health", "/v1/models"):
+            for headers, status in (
+                ({}, 200),
+                ({"Host": "localhost.example"}, 403),
+                ({"Origin": "http://a.example"}, 403),
+            ):
+                with contextlib.closing(self.served.connect()) as connection:
+                    connection.request("GET", path, headers=headers)
+                    self.assertEqual(connection.getresponse().status, status, (path, headers))
         self.assert_error(self.served.post(CHAT, None), 405, None, "POST")
         # The refusal does not wait for the body.
         self.assert_error(self.served.post(CHAT, b"", **{"Content-Length": str((16 << 20) + 1)}), 413, None, "16 MiB")
         self.assert_error(self.served.post(CHAT, iter([b" " * (1 << 20)] * 17)), 413, None, "16 MiB")
 
     def test_only_what_can_succeed_has_a_status_that_is_retried(self) -> None:
+        def refusal(prompt: str, streams: bool) -> Reply | None:
+            """None if the endpoint stalled, so that the stream had begun before the error."""
+            body = {"model": "llama3", "messages": [user(prompt)], "stream": streams}
+            with contextlib.closing(self.served.send(CHAT, body)) as connection:
+                response = connection.getresponse()
+                data = response.read()
+            return None if data.startswith(b": waiting") else Reply(response.status, json.loads(data))
+
         for code, status in (("invalid", 400), ("impossible", 400), ("quota", 429), ("pool", 503)):
             for streams in (False, True):
-                reply = self.served.chat(f"FAIL {code} now", model="llama3", stream=streams)
+                reply = next(filter(None, (refusal(f"FAIL {code} now", streams) for _ in range(10))))
                 self.assert_error(reply, status, None, "told to fail")
-        self.assertEqual([line["requests"][0]["repeat"] for line in self.lines("FAIL quota")], [0, 0])
+        self.assertEqual([line["requests"][0]["repeat"] for line in self.lines("FAIL quota")][-2:], [0, 0])
 
     def test_a_full_queue_is_refused_at_once(self) -> None:
         self.pool.gate.touch()
@@ -233,10 +287,11 @@ class Api(unittest.TestCase):
     def test_bodies_that_wait_are_limited(self) -> None:
         address = urllib.parse.urlsplit(self.served.url)
         head = f"POST /v1{CHAT} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {self.served.key}\r\n"
-        lines = [socket.create_connection((address.hostname, address.port)) for _ in range(32)]
+        lines = [socket.create_connection((address.hostname, address.port)) for _ in range(33)]
         for line in lines:
             line.sendall(f"{head}Content-Length: {16 << 20}\r\n\r\n".encode())
-        eventually(lambda: self.served.chat("Hello", model="llama3").status == 429, "nothing is refused")
+        eventually(lambda: select.select(lines, [], [], 0)[0], "nothing is refused")
+        self.assertEqual(self.served.chat("Hello", model="llama3").status, 429)
         for line in lines:
             line.close()
         eventually(lambda: self.served.chat("Hello", model="llama3").status == 200, "the room is not freed")
@@ -251,11 +306,12 @@ class Api(unittest.TestCase):
 
     def test_a_client_that_times_out_twice_costs_one_item(self) -> None:
         self.pool.gate.touch()
-        abandoned = self.served.send(CHAT, {"model": "qwen-json", "messages": [user("HOLD for long")]})
-        eventually(lambda: self.lines("HOLD for long"), "the request has not arrived")
-        abandoned.close()
-        with self.assertRaises(openai.APITimeoutError):
-            self.create("HOLD for long", timeout=0.3)
+        body = {"model": "qwen-json", "messages": [user("HOLD for long")]}
+        for _ in range(2):
+            connection = self.served.send(CHAT, body)
+            eventually(lambda: self.lines("HOLD for long"), "the request has not arrived")
+            self.create("Hello")  # A model prepares its requests in order.
+            abandon(connection)
         self.pool.gate.unlink()
         first = self.create("HOLD for long").choices[0].message.content
         self.assertEqual(len(self.lines("HOLD for long")), 1)

@@ -5,13 +5,14 @@ For a longer random run, set MUSTER_FUZZ_SECONDS and MUSTER_FUZZ_SEED:
     MUSTER_FUZZ_SECONDS=600 MUSTER_FUZZ_SEED=7 build/deps/transformers/bin/python -m tests.serve.parsing_test
 """
 
+import contextlib
 import copy
+import io
 import itertools
 import json
 import os
 import random
 import sys
-import tempfile
 import time
 import unittest
 from collections.abc import Iterator
@@ -19,28 +20,26 @@ from pathlib import Path
 from typing import Any
 
 from tests.serve import formats
+from tests.serve.codecs_support import FOLDER, codec_of, prepare, read
 from tests.serve.support import FORMATS, user, write_chat_model
-from tests.support.programs import ROOT
 
-sys.path.insert(0, str(ROOT / "python"))
-from muster.tasks import process
-
-process.prepare()
+# isort: split
 from muster.serve import endpoint  # noqa: F401
+from muster.serve.access import Access
 from muster.serve.codec import Codec
 from muster.serve.errors import ApiError, FatalError
 from muster.serve.formats.parsing import Parsed, ReplyParser
-from muster.serve.formats.response_templates import RESPONSE_TEMPLATES
+from muster.serve.formats.reply_format import ReplyFormat, Start
+from muster.serve.formats.response_templates import CALL_FORMATS
+from muster.serve.harness import endpoint_variables
 from muster.serve.json_text import parse_json
 from muster.serve.parents import Parents
+from muster.serve.repeats import Repeats
 from muster.serve.request import Chat, read_request
-from muster.serve.settings import ModelSettings
+from muster.serve.sample_ledger import SampleLedger
 
-FOLDER = tempfile.TemporaryDirectory()
 SEED = int(os.environ.get("MUSTER_FUZZ_SEED", "1"))
-PARSERS = {form: ReplyParser(RESPONSE_TEMPLATES[form]) for form in FORMATS}
-OPENINGS = dict.fromkeys(FORMATS, "") | {"qwen-xml": "<think>\n"}
-_numbers = itertools.count()
+READERS = {name: ReplyFormat(name, [ReplyParser(form)], form.thinking) for name, form in CALL_FORMATS.items()}
 
 
 def rounds(count: int) -> Iterator[random.Random]:
@@ -50,20 +49,12 @@ def rounds(count: int) -> Iterator[random.Random]:
         yield random.Random(f"{SEED} {number}")
 
 
-def codec_of(form: str = "qwen-json", files: dict[str, str] | None = None, **settings: Any) -> Codec:
-    folder = write_chat_model(os.path.join(FOLDER.name, str(next(_numbers))), form)
-    for name, text in (files or {}).items():
-        Path(folder, name).write_text(text)
-    return Codec(ModelSettings("lab/chat", **settings), {"path": folder, "generation": {}})
-
-
 def parse(form: str, text: str, is_complete: bool = True) -> Parsed:
-    return PARSERS[form].parse(OPENINGS[form], text, [formats.TOOL], is_complete)
+    return READERS[form].parse(Start(form == "qwen-xml"), text, [formats.TOOL], is_complete)
 
 
-def reply(codec: Codec, text: str, chat: Chat, ending: str = "limit", **settings: Any) -> Parsed:
-    reading = codec.prepare(chat, settings).reading
-    return codec.read(reading, {"text": text, "token_ids": list(text.encode()), "ending": ending})
+def reply(codec: Codec, text: str, chat: Chat, ending: str = "end_token", **settings: Any) -> Parsed:
+    return read(codec, codec.prepare(chat, settings), text, ending)
 
 
 class Replies(unittest.TestCase):
@@ -97,7 +88,7 @@ class Replies(unittest.TestCase):
         arguments = {"text": "a", "count": 12}
         for form in FORMATS:
             text = formats.thinking(form, "Hm.") + formats.call(form, arguments)
-            for length in range(len(text)):
+            for length in range(len(text.removesuffix("\n</tool_call>" if form == "qwen-xml" else ""))):
                 self.assertEqual(parse(form, text[:length], is_complete=False).calls, [], text[:length])
 
     def test_an_answer_that_resembles_markup_stays_as_it_is(self) -> None:
@@ -150,8 +141,8 @@ class Formats(unittest.TestCase):
         self.assertEqual(reply(codec, "Hm.</think>\nYes", Chat([user("<think>?")])), Parsed("Yes", "Hm."))
 
     def test_the_tokenizers_response_template_counts_unless_it_changes_arguments(self) -> None:
-        own = copy.deepcopy(RESPONSE_TEMPLATES["qwen-xml"])
-        own["fields"]["reasoning_content"]["close"] = ["</think>", "</own>"]
+        own = copy.deepcopy(CALL_FORMATS["qwen-xml"].template) | {"start_anchor_pattern": "assistant\n"}
+        own["fields"]["reasoning_content"] = {"open": "<think>", "close": ["</think>", "</own></think>"]}
         text = "Hm.</own></think>" + formats.call("qwen-xml", {"text": "  a"})
         stripping = r"<parameter=(?P<key>[^>]+)>\s*(?P<value>.*?)\s*</parameter>"
         for reasoning in ("Hm.", "Hm.</own>"):
@@ -197,7 +188,87 @@ class Formats(unittest.TestCase):
         self.assertEqual(codec.prepare(Chat([user("fine")]), {}).request["context"], "fine")
 
 
+class Samples(unittest.TestCase):
+    def setUp(self) -> None:
+        self.path = Path(FOLDER.name, self.id(), "samples.db")
+
+    def endpoint(self, replays: bool = False) -> Repeats:
+        return Repeats(self.enterContext(contextlib.closing(SampleLedger(str(self.path), replays))), 10)
+
+    def deliver(self, repeats: Repeats, count: int = 2) -> list[int]:
+        with repeats.claim(b"key", count, True) as samples:
+            return [sample.repeat for sample in samples]
+
+    def abandon(self, repeats: Repeats) -> None:
+        with contextlib.suppress(ConnectionError), repeats.claim(b"key", 2, True):
+            raise ConnectionError
+
+    def test_endpoints_share_one_numbering(self) -> None:
+        first, second = self.endpoint(), self.endpoint()
+        self.assertEqual([self.deliver(one) for one in (first, second, first)], [[0, 1], [2, 3], [4, 5]])
+        self.abandon(first)
+        self.assertEqual((self.deliver(second), self.deliver(first, 1)), ([8, 9], [6]))
+        first.close()
+        self.assertEqual(self.deliver(self.endpoint()), [7, 10])
+
+    def test_a_replay_frees_nothing_and_its_further_samples_count(self) -> None:
+        self.deliver(self.endpoint())
+        self.assertEqual(self.deliver(self.endpoint(replays=True), 3), [0, 1, 2])
+        self.abandon(replay := self.endpoint(replays=True))
+        replay.close()
+        self.assertEqual(self.deliver(self.endpoint()), [3, 4])
+
+    def test_a_damaged_ledger_causes_no_copies(self) -> None:
+        first = self.deliver(self.endpoint())
+        self.path.write_text("damaged" * 100)
+        with contextlib.redirect_stderr(io.StringIO()) as messages:
+            self.assertEqual(len({*first, *self.deliver(self.endpoint()), *self.deliver(self.endpoint())}), 6)
+        self.assertEqual(messages.getvalue().count("new samples are random"), 2)
+
+
 class Requests(unittest.TestCase):
+    def test_only_loopback_works_without_a_key(self) -> None:
+        with self.assertRaisesRegex(FatalError, "requires a loopback address"):
+            Access("none", "0.0.0.0")
+        with self.assertRaisesRegex(ApiError, "API key"):
+            Access("", "0.0.0.0").check({"Host": "localhost"}, is_status=True)
+        Access("none", "::1").check({"Host": "[::1]:80"}, is_status=False)
+
+    def test_the_variables_of_a_judge_stay(self) -> None:
+        for given, kept in [
+            ({"OPENAI_API_KEY": "EMPTY"}, set()),
+            ({"OPENAI_API_KEY": "EMPTY", "OPENAI_BASE_URL": "judge"}, {"OPENAI_API_KEY"}),
+            ({"HOSTED_VLLM_API_BASE": "judge"}, {"HOSTED_VLLM_API_KEY"}),
+        ]:
+            keys = {f"{client}_API_KEY" for client in ("VLLM", "OPENAI", "REMOTE_OPENAI", "HOSTED_VLLM")}
+            self.assertEqual(keys - endpoint_variables("url", "host", "key", given).keys(), kept)
+
+    def test_a_bos_token_that_the_client_did_not_ask_for_is_reported(self) -> None:
+        begin = "<|endoftext|>"
+        settings = {"tokenizer_class": "PreTrainedTokenizerFast", "bos_token": begin}
+        tokenizer = json.loads(Path(write_chat_model(os.path.join(FOLDER.name, "bos")), "tokenizer.json").read_text())
+        parts = [{"SpecialToken": {"id": begin, "type_id": 0}}, {"Sequence": {"id": "A", "type_id": 0}}]
+        tokens = {begin: {"id": begin, "ids": [256], "tokens": [begin]}}
+        tokenizer["post_processor"] = {
+            "type": "TemplateProcessing",
+            "single": parts,
+            "pair": parts,
+            "special_tokens": tokens,
+        }
+        codec = codec_of(files={"tokenizer_config.json": json.dumps(settings), "tokenizer.json": json.dumps(tokenizer)})
+        for body, warns in [
+            ({}, True),
+            ({"prompt": [97]}, True),
+            ({"prompt": [256, 97]}, False),
+            ({"prompt": "a"}, False),
+        ]:
+            self.assertEqual("add_bos_token=False" in str(prepare(codec, **body).warnings), warns, body)
+
+    def test_a_stop_token_is_not_part_of_the_text(self) -> None:
+        codec, response = codec_of(), {"text": "a.", "token_ids": [97, 46], "ending": "end_token"}
+        for body in ({}, {"prompt": "A"}):
+            self.assertEqual(codec.read(prepare(codec, stop_token_ids=[46], **body).reading, response), Parsed("a"))
+
     def test_the_parent_is_the_longest_earlier_turn(self) -> None:
         parents = Parents()
         for index, text in enumerate(["system, A", "system, B", "system, A, more", ""]):
@@ -217,6 +288,12 @@ class Requests(unittest.TestCase):
         common |= {"stream": True, "stream_options": {"include_usage": True}, "stop_token_ids": [1], "logprobs": False}
         chat = common | {"messages": messages, "tools": [formats.TOOL], "tool_choice": "auto"}
         chat |= {"chat_template_kwargs": {"a": 1}, "reasoning_effort": "low", "continue_final_message": False}
+        chat |= {
+            "response_format": {
+                "type": "json_schema",
+                "json_schema": {"schema": {"properties": {"a": {}}, "required": ["a"]}},
+            }
+        }
         odd = [
             None,
             True,
@@ -238,7 +315,7 @@ class Requests(unittest.TestCase):
         codecs, outcomes = [codec_of(form) for form in FORMATS], set()
         for generator in rounds(1000):
             is_chat = generator.random() < 0.8
-            body = copy.deepcopy(chat if is_chat else common | {"prompt": ["a", "b"]})
+            body = copy.deepcopy(chat if is_chat else common | {"prompt": [[97, 98], "b"]})
             for _ in range(generator.randrange(1, 3)):
                 container, key = generator.choice(list(places(body)))
                 if generator.random() < 0.2:

@@ -5,13 +5,15 @@ import json
 import os
 import random
 import select
+import signal
 import sqlite3
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from tests.serve.script import say
-from tests.serve.support import CHAT, TEXT, Json, Served, ServePool, at_once, reply_of, user
+from tests.serve.support import CHAT, TEXT, Json, Served, ServePool, abandon, at_once, reply_of, user
 from tests.support.status import metrics
 from tests.support.waiting import eventually
 
@@ -68,11 +70,18 @@ class Scripted(PoolTest):
         for _ in range(2):
             connection = served.send(CHAT, {"messages": [user("HOLD")]})
             eventually(lambda: self.pool.recorded("work"), "no engine has the item")
-            connection.close()
+            abandon(connection)
         self.pool.gate.unlink()
         self.assertEqual(served.chat("HOLD").status, 200)
         served.stop()
         self.assertEqual((len(self.pool.recorded("work")), self.jobs()[0]["total"]), (2, 1))
+
+    def test_the_harness_starts_when_a_machine_has_the_model(self) -> None:
+        self.pool.start_scripted(0)
+        served = self.pool.serve([self.pool.model()], "--redundancy=1", "--", "test", "-s", self.pool.path("work"))
+        served.wait_for("the harness starts when this model is ready")
+        self.pool.start("worker", *self.pool.scripted_flags)
+        self.assertEqual(served.wait(120), 0, served.lines)
 
     def test_a_reply_that_only_a_lender_gave_is_held(self) -> None:
         self.pool.start_scripted(0)
@@ -117,6 +126,30 @@ class Scripted(PoolTest):
         self.restart_coordinator()
         self.pool.gate.unlink()
         self.assertEqual(reply_of(connection).text, "Read.")
+
+
+class Samples(PoolTest):
+    def test_no_sample_is_delivered_twice(self) -> None:
+        self.pool.start_scripted(1)
+        model = self.pool.model()
+
+        def start(*flags: str) -> Served:
+            return self.pool.serve([model], "--redundancy=1", *flags).ready()
+
+        # With --force, the pool does not report what it has computed before.
+        killed, beside = start("--force"), start("--force")
+        texts = [served.chat("Sample me").text for served in (killed, beside, killed)]
+        greedy = killed.chat("Sample me", temperature=0).text
+        (endpoint,) = Path(f"/proc/{killed.process.pid}/task/{killed.process.pid}/children").read_text().split()
+        os.kill(int(endpoint), signal.SIGKILL)
+        texts.append(beside.chat("Sample me", temperature=1.0).text)
+        self.assertEqual((beside.stop(), beside.count("new samples; with --replay")), (130, 1), beside.lines)
+
+        os.remove(self.pool.path("state", "muster", "serve", "samples.db"))  # As on another machine.
+        resumed = start()
+        texts.append(resumed.chat("Sample me").text)
+        self.assertEqual((len(set(texts)), resumed.chat("Sample me", temperature=0).text), (5, greedy))
+        self.assertEqual((resumed.stop(), resumed.count("2 replies, 1 reused")), (130, 1), resumed.lines)
 
 
 class Cache(PoolTest):

@@ -1,6 +1,7 @@
 """What the stand-in models say. The cue that occurs last in the prompt decides.
 
     SAY(hex)         that text
+    ANY(hex,hex)     one of those texts, by the sample, without the start that the prompt already has
     LENGTH(n)        n letters
     Add 2 and 3      a call of the tool `add`, after thinking that differs between samples
     <tool_response>  a sentence with the tool's result
@@ -12,6 +13,7 @@ A prompt with HOLD waits while the file `gate` exists, and one with FAIL fails.
 import functools
 import json
 import os
+import random
 import re
 import zlib
 from pathlib import Path
@@ -21,12 +23,16 @@ from tests.support.byte_model import END_TOKEN
 
 _CUE = re.compile(
     r"SAY\((?P<say>\w*)\)|LENGTH\((?P<length>\d+)\)|Add (?P<x>\d+) and (?P<y>\d+)|"
-    r"<tool_response>(?P<result>\d+)|(?P<grade>GRADE:)"
+    r"ANY\((?P<any>[\w,]+)\)|<tool_response>(?P<result>\d+)|(?P<grade>GRADE:)"
 )
 
 
 def say(text: str) -> str:
     return f"SAY({text.encode().hex()})"
+
+
+def say_any(*texts: str) -> str:
+    return f"ANY({','.join(text.encode().hex() for text in texts)})"
 
 
 def folder() -> Path:
@@ -50,6 +56,9 @@ def _text(prompt: str, sample: object) -> str:
     cue = cues[-1]
     if cue["say"] is not None:
         return bytes.fromhex(cue["say"]).decode()
+    if cue["any"]:
+        text = bytes.fromhex(random.Random(number).choice(cue["any"].split(","))).decode()
+        return text[max(length for length in range(len(text)) if prompt.endswith(text[:length])) :]
     if cue["x"]:
         call = json.dumps({"name": "add", "arguments": {"x": int(cue["x"]), "y": int(cue["y"])}})
         return f"<think>\nIdea {number}\n</think>\n\n<tool_call>\n{call}\n</tool_call>"
@@ -64,10 +73,13 @@ def _special_tokens(model: str) -> dict[str, int]:
     return {token["content"]: token["id"] for token in added}
 
 
-def generate(model: str, prompt: str, sample: object, stops: list[str], max_tokens: int) -> dict[str, Any]:
+def generate(
+    model: str, prompt: str, sample: object, stops: list[str], max_tokens: int, think_end: str = ""
+) -> dict[str, Any]:
     """As an engine would for a model of byte_model.py. `sample` is None for a greedy text."""
     text, ending, special = _text(prompt, sample), "end_token", _special_tokens(model)
-    if ends := [text.index(stop) + len(stop) for stop in stops if stop in text]:
+    start = len(text) - len(text.partition(think_end)[2].lstrip()) if think_end else 0
+    if ends := [text.index(stop, start) + len(stop) for stop in stops if stop in text[start:]]:
         text, ending = text[: min(ends)], "stop_string"
     pieces = re.split(f"({'|'.join(map(re.escape, special))})", text)
     ids = [token for piece in pieces for token in ([special[piece]] if piece in special else piece.encode())]

@@ -26,7 +26,9 @@ def answer(model: str, index: int, request: dict[str, Any]) -> None:
         print("muster: the job was cancelled", file=sys.stderr, flush=True)
         os._exit(1)
     sample = (request["seed"], request["repeat"]) if request["do_sample"] else None
-    response = script.generate(model, prompt, sample, request["until"], request["max_tokens"])
+    response = script.generate(
+        model, prompt, sample, request["until"], request["max_tokens"], request.get("think_end_token", "")
+    )
     emit(type="answer", index=index, responses=[response], votes=2, reused=False)
 
 

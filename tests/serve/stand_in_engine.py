@@ -34,7 +34,9 @@ class Engine(EngineLoop):
             self.send_failure(item, "unsupported", "told to fail")
             return
         sample = request["noise_seed"] if request.get("do_sample") else None
-        result = script.generate(self.model, prompt, sample, request["until"], request["max_gen_toks"])
+        result = script.generate(
+            self.model, prompt, sample, request["until"], request["max_gen_toks"], request.get("think_end", "")
+        )
         draft = drafts.index(result["token_ids"]) if result["token_ids"] in drafts else -1
         result |= {"logprobs": [-1.0] * result["tokens"], "loglikelihood": -1.0 * result["tokens"]}
         result |= {"draft": draft, "repairable": [], "is_greedy": True, "text_offset": 0}

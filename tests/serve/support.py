@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import shlex
+import socket
 import sys
 import urllib.parse
 from collections.abc import Callable, Iterable, Sequence
@@ -101,6 +102,13 @@ def reply_of(connection: http.client.HTTPConnection) -> Reply:
         connection.close()
 
 
+def abandon(connection: http.client.HTTPConnection) -> None:
+    """Disconnects as after a timeout, and waits until the endpoint has noticed that."""
+    connection.sock.shutdown(socket.SHUT_WR)
+    assert connection.sock.recv(1) == b""
+    connection.close()
+
+
 class ServePool(Pool):
     """A pool with what `muster serve` needs. Its scripted engines and the stand-in for `ask` follow script.py."""
 
@@ -109,6 +117,7 @@ class ServePool(Pool):
     def __init__(self) -> None:
         super().__init__(purpose="serve")
         self.environment |= {"MUSTER_STAND_IN": self.folder, "MUSTER_SERVE": ENDPOINT, "OPENAI_API_KEY": ""}
+        self.environment["MUSTER_API_KEY"] = ""
         self.gate = Path(self.path("gate"))
         self.status_ports: list[int] = []  # Of the workers that compute.
 

@@ -64,6 +64,8 @@ def find_turn_end(
     ends = [token for token in final if token in inner] or final[:1] or inner[:1]
     if not ends or end_text in ends or (ends[0] == "<|end|>" and "<|start|>assistant" in before):
         return None
+    if ends[0] == "<|close|>":  # Kimi K3 also closes its thinking and each argument with it.
+        return None
     known = {token.id: text for text in ends if (token := look_up(text))}
     if not known:
         return TurnEnd(ends[0], None)

@@ -1,0 +1,130 @@
+"""Six further harnesses, unchanged, with the commands of docs/guides/serve.md on local rows and a scripted engine.
+
+`./dev test clients` installs each one into an environment of its own. They run offline.
+"""
+
+import json
+import unittest
+from pathlib import Path
+
+from tests.serve.script import say
+from tests.serve.support import Json, ServePool
+from tests.support.processes import free_port
+from tests.support.programs import ROOT
+
+MODEL = "lab/chat"
+ROWS = [{"question": say(f"<think>Hm.</think>{word}"), "answer": "yes"} for word in ("yes", "no", "yes", "yes")]
+OFFLINE = {
+    "HF_HUB_OFFLINE": "1",
+    "HF_HUB_DISABLE_TELEMETRY": "1",
+    "DO_NOT_TRACK": "1",
+    "LITELLM_LOCAL_MODEL_COST_MAP": "True",
+}
+LIGHTEVAL_TASK = """
+from lighteval.metrics.metrics import Metrics
+from lighteval.tasks.lighteval_task import LightevalTaskConfig
+from lighteval.tasks.requests import Doc
+
+def prompt(row, name):
+    return Doc(task_name=name, query=row["question"], choices=[row["answer"]], gold_index=0)
+
+TASKS_TABLE = [LightevalTaskConfig(name="words", prompt_function=prompt, hf_repo="rows", hf_subset="default",
+    evaluation_splits=["test"], metrics=[Metrics.exact_match], generation_size=64, stop_sequence=["."])]
+"""
+OPENBENCH_TASK = """
+from inspect_ai import Task, task
+from inspect_ai.dataset import FieldSpec, json_dataset
+from inspect_ai.scorer import exact
+
+@task
+def words():
+    return Task(json_dataset("rows/test.jsonl", FieldSpec(input="question", target="answer")), scorer=exact())
+"""
+
+
+class Clients(unittest.TestCase):
+    def setUp(self) -> None:
+        self.pool = ServePool()
+        self.addCleanup(self.pool.close)
+        self.pool.start_scripted(1)
+        self.model = self.pool.model(context=32_768)
+        self.home = Path(self.pool.path("home"))
+        self.address = f"127.0.0.1:{free_port()}"
+        self.url = f"http://{self.address}/v1"
+        self.write("rows/test.jsonl", *ROWS)
+        for name in ("punkt/PY3", "punkt_tab"):  # Otherwise an import would download them.
+            (self.home / "nltk_data/tokenizers" / name).mkdir(parents=True)
+
+    def write(self, name: str, *lines: Json | str) -> None:
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.home / name).write_text("".join(f"{one if isinstance(one, str) else json.dumps(one)}\n" for one in lines))
+
+    def read(self, pattern: str) -> str:
+        (file,) = self.home.rglob(pattern)
+        return file.read_text()
+
+    def run_client(self, package: str, command: str, *flags: str, **variables: str) -> None:
+        program, *words = command.split()
+        # Nothing listens at this proxy, so a download fails on this machine.
+        proxies = dict.fromkeys(("http_proxy", "https_proxy"), f"http://127.0.0.1:{free_port()}")
+        folders = dict.fromkeys(("HOME", "HF_HOME", "XDG_CACHE_HOME", "XDG_DATA_HOME"), str(self.home))
+        settings = OFFLINE | proxies | folders | {"no_proxy": "127.0.0.1"} | variables
+        harness = ["env", "-C", str(self.home), *(f"{name}={value}" for name, value in settings.items())]
+        harness += [str(ROOT / f"build/deps/client-{package}/bin" / program), *words]
+        own = ["--redundancy=1", f"--alias={MODEL}", f"--listen={self.address}", *flags]
+        served = self.pool.serve([self.model], *own, "--", *harness)
+        outcome = served.wait(900), served.count("got the status"), served.count("no replies")
+        self.assertEqual(outcome, (0, 0, 0), "\n".join(served.printed[-30:] + served.lines[-40:]))
+
+    def test_evalplus_adds_new_samples(self) -> None:
+        problem = {"task_id": "HumanEval/0", "prompt": "def one():\n", "entry_point": "one", "contract": "", "atol": 0}
+        self.write("code.jsonl", problem | {"canonical_solution": "  return 1", "base_input": [], "plus_input": []})
+        for count in (2, 4):
+            command = f"evalplus.codegen {MODEL} humaneval --backend openai --temperature 0.8 --n_samples {count}"
+            self.run_client("evalplus", command, HUMANEVAL_OVERRIDE_PATH="code.jsonl")
+        self.assertEqual(len(set(self.read("*.raw.jsonl").splitlines())), 4)
+
+    def test_bfcl(self) -> None:
+        self.write("test_case_ids_to_generate.json", {"simple_python": ["simple_python_0", "simple_python_1"]})
+        command = (
+            f"bfcl generate --model Qwen/Qwen3-0.6B-FC --skip-server-setup --run-ids --local-model-path {self.model}"
+        )
+        self.run_client("bfcl-eval", command, BFCL_PROJECT_ROOT=str(self.home))
+        results = [json.loads(line)["result"] for line in self.read("*simple_python_result.json").splitlines()]
+        self.assertEqual([result.split()[0] for result in results], ["Reply"] * 2)
+
+    def test_helm(self) -> None:
+        arguments = {"base_url": self.url, "vllm_model_name": MODEL}
+        client = {"class_name": "helm.clients.vllm_client.VLLMChatClient", "args": arguments}
+        deployment = {"name": MODEL, "tokenizer_name": "simple/tokenizer1", "max_sequence_length": 32_768}
+        self.write("prod_env/model_deployments.yaml", {"model_deployments": [deployment | {"client_spec": client}]})
+        command = f"helm-run --run-entries simple_mcqa:model={MODEL} --suite trial --max-eval-instances 3"
+        self.run_client("crfm-helm", command, "--api_key=none")
+        states = json.loads(self.read("scenario_state.json"))["request_states"]
+        self.assertEqual([state["result"]["completions"][0]["text"][0] for state in states], ["R"] * 3)
+
+    def test_evalscope(self) -> None:
+        self.write(
+            "mcq/default_val.jsonl",
+            *({"question": say(f"ANSWER: {one}"), "A": "1", "B": "2", "answer": "A"} for one in "ABAA"),
+        )
+        command = f"evalscope eval --model {MODEL} --api-url {self.url} --eval-type openai_api --datasets general_mcq"
+        self.run_client("evalscope", command + ' --dataset-args {"general_mcq":{"local_path":"mcq"}}', "--api_key=none")
+        self.assertIn('"score": 0.75', self.read("reports/*/general_mcq.json"))
+
+    def test_lighteval(self) -> None:
+        self.write("words.py", LIGHTEVAL_TASK)
+        command = f"lighteval endpoint litellm model_name=hosted_vllm/{MODEL},max_model_length=32768 words"
+        self.run_client("lighteval", f"{command} --custom-tasks words.py")
+        self.assertEqual(json.loads(self.read("results_*.json"))["results"]["all"]["em"], 0.75)
+
+    def test_openbench(self) -> None:
+        self.write("words.py", OPENBENCH_TASK)
+        self.run_client("openbench", f"bench eval words.py --model vllm/{MODEL} --log-format json --display plain")
+        self.assertEqual(
+            json.loads(self.read("*_words_*.json"))["results"]["scores"][0]["metrics"]["mean"]["value"], 0.75
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()
