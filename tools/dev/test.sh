@@ -11,6 +11,7 @@
 #: test faults         faults known from similar tools: unusual files, busy machines, addresses
 #: test models         the transformers engine: many architectures, lm-eval's values, bad files, its protocol
 #: test serve          muster serve, with the package openai, inspect_ai and lm-eval as its clients
+#: test clients        muster serve with six further harnesses (three of them install PyTorch)
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, and its values against transformers; --sanitize has its fuzz corpora
 #: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
@@ -89,6 +90,19 @@ test_versions() {
   setup_transformers_tests
   build release --target programs engine_tokenizer_probe
   run_versions_tests
+}
+
+# docs/guides/serve.md names these versions.
+test_clients() {  # [TEST...]
+  setup_transformers
+  cached_environment client-evalplus "" evalplus==0.3.1
+  cached_environment client-bfcl-eval "" bfcl-eval==2026.3.23 soundfile
+  cached_environment client-crfm-helm "" 'crfm-helm[openai]==0.5.16'
+  cached_environment client-evalscope "" evalscope==1.16.0
+  cached_environment client-lighteval "" 'lighteval[litellm]==0.13.0'
+  cached_environment client-openbench "" openbench==0.5.3
+  build_programs
+  MUSTER_BIN=$BIN run python3 -m tests.serve.clients_test --verbose "$@"
 }
 
 test_vllm() {  # [PYTEST ARGUMENT...]
@@ -173,6 +187,7 @@ cmd_test() {
     install) test_install; return ;;
     versions) test_versions; return ;;
     arm) test_arm "${@:2}"; return ;;
+    clients) test_clients "${@:2}"; return ;;
     vllm) test_vllm "${@:2}"; return ;;
     all) names=. ;;
     # These parts also have tests with other names.
