@@ -106,7 +106,7 @@ class Clients(unittest.TestCase):
     def test_evalscope(self) -> None:
         self.write(
             "mcq/default_val.jsonl",
-            *({"question": say(f"ANSWER: {one}"), "A": "1", "B": "2", "answer": "A"} for one in "ABAA"),
+            *({"question": say(f"答案：{one}"), "A": "1", "B": "2", "answer": "A"} for one in "ABAA"),
         )
         command = f"evalscope eval --model {MODEL} --api-url {self.url} --eval-type openai_api --datasets general_mcq"
         self.run_client("evalscope", command + ' --dataset-args {"general_mcq":{"local_path":"mcq"}}', "--api_key=none")
