@@ -133,6 +133,23 @@ def test_a_coordinator_reads_the_end_of_turn_as_data(child: Child) -> None:
         assert any(path.endswith("/tokenizer.json") for path in child.hub.asked) == generates
 
 
+@pytest.mark.parametrize(
+    ("template", "revision", "is_reusable"),
+    [
+        ("text", "c" * 40, True),
+        ("text", "main", False),
+        ("{{ strftime_now('%Y') }}", "c" * 40, False),
+        ("{{ [1, 2] | random }}", "c" * 40, False),
+    ],
+)
+def test_a_reply_lists_its_files_only_if_nothing_else_can_change_it(
+    child: Child, template: str, revision: str, is_reusable: bool
+) -> None:
+    model = publish(child, chat_template=template) | {"revision": revision}
+    paths = child.step("render", tokenizer=model, conversations=[[USER]])["depends_on"]
+    assert transformers.__file__ in paths if is_reusable else paths is None
+
+
 def test_each_file_gets_its_own_notes(child: Child) -> None:
     model = publish(child, chat_template=turns("{{ m.content }}<|eot|>"))
     parts = [{"conversations": 1}, {"conversations": 1, "generates": True}]

@@ -1,0 +1,49 @@
+"""A repeated local run does not render its chat template again, unless the prompts may have changed."""
+
+import json
+import shlex
+import unittest
+from pathlib import Path
+
+from tests.support.chat_pool import ChatPoolTest
+from tests.support.waiting import eventually
+
+
+class CachedPrompts(ChatPoolTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.publish_model("lab/chat")
+        Path(self.path("sums.csv")).write_text("question,answer\n1+1=,2\n")
+        self.steps, child = Path(self.path("steps")), Path(self.path("child"))
+        real = shlex.quote(self.env["MUSTER_LM_EVAL"])
+        child.write_text(f'#!/bin/sh\necho "$1" >> {shlex.quote(str(self.steps))}\nexec {real} "$@"\n')
+        child.chmod(0o755)
+        self.env |= {"MUSTER_LM_EVAL": str(child), "XDG_CACHE_HOME": self.path("cache")}
+        self.jobs: set[str] = set()
+
+    def renders(self, model: str) -> bool:
+        self.steps.write_text("")
+        flags = ("--tasks", self.path("sums.csv"), "--apply_chat_template", "--gen_kwargs", "max_gen_toks=1", "--json")
+        done = self.muster("run", "--local", "--llm_name", model, *flags, env=self.env)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.jobs.add(json.loads(done.stdout.splitlines()[0])["job"])
+        return "render" in self.steps.read_text()
+
+    def repeat_until_cached(self, model: str) -> None:
+        """Nothing is cached while one of its files is new."""
+        self.assertTrue(self.renders(model))
+        eventually(lambda: not self.renders(model), "the prompts are rendered every time")
+        self.assertEqual(len(self.jobs), 1)
+
+    def test_of_a_hub_model(self) -> None:
+        self.repeat_until_cached("lab/chat")
+
+    def test_of_a_directory_until_its_template_changes(self) -> None:
+        self.repeat_until_cached(self.path("model"))
+        Path(self.path("model", "chat_template.jinja")).write_text("Q: {{ messages[0].content }}")
+        self.assertTrue(self.renders(self.path("model")))
+        self.assertEqual(len(self.jobs), 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
