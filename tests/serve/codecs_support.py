@@ -17,8 +17,8 @@ from muster.tasks import process
 
 process.prepare()
 from muster.serve.codec import Codec, Prepared
-from muster.serve.request import read_request
-from muster.serve.settings import ModelSettings
+from muster.serve.inputs.request import read_request
+from muster.serve.inputs.settings import ModelSettings
 
 FOLDER = tempfile.TemporaryDirectory()
 REAL_TEMPLATES = ROOT / "build/deps/chat-templates"

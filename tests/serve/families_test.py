@@ -14,9 +14,9 @@ from tests.serve.support import Json, user
 
 # isort: split
 from muster.serve.codec import Codec, Prepared
-from muster.serve.errors import ApiError
 from muster.serve.formats import schemas
 from muster.serve.formats.parsing import Parsed
+from muster.serve.inputs.errors import ApiError
 
 QWEN_3, QWEN_35, GEMMA, GPT_OSS = "Qwen-Qwen3-0.6B", "Qwen3.5-4B", "google-gemma-4-31B-it", "openai-gpt-oss-120b"
 LLAMA, MINISTRAL = "meta-llama-Llama-3.1-8B-Instruct", "mistralai-Ministral-3-14B-Reasoning-2512"

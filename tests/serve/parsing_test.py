@@ -27,15 +27,15 @@ from tests.serve.support import FORMATS, user, write_chat_model
 from muster.serve import endpoint  # noqa: F401
 from muster.serve.access import Access
 from muster.serve.codec import Codec
-from muster.serve.errors import ApiError, FatalError
 from muster.serve.formats.parsing import Parsed, ReplyParser
 from muster.serve.formats.reply_format import ReplyFormat, Start
 from muster.serve.formats.response_templates import CALL_FORMATS
 from muster.serve.harness import endpoint_variables
-from muster.serve.json_text import parse_json
+from muster.serve.inputs.errors import ApiError, FatalError
+from muster.serve.inputs.json_text import parse_json
+from muster.serve.inputs.request import Chat, read_request
 from muster.serve.parents import Parents
 from muster.serve.repeats import Repeats
-from muster.serve.request import Chat, read_request
 from muster.serve.sample_ledger import SampleLedger
 
 SEED = int(os.environ.get("MUSTER_FUZZ_SEED", "1"))

@@ -6,7 +6,7 @@ import re
 import secrets
 from collections.abc import Mapping
 
-from muster.serve.errors import EXIT_USAGE, ApiError, FatalError
+from muster.serve.inputs.errors import EXIT_USAGE, ApiError, FatalError
 
 _HOST = re.compile(r"(?:\[([^\]]+)\]|([^:]+))(?::\d+)?")
 

@@ -3,8 +3,8 @@
 import sys
 
 from muster import versions
-from muster.serve.errors import EXIT_INTERRUPTED, EXIT_UNSUPPORTED, FatalError
-from muster.serve.settings import Settings, read_settings
+from muster.serve.inputs.errors import EXIT_INTERRUPTED, EXIT_UNSUPPORTED, FatalError
+from muster.serve.inputs.settings import Settings, read_settings
 
 
 def main() -> int:

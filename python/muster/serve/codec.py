@@ -4,15 +4,15 @@ import re
 from dataclasses import dataclass, field, replace
 
 from muster.chat.prompt import awaits_thinking
-from muster.serve.errors import ApiError, unsupported
 from muster.serve.formats import forcing
 from muster.serve.formats.conversation import Renderer
 from muster.serve.formats.detection import find_reply_format
 from muster.serve.formats.parsing import Parsed
 from muster.serve.formats.reply_format import Start
+from muster.serve.inputs.errors import ApiError, unsupported
+from muster.serve.inputs.request import Chat, Demand, Text
+from muster.serve.inputs.settings import Json, ModelSettings
 from muster.serve.model_files import ModelFiles
-from muster.serve.request import Chat, Demand, Text
-from muster.serve.settings import Json, ModelSettings
 
 _DEFAULTS = {"temperature": 1, "top_k": 0, "max_tokens": 32_768, "until": []}
 _MAX_GENERATED_TOKENS = 131_072  # As in src/eval/generation_settings.h.

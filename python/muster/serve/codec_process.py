@@ -12,8 +12,8 @@ from collections.abc import Callable
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from muster.serve.codec import Codec
-from muster.serve.errors import ApiError, FatalError
-from muster.serve.settings import Json, ModelSettings
+from muster.serve.inputs.errors import ApiError, FatalError
+from muster.serve.inputs.settings import Json, ModelSettings
 from muster.tasks import process
 from muster.tasks.errors import TaskError
 

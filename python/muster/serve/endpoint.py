@@ -14,13 +14,13 @@ from typing import Any
 from aiohttp import web
 
 from muster.serve.access import Access
-from muster.serve.errors import EXIT_INTERRUPTED, EXIT_UNAVAILABLE, FatalError
 from muster.serve.harness import endpoint_variables, start_harness
+from muster.serve.inputs.errors import EXIT_INTERRUPTED, EXIT_UNAVAILABLE, FatalError
+from muster.serve.inputs.settings import Settings
 from muster.serve.model import ServedModel
 from muster.serve.names import Names
 from muster.serve.routes import MAX_OPEN_REQUESTS, Routes
 from muster.serve.sample_ledger import SampleLedger
-from muster.serve.settings import Settings
 from muster.serve.summary import counted
 from muster.serve.terminal import say
 

@@ -12,15 +12,15 @@ from dataclasses import dataclass
 from muster.api.program import Event
 from muster.serve.codec import Codec, Prepared
 from muster.serve.codec_process import CodecProcess
-from muster.serve.errors import ApiError, FatalError
 from muster.serve.formats.parsing import Parsed
-from muster.serve.messages import transcript
+from muster.serve.inputs.errors import ApiError, FatalError
+from muster.serve.inputs.messages import transcript
+from muster.serve.inputs.request import Chat, Request, Text
+from muster.serve.inputs.settings import Json, ModelSettings
 from muster.serve.parents import Parents
 from muster.serve.repeats import Repeats, Sample
 from muster.serve.replies import Choice, Completion
-from muster.serve.request import Chat, Request, Text
 from muster.serve.sample_ledger import SampleLedger
-from muster.serve.settings import Json, ModelSettings
 from muster.serve.stream import AskStream
 from muster.serve.summary import Summary
 from muster.serve.terminal import say

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from muster.serve.errors import ApiError, FatalError
-from muster.serve.settings import Json, ModelSettings
+from muster.serve.inputs.errors import ApiError, FatalError
+from muster.serve.inputs.settings import Json, ModelSettings
 from muster.tasks.errors import failures_of
 from muster.tasks.request import Request, TokenizerSource
 from muster.tasks.template import ChatTemplate

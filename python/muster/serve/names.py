@@ -2,7 +2,7 @@
 
 import os
 
-from muster.serve.errors import EXIT_USAGE, ApiError, FatalError
+from muster.serve.inputs.errors import EXIT_USAGE, ApiError, FatalError
 from muster.serve.model import ServedModel
 
 

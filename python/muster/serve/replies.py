@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from muster.api.program import Event
 from muster.serve.formats.parsing import Parsed
-from muster.serve.settings import Json
+from muster.serve.inputs.settings import Json
 
 
 @dataclass(frozen=True)

@@ -10,12 +10,12 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 
 from muster.serve.access import Access
-from muster.serve.errors import ApiError
-from muster.serve.json_text import parse_json
+from muster.serve.inputs.errors import ApiError
+from muster.serve.inputs.json_text import parse_json
+from muster.serve.inputs.request import read_request
+from muster.serve.inputs.settings import Json
 from muster.serve.names import Names
 from muster.serve.replies import Completion
-from muster.serve.request import read_request
-from muster.serve.settings import Json
 from muster.serve.terminal import say
 
 MAX_BODY_BYTES = 16 << 20

@@ -9,8 +9,8 @@ import threading
 
 from muster.api.errors import MusterError, WaitTimeoutError
 from muster.api.program import PREFIX, Event, Listener, run_program
-from muster.serve.errors import EXIT_FAILED, FatalError
-from muster.serve.settings import Json, ModelSettings
+from muster.serve.inputs.errors import EXIT_FAILED, FatalError
+from muster.serve.inputs.settings import Json, ModelSettings
 from muster.serve.terminal import say
 
 

@@ -9,7 +9,7 @@
 #include "client/job_request.h"
 
 // The steps from the model flags of `muster serve` to the settings of its Python program, which
-// python/muster/serve/settings.py reads.
+// python/muster/serve/inputs/settings.py reads.
 namespace muster::cli {
 
 struct ServedModelFlags {

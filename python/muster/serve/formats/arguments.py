@@ -6,8 +6,8 @@ import urllib.parse
 from typing import Any
 
 from muster.serve.formats.call_readers import python_value
-from muster.serve.json_text import check_json
-from muster.serve.settings import Json
+from muster.serve.inputs.json_text import check_json
+from muster.serve.inputs.settings import Json
 
 _SPELLINGS = {
     "string": ("str", "text", "char"),

@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from muster.serve.settings import Json
+from muster.serve.inputs.settings import Json
 
 Reader = Callable[[Any], list[Json | str]]
 

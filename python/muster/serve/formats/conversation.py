@@ -6,9 +6,9 @@ import re
 from collections.abc import Container, Iterator
 from typing import Any
 
-from muster.serve.errors import ApiError
-from muster.serve.request import Chat
-from muster.serve.settings import Json
+from muster.serve.inputs.errors import ApiError
+from muster.serve.inputs.request import Chat
+from muster.serve.inputs.settings import Json
 from muster.tasks.errors import TaskError
 from muster.tasks.template import ChatTemplate
 

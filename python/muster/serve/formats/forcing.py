@@ -3,13 +3,13 @@
 import json
 from dataclasses import replace
 
-from muster.serve.errors import unsupported
 from muster.serve.formats.parsing import Parsed
 from muster.serve.formats.reply_format import ReplyFormat, Start
 from muster.serve.formats.schemas import check_schemas, find_misfit
-from muster.serve.json_text import check_json
-from muster.serve.request import Chat, Demand
-from muster.serve.settings import Json
+from muster.serve.inputs.errors import unsupported
+from muster.serve.inputs.json_text import check_json
+from muster.serve.inputs.request import Chat, Demand
+from muster.serve.inputs.settings import Json
 
 
 def check_demand(demand: Demand, form: ReplyFormat) -> None:

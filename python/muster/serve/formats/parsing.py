@@ -6,8 +6,8 @@ from dataclasses import dataclass, field, replace
 
 from muster.serve.formats.arguments import ArgumentTypes
 from muster.serve.formats.response_templates import CallFormat
-from muster.serve.json_text import check_json
-from muster.serve.settings import Json
+from muster.serve.inputs.json_text import check_json
+from muster.serve.inputs.settings import Json
 from muster.tasks import process
 
 # The parser's time is quadratic in the length of a piece.

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from muster.serve.formats.parsing import Parsed, ReplyParser
 from muster.serve.formats.thinking import Thinking
-from muster.serve.settings import Json
+from muster.serve.inputs.settings import Json
 
 
 @dataclass(frozen=True)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from muster.serve.formats import call_readers
 from muster.serve.formats.thinking import HARMONY_ANSWER, Thinking, thinking_that_ends_at
-from muster.serve.settings import Json
+from muster.serve.inputs.settings import Json
 
 
 @dataclass(frozen=True)

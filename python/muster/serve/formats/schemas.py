@@ -6,9 +6,9 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-from muster.serve.errors import ApiError
 from muster.serve.formats.arguments import TYPE_NAMES
-from muster.serve.settings import Json
+from muster.serve.inputs.errors import ApiError
+from muster.serve.inputs.settings import Json
 from muster.tasks import process
 
 MAX_SCHEMA_BYTES = 128 << 10

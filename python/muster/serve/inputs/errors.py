@@ -1,6 +1,6 @@
 """The errors of requests and of the program."""
 
-from muster.serve.settings import Json
+from muster.serve.inputs.settings import Json
 
 EXIT_FAILED = 1
 EXIT_USAGE = 2

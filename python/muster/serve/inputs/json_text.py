@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from muster.serve.errors import ApiError
+from muster.serve.inputs.errors import ApiError
 
 # A call's arguments are nested in a line of `muster ask`, which allows 64 levels.
 MAX_DEPTH = 48

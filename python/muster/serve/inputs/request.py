@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from muster.option_tables import APPLIED_SETTINGS
-from muster.serve.errors import ApiError, unsupported
-from muster.serve.messages import read_messages, read_tools
-from muster.serve.settings import Json
+from muster.serve.inputs.errors import ApiError, unsupported
+from muster.serve.inputs.messages import read_messages, read_tools
+from muster.serve.inputs.settings import Json
 
 MAX_CHOICES = 128  # Of one request: `n` times its prompts.
 

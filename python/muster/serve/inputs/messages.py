@@ -3,9 +3,9 @@
 import json
 from typing import Any
 
-from muster.serve.errors import ApiError, unsupported
-from muster.serve.json_text import parse_json
-from muster.serve.settings import Json
+from muster.serve.inputs.errors import ApiError, unsupported
+from muster.serve.inputs.json_text import parse_json
+from muster.serve.inputs.settings import Json
 
 _ROLES = ("system", "developer", "user", "assistant", "tool")
 _UNSUPPORTED_KEYS = ("audio", "function_call")

@@ -1,0 +1,1 @@
+"""What the endpoint is given: its settings and its requests, and their errors."""
