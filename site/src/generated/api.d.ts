@@ -2150,6 +2150,11 @@ export interface components {
             selection?: components["schemas"]["TaskName"][];
             /** @description What the caller has named the run. Operators also see other users' names. Absent if it has none. */
             name?: string;
+            /**
+             * @description Only in muster view: a local run that has not ended. Its `state` is cancelled, and its `reason` says how to resume it.
+             * @enum {string}
+             */
+            unfinished?: "running" | "interrupted";
             /** @description Present if the submitter adds items while it runs, so that `total` grows. */
             open?: boolean;
             /** @description True if only the job's owner and operators see it. Absent otherwise. */

@@ -29,7 +29,7 @@
   const names = $derived(series_names(all_series));
   const series = $derived(all_series.find((one) => one.id === place.query.get('sweep')) ?? all_series[0]);
   // A run that has just failed, or that has no scores, must not seem lost.
-  const others = $derived(latest.data?.items.filter((job) => !table.data?.rows.some((row) => row.cells.some((cell) => cell.job === job.job))) ?? []);
+  const others = $derived(latest.data?.items.filter((job) => job.unfinished !== undefined || !table.data?.rows.some((row) => row.cells.some((cell) => cell.job === job.job))) ?? []);
 </script>
 
 <svelte:head><title>Checkpoints · muster</title></svelte:head>
@@ -44,7 +44,7 @@
     {#if data.rows.length > 0}<CheckpointTable table={data} />
     {:else if latest.data?.items.length === 0}
       <section class="card">
-        <Empty says="No runs are kept yet. A run with --local appears here when it ends. For example:"><Command command="muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU" /></Empty>
+        <Empty says="No runs are kept yet. A run with --local appears here when it starts. For example:"><Command command="muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU" /></Empty>
       </section>
     {/if}
     {#if series}

@@ -79,7 +79,7 @@
     const data = detail.data;
     if (!data) return `job ${short(job)} · muster`;
     const name = data.name ?? data.model.label ?? data.model.name;
-    return data.state === 'running' && !data.open ? `${percent(data.settled, data.total)} ${name}` : `${kJobWords[data.state]}: ${name} · muster`;
+    return data.state === 'running' && !data.open ? `${percent(data.settled, data.total)} ${name}` : `${data.unfinished ?? kJobWords[data.state]}: ${name} · muster`;
   });
   const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored' || task.scores.length > 0) ?? false);
   const task = $derived(detail.data?.task_details.find((one) => one.task === place.query.get('task')) ?? detail.data?.task_details[0]);
@@ -116,7 +116,7 @@
   {#snippet children(data)}
     <div class="stack run">
       <header class="row apart">
-        <h1 class="title"><Shape of={data.state} size={18} /> {#if data.name !== undefined}<bdi class="name">{data.name}</bdi>{/if} <span class={{ model: data.name !== undefined }}><ModelLink model={data.model} with_commit /></span> <span class="tasks second" dir="auto">{task_names(data, 6)}</span></h1>
+        <h1 class="title"><Shape of={data.unfinished === 'running' ? 'running' : data.state} size={18} /> {#if data.name !== undefined}<bdi class="name">{data.name}</bdi>{/if} <span class={{ model: data.name !== undefined }}><ModelLink model={data.model} with_commit /></span> <span class="tasks second" dir="auto">{task_names(data, 6)}</span></h1>
         <div class="row actions no-print">
           {#if data.can_cancel}<button onclick={() => ((cancel_problem = ''), confirm?.ask())}>Cancel</button>{/if}
           {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !data.uploaded && form_settings && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}

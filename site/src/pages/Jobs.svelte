@@ -61,7 +61,7 @@
   // How many there are is known of all jobs, and not of those that are searched for.
   const choices = $derived([
     { value: '', text: 'All', count: is_of_all ? all : null },
-    ...kStates.map((state) => ({ value: state as string, text: state.charAt(0).toUpperCase() + state.slice(1), count: is_of_all ? (counts?.[state] ?? null) : null })),
+    ...kStates.map((state) => ({ value: state as string, text: session.is_local && state === 'cancelled' ? 'Unfinished' : state.charAt(0).toUpperCase() + state.slice(1), count: is_of_all ? (counts?.[state] ?? null) : null })),
     ...(session.user && !session.is_local ? [{ value: 'mine', text: 'Mine' }] : []),
   ]);
   function what_is_missing(): string {
@@ -69,7 +69,7 @@
     if (filters.q) return `No ${job}s${is_mine ? ' of yours' : ''} match “${filters.q}”.`;
     if (!is_of_all) return `No ${job}s match this filter.`;
     if (is_mine) return 'You have not submitted any jobs yet.';
-    if (session.is_local && shown_states.length === 0) return 'No runs are kept yet. A run with --local appears here when it ends. For example:';
+    if (session.is_local && shown_states.length === 0) return 'No runs are kept yet. A run with --local appears here when it starts. For example:';
     if (shown_states.length > 1 || session.is_local) return `There are no ${job}s.`;
     return shown_states.length === 0 ? 'No jobs have been submitted yet.'
       : { running: 'No jobs are running.', waiting: 'No jobs are waiting.', done: 'No jobs have finished yet.', failed: 'No jobs have failed.', cancelled: 'No jobs were cancelled.' }[shown_states[0]!];

@@ -45,7 +45,7 @@
 <ul class={['plain-list', brief && 'brief']} style:--by={by_width}>
   {#each jobs as job (job.job + '.' + job.run)}
     <li>
-      <span class="shape"><Shape of={job.state} /></span>
+      <span class="shape"><Shape of={job.unfinished === 'running' ? 'running' : job.state} /></span>
       <div class="what">
         <a class="cut name" href={run_path(job.job, job.run)} title={job.name ?? with_options(of_one ? task_names(job, 20) : checkpoint_label(job.model), job.model)} dir="auto" data-row>{job.name ?? subject(job)}</a>
         {#if job.name !== undefined}<span class="second cut tasks" dir="auto">{subject(job)}</span>{/if}
@@ -78,7 +78,7 @@
             <span class="second">done in {took(job)}{@render ended(job, ', ')}</span>
           </span>
         {:else}
-          <span class="small-text sentence"><span class="strong">{kJobWords[job.state]}</span><span class="second">{@render ended(job, ' ')}{because(job)}</span></span>
+          <span class="small-text sentence"><span class="strong">{job.unfinished ?? kJobWords[job.state]}</span><span class="second">{@render ended(job, ' ')}{because(job)}</span></span>
         {/if}
       </div>
       {#if !brief}

@@ -43,6 +43,9 @@
     <p class="big">Failed</p>
     <p><Linked parts={linked(data.reason, data.tasks, (task, number) => item_path(data.job, data.run, task, number))} /></p>
     <p class="second small-text">{what_is_left(data)}</p>
+  {:else if data.unfinished}
+    <p class="big">{data.unfinished === 'running' ? 'Running' : 'Interrupted'}</p>
+    <p class="second" style:overflow-wrap="anywhere">This run is {data.reason}</p>
   {:else if data.state === 'cancelled'}
     <p class="big">Cancelled</p>
     <p class="second">{['', 'cancelled'].includes(data.reason) ? '' : data.reason + '. '}{what_is_left(data)}</p>
