@@ -32,7 +32,7 @@ Result<const GatedText::Listing*> GatedText::listing(soci::session& sql, const p
   MUSTER_TRY(const pb::Manifest manifest, wire::read_manifest(run.manifest(), read));
   if (listings_.size() >= kMaxCachedListings) listings_.clear();
   Listing& listed = listings_[run.manifest()];
-  add_stored_digests(manifest.sections(), listed.sections);
+  add_stored_digests(manifest.sections(), listed.open_pages);
   for (const pb::ManifestTask& task : manifest.tasks()) {
     if (!task.gated()) listed.open_tasks.insert(task.task());
     add_stored_digests(task.pages(), task.gated() ? listed.gated_pages : listed.open_pages);
@@ -42,9 +42,7 @@ Result<const GatedText::Listing*> GatedText::listing(soci::session& sql, const p
 
 Status GatedText::check_page(soci::session& sql, const wire::JobViewer& viewer,
                              const pb::JobRow& run, const std::string& digest) {
-  if (viewer.sees_all || wire::route_of(run).is_upload() || digest == run.manifest()) return {};
-  MUSTER_TRY(const Listing* listed, listing(sql, run));
-  if (listed->sections.contains(digest)) return {};
+  if (viewer.sees_all || wire::route_of(run).is_upload()) return {};
   const wire::TextAccess access = wire::text_access(viewer, run, read_pool_row(sql));
   if (access == wire::TextAccess::kNone) {
     return fail(Code::kPermission,
@@ -53,6 +51,8 @@ Status GatedText::check_page(soci::session& sql, const wire::JobViewer& viewer,
                     "operator may read its prompts and answers, unless the owner "
                     "runs 'muster publish'");
   }
+  if (digest == run.manifest()) return {};
+  MUSTER_TRY(const Listing* listed, listing(sql, run));
   if (listed->open_pages.contains(digest)) return {};
   if (!listed->gated_pages.contains(digest))
     return fail(Code::kPermission, "that page does not belong to job " + run.job());

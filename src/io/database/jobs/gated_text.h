@@ -31,7 +31,7 @@ class GatedText {
 
  private:
   struct Listing {
-    std::set<std::string> sections, open_tasks, open_pages, gated_pages;
+    std::set<std::string> open_tasks, open_pages, gated_pages;
   };
   // The pointer is valid until the next call.
   Result<const Listing*> listing(soci::session& sql, const pb::JobRow& run);
