@@ -49,6 +49,15 @@ bool may_be_index(const Question& question) {
          question.answer.ends_with(",0") || question.answer.ends_with(",00");
 }
 
+bool names_some_choice(const Question& question) {
+  constexpr GoldFormat kFormats[] = {GoldFormat::kIndex0, GoldFormat::kIndex1, GoldFormat::kLetter,
+                                     GoldFormat::kText};
+  return std::ranges::any_of(kFormats, [&](GoldFormat format) {
+    const auto no_place = [](size_t) { return std::string(); };
+    return resolve_golds({question}, {.format = format, .place = no_place}).has_value();
+  });
+}
+
 // The rules know an option by its letter or its text, but would take a text such as "C" for a
 // letter.
 std::string target_of_choice(const Question& question, int64_t index, GoldFormat format) {
@@ -70,6 +79,9 @@ class ResponseTableReader {
     for (const Row* row : rows_) MUSTER_TRY_STATUS(add_row(*row));
     MUSTER_TRY_STATUS(add_choices());
     table_.report(skipped, "skipped a row that has only an index", out_.notes);
+    table_.report(unanswered_,
+                  "warning: the response is empty; remove the row if it is no question",
+                  out_.notes);
     const std::string warning = std::string("warning: the answer") + kListInTextAdvice;
     table_.report(alternatives_, warning + "; any element is accepted here", out_.notes);
     table_.report(literal_lists_, warning + "; it counts as one answer here", out_.notes);
@@ -92,6 +104,7 @@ class ResponseTableReader {
     auto response = response_in_cell(row.at(*layout_.response));
     if (!response) return fail(response.error().in(table_.place(row, *layout_.response)));
     added.response = *std::move(response);
+    if (added.response.empty()) unanswered_.add(row.number);
     for (const Layout::Part& part : layout_.prompt) {
       added.problem.question += part.text;
       if (part.column) added.problem.question += question_in_cell(row.at(*part.column));
@@ -135,10 +148,10 @@ class ResponseTableReader {
     return Question{.choices = *std::move(texts)};
   }
 
-  // Columns such as "a" and "b" may hold something else than choices.
-  Status drop_guessed_choices(const Error& error) {
-    if (!settings_.choice_columns.empty() || settings_.gold_format ||
-        layout_.choices.front() == table_.find_column("choices"))
+  // Columns such as "a" and "b" may hold something else than choices, unless most rows fit.
+  Status drop_guessed_choices(const Error& error, size_t fitting_rows) {
+    if (2 * fitting_rows > rows_.size() || !settings_.choice_columns.empty() ||
+        settings_.gold_format || layout_.choices.front() == table_.find_column("choices"))
       return fail(error);
     out_.notes.push_back("warning: the choices are not used: " + error.message);
     for (ResponseRow& row : out_.rows) row.problem.choices.clear();
@@ -151,7 +164,11 @@ class ResponseTableReader {
     std::vector<size_t> positions;
     for (size_t i = 0; i < rows_.size(); ++i) {
       auto question = choices_of(*rows_[i]);
-      if (!question) return drop_guessed_choices(question.error());
+      if (!question) {
+        const auto is_read = [&](const Row* row) { return choices_of(*row).has_value(); };
+        return drop_guessed_choices(question.error(),
+                                    static_cast<size_t>(std::ranges::count_if(rows_, is_read)));
+      }
       for (std::string& choice : question->choices) choice = strip(choice);
       answers::Problem& problem = out_.rows[i].problem;
       problem.choices = question->choices;
@@ -166,15 +183,13 @@ class ResponseTableReader {
   Status resolve_targets(const std::vector<Question>& questions,
                          const std::vector<size_t>& positions) {
     const auto place = [&](size_t i) { return table_.place(*rows_[positions[i]], layout_.answer); };
-    const auto fits = [&](GoldFormat format) {
-      return resolve_golds(questions, {.format = format, .place = place}).has_value();
-    };
     const auto golds = resolve_golds(questions, {.format = settings_.gold_format, .place = place});
     if (!golds) {
       // The rules read other targets themselves, such as "A, C".
       if (!settings_.gold_format && std::ranges::none_of(questions, may_be_index)) return {};
-      const bool is_ambiguous = fits(GoldFormat::kIndex0) || fits(GoldFormat::kIndex1);
-      return is_ambiguous ? fail(golds.error()) : drop_guessed_choices(golds.error());
+      const auto fitting = static_cast<size_t>(std::ranges::count_if(questions, names_some_choice));
+      return drop_guessed_choices(golds.error(),
+                                  fitting == questions.size() ? rows_.size() : fitting);
     }
     for (size_t i = 0; i < questions.size(); ++i) {
       out_.rows[positions[i]].problem.targets = {
@@ -189,7 +204,7 @@ class ResponseTableReader {
   const Settings& settings_;
   Layout layout_;
   std::vector<const Row*> rows_;
-  RowCount alternatives_, literal_lists_;
+  RowCount unanswered_, alternatives_, literal_lists_;
   std::string gold_note_;
   ResponseTable out_;
 };

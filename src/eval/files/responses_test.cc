@@ -54,6 +54,7 @@ TEST(Responses, NameTheirChoiceOrSayWhatIsUnclear) {
       {"a,b,target,response\n3,4,7,7", R"([],["7"],"7"] warning: the choices are not used)"},
       {"choices,target,response\n1|4|2,1,B", "--gold_format"},
       {"choices,target,response\nx|y,5,B", "names none of the 2 choices"},
+      {"question,answer,response\nq,1,1\nTotal,1,", "line 3: warning: the response is empty"},
       {"target,response,hint\nt,r,h", "not used: 'hint'"},
       {"prompt,completion\nq,r", "--response_column"},
       {"question,response,correct\nq,r,True", "no column is called 'target'"},
@@ -62,6 +63,13 @@ TEST(Responses, NameTheirChoiceOrSayWhatIsUnclear) {
   };
   for (const auto& [file, expected] : cases)
     EXPECT_THAT(first_response_row(file), testing::HasSubstr(expected)) << file;
+}
+
+TEST(Responses, OneBadCellDoesNotCostTheOtherRowsTheirChoices) {
+  for (const std::string row : {"x,y,n/a,A", ",y,1,A"}) {
+    EXPECT_THAT(first_response_row("A,B,answer,response\nx,y,0,A\nx,y,1,A\n" + row),
+                testing::StartsWith("line 4, column"));
+  }
 }
 
 TEST(Responses, AListInTextGetsAWarningUnlessItsFormatIsGiven) {
