@@ -66,7 +66,8 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   auto options = std::make_shared<RunCommandOptions>();
   options->share.download = std::move(download);
   options->lm_eval.chat.local.pin = std::move(pin);
-  auto* command = app.add_subcommand("run", "Evaluate a model on the pool and print the results");
+  auto* command = app.add_subcommand(
+      "run", "Evaluate a model on this machine or a pool, and print the results");
   add_lm_eval_flags(*command, options->lm_eval, options->run);
   command
       ->add_option("--revisions", options->revisions,

@@ -35,6 +35,8 @@ inline constexpr ShortHelp kShortHelps[] = {
     {"muster compare", "--local --show --task --metric --verdict --grading --json"},
     {"muster requests", "--limit --num_fewshot --prompt --llm_name --apply_chat_template"},
     {"muster worker", "--ip --port --token_file --owner --device --threads --memory --hours"},
+    {"muster doctor", "--ip --port --token_file --device --benchmark --json"},
+    {"muster coordinator", "--ip --port --token_file --state_dir --config"},
     {"muster server", "--ip --port --database --redundancy --state_dir --config"},
     {"muster website", "--listen --address --registration --database --config"},
     {"muster mailer", "--smtp --smtp_password_file --from --url --database --config"},

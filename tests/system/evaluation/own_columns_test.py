@@ -39,7 +39,10 @@ class OwnColumns(ChatPoolTest):
 
     def test_on_a_pool(self) -> None:
         self.publish_model("lab/chat")
-        engine = {"MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"), "MUSTER_STAND_IN": self.folder}
+        engine = {
+            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
+            "MUSTER_STAND_IN": self.folder,
+        }
         compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
         self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
         self.check_columns()
@@ -54,7 +57,9 @@ class OwnColumns(ChatPoolTest):
         grouped = done["results"]["muster"]["group_by"]["quiz"]["topic"]
         self.assertEqual([(one["n"], one["score"]) for one in grouped["values"]], [(1, 0), (2, 0.5)])
         self.assertRegex(self.out("results", "one", "--group_by", "topic"), r"old *\| *2\| *0.5000\|0.0945 to 0.9055")
-        self.assertRegex(self.out("results", "one", "--group_by", "topic", "--verdict", "lm_eval"), r"old *\| *2\| *0.0000")
+        self.assertRegex(
+            self.out("results", "one", "--group_by", "topic", "--verdict", "lm_eval"), r"old *\| *2\| *0.0000"
+        )
         self.assert_fails(self.muster("results", "one", "--group_by", "secret"), 78, "no column 'secret'")
         one, two = self.samples("one")[0], self.samples("two")[0]
         self.assertEqual(one.pop("columns"), {"id": "1", "topic": "old"})
@@ -73,13 +78,17 @@ class OwnColumns(ChatPoolTest):
     def check_misses_in_the_terminal(self) -> None:
         elsewhere = self.env | {"MUSTER_SERVER": f"127.0.0.1:{free_port()}"}
         done = self.muster("results", "one", "--port", str(self.port), env=elsewhere)
-        self.assertRegex(done.stdout, r"\|\n\n(.*chat template.*\n)?quiz: by muster_acc, 2 of 3 texts are not right.*\n$")
+        self.assertRegex(
+            done.stdout, r"\|\n\n(.*chat template.*\n)?quiz: by muster_acc, 2 of 3 texts are not right.*\n$"
+        )
         self.assertIn("counts 1 of 3 texts as right", self.out("results", "one", "--verbose"))
         hint = done.stderr.partition("to read the misses: muster ")[2].splitlines()[0]
         self.assertIn("Cusco", self.muster(*hint.split(), env=elsewhere).stdout)
         self.assertRegex(self.out("score", "one", "two", "--show", "misses"), "quiz of lab/two.*, document 2")
         self.run_model("picks", FIRST, "--tasks", self.write("picks.csv", "question,A,B,answer\nq,x,y,A\nq,x,y,B\n"))
-        self.assertRegex(self.out("score", "picks", "--show", "misses"), r"target: +(A. x\n +answer: +B. y|B. y\n +answer: +A. x)")
+        self.assertRegex(
+            self.out("score", "picks", "--show", "misses"), r"target: +(A. x\n +answer: +B. y|B. y\n +answer: +A. x)"
+        )
 
     def check_questions_without_targets(self) -> None:
         flags = ("--tasks", self.write("open.csv", "prompt,note\nFrance?,a\nPeru?,b\n"), "--repeats", "2")
@@ -87,8 +96,14 @@ class OwnColumns(ChatPoolTest):
         self.assert_fails(self.muster("run", "--llm_name", "lab/chat", *flags), 78, "--predict_only")
         self.run_model("three", FIRST, *flags, "--predict_only")
         self.run_model("four", SECOND, *flags, "--predict_only")
-        self.assertEqual([(line["resps"], line["metrics"]) for line in self.samples("four")], [([[SECOND[land]] * 2], []) for land in ("France", "Peru")])
-        self.assertRegex(self.out("compare", "three", "four", "--show", "changed"), r"differ on 1 of 2 [\s\S]*A: +It is Cusco.\n +B: +It is Lima.\n$")
+        self.assertEqual(
+            [(line["resps"], line["metrics"]) for line in self.samples("four")],
+            [([[SECOND[land]] * 2], []) for land in ("France", "Peru")],
+        )
+        self.assertRegex(
+            self.out("compare", "three", "four", "--show", "changed"),
+            r"differ on 1 of 2 [\s\S]*A: +It is Cusco.\n +B: +It is Lima.\n$",
+        )
         (task,) = self.last_line("compare", "three", "four", "--show", "all")["tasks"]
         self.assertEqual([answer["question"] for answer in task["answers"]], ["France?", "Peru?"])
 
