@@ -2474,6 +2474,8 @@ export interface components {
             misses?: components["schemas"]["Misses"];
             /** @description Present and true if the caller may read this task's text, but not that of every task. */
             is_readable?: boolean;
+            /** @description Requires `verdict`. The notes that change how the score should be read. */
+            warnings?: string[];
         };
         /** @description A task or group in which items failed. It is never ranked or compared. */
         IncompleteScore: {

@@ -127,7 +127,7 @@
 
 <style>
   .pickers { display: grid; grid-template-columns: minmax(0, 1fr) auto minmax(0, 1fr); gap: 0.75rem; align-items: end; max-width: 60rem }
-  .sentence { font-size: var(--size-24); font-weight: 600; line-height: 1.3; letter-spacing: -0.01em; max-width: 44ch }
+  .sentence { font-size: var(--size-24); font-weight: 600; line-height: 1.3; letter-spacing: -0.01em; max-width: 90ch }
   .metric { font-weight: 400 }
   .line { display: grid; grid-template-columns: 1rem minmax(4rem, 20rem) 5rem minmax(0, 1fr); gap: 0.75rem; align-items: center }
   .who { display: flex; flex-direction: column; align-items: flex-start; min-width: 0 }

@@ -8,16 +8,16 @@
 #include <vector>
 
 #include "results/run_settings.h"
-#include "results/score_notes.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/sweep_series.h"
 #include "web/http/json_reply.h"
 #include "web/json/score_json.h"
+#include "web/verdicts/verdict_json.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/document_count.h"
-#include "wire/runs/submitters.h"
+#include "wire/results/grades.h"
 
 namespace muster::web {
 namespace {
@@ -57,12 +57,15 @@ Json checkpoint_column_json(const results::MainScore& score) {
 }
 
 Json checkpoint_cell_json(const pb::JobRow& run, const results::MainScore& score, size_t column) {
-  return {{"column", column},
-          {"job", run.job()},
-          {"run", run.run()},
-          {"value", score.metric.name().empty() ? Json() : finite(score.metric.value())},
-          {"interval", interval_json(interval_of(score.task, score.metric))},
-          {"notes", results::score_notes(run, score.task)}};
+  const bool is_whole_score =
+      !score.metric.name().empty() && wire::count_of(pb::MISS_NOT_GRADED, score.task) == 0;
+  return {
+      {"column", column},
+      {"job", run.job()},
+      {"run", run.run()},
+      {"value", score.metric.name().empty() ? Json() : finite(score.metric.value())},
+      {"interval", is_whole_score ? interval_json(interval_of(score.task, score.metric)) : Json()},
+      {"notes", score_warnings(run, score.task)}};
 }
 
 class CheckpointTable {

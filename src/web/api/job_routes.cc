@@ -285,7 +285,7 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
     if (report) json["report"] = report_json(report->report, report->at_ms);
   }
-  add_verdict_to_run(verdict, gradings, items, json);
+  add_verdict_to_run(verdict, job.row, gradings, items, json);
   add_owner(job.row, caller, json);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;

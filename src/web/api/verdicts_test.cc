@@ -7,7 +7,7 @@
 
 #include "io/database/jobs/grading_rows.h"
 #include "web/paged_runs_stage_for_test.h"
-#include "wire/results/grades.h"
+#include "wire/results/notes.h"
 
 namespace muster::web {
 namespace {
@@ -187,6 +187,40 @@ TEST_P(VerdictsTest, CheckpointsAreOrderedByStepAndHaveOneScorePerTask) {
   EXPECT_EQ(table["series"][0]["metric"], "muster_acc");
   EXPECT_EQ(get("/checkpoints?verdict=lm_eval", ada).json()["series"][0]["metric"], "exact_match");
   EXPECT_EQ(get("/checkpoints").status, 401);
+}
+
+TEST_P(VerdictsTest, AnswersWithoutTargetsHaveNeitherVerdictsNorAScore) {
+  add("Ada");
+  const Browser ada = sign_in("Ada");
+  for (const char* job : {kFirst, kSecond}) {
+    pb::JobRow row = upload(job);
+    Answered open{task_with("gsm8k", {secret_sum()}), generated(job)};
+    save_items(row, open);
+    row.mutable_request()->add_tasks("gsm8k");
+    pb::TaskResult& result = *row.mutable_result()->add_tasks();
+    add_result(open, result);
+    result.clear_metrics();
+    result.set_questions_digest(result.documents_digest());
+    open.task.scoring.metrics.clear();
+    save_row(row, {open.task});
+  }
+  for (const char* query : {"only=wrong", "only=wrong&verdict=leading"})
+    EXPECT_THAT(listed(query, ada), ElementsAre()) << query;
+  const Json cell = get("/checkpoints?verdict=leading", ada).json()["rows"].at(1)["cells"].at(0);
+  EXPECT_EQ(cell["value"], nullptr);
+  EXPECT_EQ(cell["interval"], nullptr);
+  const Json pairs = get(compare_path("&verdict=leading"), ada).json();
+  EXPECT_EQ(pairs["has_verdicts"], false);
+  EXPECT_EQ(pairs["items"].at(0)["b"]["text"]["marked"]["before"], kSecond);
+}
+
+TEST_P(VerdictsTest, WarningsOmitWhatOnlyExplains) {
+  pb::JobRow row = done_run(kFirst);
+  wire::set_notes({wire::make_note(pb::Note::CHAT_TEMPLATE, "no template")}, *row.mutable_result());
+  save(row, {graded_sums({kHit, kMiss})});
+  const Json task = of_run("?verdict=leading")["task_details"][0];
+  EXPECT_GT(task["notes"].size(), 1);
+  EXPECT_EQ(task["warnings"], Json::array({"no template"}));
 }
 
 INSTANTIATE_TEST_SUITE_P(Databases, VerdictsTest, testing::Values(io::Kind::kSqlite),

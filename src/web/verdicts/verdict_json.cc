@@ -6,9 +6,12 @@
 
 #include "results/column_scores.h"
 #include "results/item_scores.h"
+#include "results/score_notes.h"
 #include "web/json/grade_json.h"
 #include "wire/pages/pages.h"
 #include "wire/results/grades.h"
+#include "wire/results/notes.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::web {
 namespace {
@@ -84,13 +87,27 @@ void add_verdict_to_item(const VerdictChoice& choice, const TaskOutline& task, c
   add_user_columns(item, kColumnsOfItem, json);
 }
 
-void add_verdict_to_run(const VerdictChoice& choice, const RunGradings& gradings,
-                        const std::vector<TaskItems>& tasks, Json& json) {
+std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task) {
+  wire::Notes notes = wire::notes_of(task);
+  std::erase_if(notes, [](const pb::Note& note) { return note.is_detail(); });
+  wire::set_notes(std::move(notes), task);
+  task.clear_misses();
+  task.clear_reused();
+  std::vector<std::string> lines = results::score_notes(run, task);
+  std::erase(lines, wire::kAboutScorerMetric);
+  return lines;
+}
+
+void add_verdict_to_run(const VerdictChoice& choice, const pb::JobRow& run,
+                        const RunGradings& gradings, const std::vector<TaskItems>& tasks,
+                        Json& json) {
   if (!choice.is_asked) return;
   const bool is_readable = json["is_readable"] == true;
   json["gradings"] = gradings_json(gradings, is_readable);
   for (size_t i = 0; i < tasks.size(); ++i) {
     count_by_verdict(choice, tasks[i].outline, json["task_details"][i]);
+    if (!tasks[i].outline.result.metrics().empty())
+      json["task_details"][i]["warnings"] = score_warnings(run, tasks[i].outline.result);
     if (tasks[i].outline.result.has_grading()) unrank_graded_scores(json["task_details"][i]);
   }
   if (gradings.shown.empty()) return;

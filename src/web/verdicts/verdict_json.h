@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "base/json.h"
@@ -7,7 +8,7 @@
 #include "web/json/job_json.h"
 #include "web/verdicts/verdict_choice.h"
 
-// What the parameter `verdict` changes in replies and adds to them. Without it, these functions
+// What the parameter `verdict` changes in replies and adds to them. Without it, the add_ functions
 // change nothing.
 namespace muster::web {
 
@@ -20,7 +21,11 @@ void add_verdict_to_item(const VerdictChoice& choice, const TaskOutline& task, c
                          Json& json);
 
 // `json` is the run's job_detail_json(), with its ranks and `is_readable`.
-void add_verdict_to_run(const VerdictChoice& choice, const RunGradings& gradings,
-                        const std::vector<TaskItems>& tasks, Json& json);
+void add_verdict_to_run(const VerdictChoice& choice, const pb::JobRow& run,
+                        const RunGradings& gradings, const std::vector<TaskItems>& tasks,
+                        Json& json);
+
+// Those of results::score_notes() that change how the score should be read.
+std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task);
 
 }  // namespace muster::web

@@ -12,7 +12,9 @@
   const marked_by = $derived(items.flatMap((item) => [item.a.text, item.b.text]).find((text) => text?.marked.answer)?.grade);
   const path = (side: Schemas['CompareSide'], number: number) => carrying(item_path(side.job, side.run, task, number), place.query, ['by']);
   const is_right_or_wrong = (answer: Schemas['CompareAnswer']) => verdict === 'lm_eval' || (verdict !== null && answer.credit === undefined && answer.text?.grade?.cause !== 'not_graded');
+  const whole_text = ({ text }: Schemas['CompareAnswer']) => (text && !text.is_shortened ? text.marked.before + text.marked.answer + text.marked.after : null);
   function outcome({ a: of_a, b: of_b }: Schemas['CompareItem']): string {
+    if (verdict === null && !of_a.samples && !of_b.samples && whole_text(of_a) !== null && whole_text(of_a) === whole_text(of_b)) return 'Same text';
     if (!is_right_or_wrong(of_a) || !is_right_or_wrong(of_b)) return '';
     if (of_a.right === of_b.right) return of_a.right ? 'Both correct' : 'Both wrong';
     return `Only ${of_a.right ? 'A' : 'B'} correct`;
@@ -23,7 +25,7 @@
 <ul class="plain-list">
   {#each items as item (item.number)}
     <li>
-      <details open={is_filtered || outcome(item) === '' || item.a.right !== item.b.right}>
+      <details open={outcome(item) === '' || (verdict !== null && (is_filtered || item.a.right !== item.b.right))}>
         <summary><span class="second">{item.number}</span> <bdi>{item.question || 'Text not shown'}</bdi> <span class="second small-text no-wrap">{outcome(item)}</span></summary>
         {#if item.target}<p class="small-text"><span class="second">Target:</span> <bdi>{item.target}</bdi></p>{/if}
         <div class="pair">

@@ -159,7 +159,7 @@
   <Shown of={items} what="The list of items" bars={8}>
     {#snippet children(data)}
       {#if data.items.length === 0}<Empty says={nothing}><a class="button" href={with_query({ only: null, q: null })}>All items</a></Empty>
-      {:else}<ItemTable items={data.items} {job} {run} task={name} {verdict} />{/if}
+      {:else}<ItemTable items={data.items} {job} {run} task={name} {verdict} has_reasons={detail.gradings?.some((one) => one.shown && one.kind === 'judge') ?? false} />{/if}
     {/snippet}
   </Shown>
   {#if in_order && (from > 0 || last < size)}

@@ -14,7 +14,7 @@
   import Pips from './Pips.svelte';
   import Verdict from './Verdict.svelte';
   type Row = Schemas['ItemRow'];
-  let { items, job, run, task, verdict }: { items: Row[]; job: string; run: number; task: string; verdict: string } = $props();
+  let { items, job, run, task, verdict, has_reasons }: { items: Row[]; job: string; run: number; task: string; verdict: string; has_reasons: boolean } = $props();
 
   const kHeads: Record<Schemas['ItemKind'], string> = { multiple_choice: 'Chosen', generate: 'Answer', loglikelihood: 'Log-likelihood', rolling: 'Log-likelihood' };
   const kind = $derived(items[0]?.kind ?? 'multiple_choice');
@@ -59,11 +59,12 @@
         </td>
         {#if has_target}<td class="target"><span class="lines" dir="auto" title={item.gold_text ?? item.target}>{choice_words(item.gold, item.gold_text) ?? item.target ?? kNone}</span></td>{/if}
         <td class="answer">
-          <span class="lines" dir="auto">
+          <span class={['lines', has_reasons && item.grade?.reason && !item.match && 'single']} dir="auto">
             {#if item.match?.in === 'answer'}<MarkedAnswer text={item.match.marked} />
             {:else if item.text}<MarkedAnswer text={item.text} />
             {:else}{item.failure ?? choice_words(item.chosen, item.chosen_text) ?? item.answer ?? (kind === 'generate' ? kNone : nats(item.loglikelihood ?? null))}{/if}
           </span>
+          {#if has_reasons && item.grade?.reason}<span class="lines single caption" dir="auto">Reason: {item.grade.reason}</span>{/if}
         </td>
         {#if has_verdicts}
           <td class="outcome">

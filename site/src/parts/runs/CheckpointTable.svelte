@@ -95,6 +95,7 @@
   .table th:first-child { width: 18rem; min-width: 7rem; max-width: 22rem; position: sticky; left: 0; background: var(--card) }
   .table thead th:first-child, .task { color: var(--text); font-size: var(--size-15); font-weight: 600 }
   .table td { min-width: 13rem; padding-right: 1.5rem; vertical-align: top }
+  tbody tr:last-child th { border-bottom: 0 }
   th .caption { display: block; max-width: 26rem }
   .cell { display: flex; align-items: center; gap: 0.6rem }
   .cell a { max-width: 14rem; min-height: 1.5rem }

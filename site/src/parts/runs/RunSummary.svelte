@@ -37,7 +37,7 @@
           {#if detail.tasks.length > 1}<a class="cut small-text" dir="auto" href={detail.tasks.includes(one.task) ? answers_path(one.task) : with_query({ tab: 'scores' })} aria-current={one.task === task.task ? 'true' : undefined}>{one.task}</a>{/if}
           <p>
             <strong class="value">{score(one.value)}{upper ? ` to ${score(upper.value)}` : ''}</strong>
-            {#if upper}incomplete: some answers are not graded
+            {#if upper}incomplete
             {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} correct
             {:else}on {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}{/if}
           </p>
@@ -53,10 +53,10 @@
         {#if is_done}<span><span>Done</span>{detail.ended_at_ms === null ? '' : ` in ${span((detail.ended_at_ms - detail.accepted_at_ms) / 1000)}`}</span>{/if}
         {#if more > 0}<a href={with_query({ tab: 'scores' })}>{counted(more, 'more score')}</a>{/if}
         {#if detail.disagreed}<a href={with_query({ tab: 'details' })}>{count(detail.disagreed)} disputed</a>{/if}
-        <NotesButton notes={task.notes ?? detail.notes} about={task.task} />
       </p>
     </div>
   </section>
+  {#if task.warnings?.length}<div class="warning small-text"><span class="cut" dir="auto">{task.warnings[0]}</span><span class="no-wrap"><NotesButton notes={task.warnings} about={task.task} /></span></div>{/if}
 {/if}
 
 <style>
@@ -68,6 +68,7 @@
   .value { font-size: var(--size-32); font-weight: 600; line-height: 1.15; letter-spacing: -0.02em; margin-right: 0.35rem }
   .score a + p .value { font-size: var(--size-24) }
   .aside { display: flex; flex-direction: column; align-items: flex-end; flex: none; gap: 0.15rem; max-width: 24rem; text-align: right }
+  .warning { display: flex; align-items: baseline; gap: 0.75rem; padding-left: 0.6rem; border-left: 3px solid var(--waiting) }
   .remarks { display: flex; flex-wrap: wrap; align-items: center; gap: 0 0.75rem; min-height: 1.5rem }
   @media (max-width: 1023px) {
     .summary { flex-direction: column; align-items: stretch }
