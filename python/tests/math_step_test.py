@@ -9,6 +9,12 @@ import pytest
 from worker import ENVIRONMENT
 
 EQUAL = [
+    ("1/i", "-i"),
+    ("(1+i)^2", "2i"),
+    (r"e^{i\pi}", "-1"),
+    ("-r + R", "R - r"),
+    ("1 + X", "x + 1"),
+    ("GMm/r^2", r"\frac{mMG}{r^2}"),
     ("0.00000001", r"\frac{1}{10^{8}}"),
     (r"\frac{\pi + 2}{8}", r"\frac{\pi}{8} + \frac14"),
     ("(4 * sqrt(7)) / 7", r"\frac{4}{\sqrt{7}}"),
@@ -21,6 +27,12 @@ EQUAL = [
     (r"\frac{\sqrt2}{2}, \frac{1}{\sqrt2}", r"\sqrt{0.5}"),
 ]
 DIFFERENT = [
+    ("M/m", "m/M"),
+    ("R-r", "0"),
+    ("2a", "A + a"),
+    ("V_0 - v_0", "0"),
+    ("i", "-i"),
+    ("i < 3", "i < 4"),
     ("0.0000004", r"\frac{1}{10^{8}}"),
     ("12, 13", "(12,13)"),
     ("70, 80", "80"),

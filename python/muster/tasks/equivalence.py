@@ -30,6 +30,8 @@ _MAX_DIGITS = 100_000
 _VOTE_DIGITS = 12
 _SMALL_NUMBER, _RELATIVE_TOLERANCE = 0.01, 1e-4  # Six decimals have this precision at that size.
 _BASE = re.compile(r"\w+_\{?(\d+)\}?")
+# A command, an environment's or a function's name, or else one letter.
+_SYMBOL = re.compile(r"\\(?:begin|end|mathbb|operatorname)\{\w+\}|\\[A-Za-z]+|([A-Za-z])")
 
 
 def compare_all(folder: Path) -> dict[str, list[Verdict]]:
@@ -85,9 +87,6 @@ def _work(pairs: Sequence[dict[str, Any]], seconds: float, writer: int) -> NoRet
 
 
 def _compare(answer: str, targets: Sequence[str]) -> Verdict:
-    import math_verify
-    import sympy
-
     parsed = _parse(answer)
     if not parsed:
         return {"failure": "is not a formula that math-verify reads"}
@@ -96,17 +95,43 @@ def _compare(answer: str, targets: Sequence[str]) -> Verdict:
     # math-verify ignores the base of a number.
     base = _BASE.fullmatch(answer)
     targets = [each for each in targets if not (base and (other := _BASE.fullmatch(each)) and other[1] != base[1])]
-    verify = functools.partial(math_verify.verify, allow_set_relation_comp=True, timeout_seconds=None)
+    is_equal = any(_is_equal(*_keeping_case(answer, target)) for target in targets)
+    return {"is_equal": is_equal, "vote": _vote((_parse(*_keeping_case(answer)) or parsed)[0])}
+
+
+def _keeping_case(*formulas: str) -> list[str]:
+    """math-verify lowercases symbols, so a capital is renamed if one formula also has its small letter."""
+    texts = [to_latex(formula) for formula in formulas]
+    letters = [set(_SYMBOL.findall(text)) for text in texts]
+    capitals = sorted({letter for own in letters for letter in own if letter.isupper() and letter.lower() in own})
+    if not capitals:
+        return list(formulas)
+    used = {letter.lower() for own in letters for letter in own}
+    names = dict(zip(capitals, (letter for letter in "zywvuqpjkhbcsrnmla" if letter not in used), strict=False))
+    return [_SYMBOL.sub(lambda match: names.get(match[0], match[0]), text) for text in texts]
+
+
+def _is_equal(answer: str, target: str) -> bool:
+    import math_verify
+    import sympy
+
+    said, wanted = _parse(answer), _parse(target)
+    if not said or not wanted or _are_different_small_numbers(said[0], wanted[0]):
+        return False
     # A list of equal formulas is one answer in several forms.
-    forms = parsed[0].args if isinstance(parsed[0], sympy.FiniteSet) and "{" not in answer[:2] else ()
-    is_equal = any(
-        verify(target, parsed) or (len(forms) > 1 and all(verify(target, form) for form in forms))
-        for target in map(_parse, targets)
-        # math-verify takes a list for a point or an interval, but "2 or 3" is a list too.
-        if target and not (forms and isinstance(target[0], sympy.Tuple | sympy.Interval))
-        if not _are_different_small_numbers(parsed[0], target[0])
-    )
-    return {"is_equal": is_equal, "vote": _vote(parsed[0])}
+    forms = said[0].args if isinstance(said[0], sympy.FiniteSet) and "{" not in answer[:2] else ()
+    # math-verify takes a list for a point or an interval, but "2 or 3" is a list too.
+    if forms and isinstance(wanted[0], sympy.Tuple | sympy.Interval):
+        return False
+    verify = functools.partial(math_verify.verify, allow_set_relation_comp=True, timeout_seconds=None)
+    if verify(wanted, said) or (len(forms) > 1 and all(verify(wanted, form) for form in forms)):
+        return True
+    pair = (wanted[0], said[0])
+    units = {symbol: sympy.I for one in pair for symbol in getattr(one, "free_symbols", ()) if str(symbol) == "i"}
+    try:
+        return bool(units and verify(*(one.subs(units) for one in pair)))
+    except Exception:  # SymPy raises many kinds where a complex number is out of place, as in "i < 3".
+        return False
 
 
 def _are_different_small_numbers(first: Any, second: Any) -> bool:
@@ -119,6 +144,7 @@ def _are_different_small_numbers(first: Any, second: Any) -> bool:
     return 0 < size < _SMALL_NUMBER and abs(a - b) > _RELATIVE_TOLERANCE * size
 
 
+@functools.lru_cache(maxsize=8)
 def _parse(formula: str) -> list[Any]:
     import math_verify
 
