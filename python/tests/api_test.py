@@ -1,6 +1,7 @@
 """muster.run and muster.submit, with the real programs and a pool on loopback."""
 
 import contextlib
+import dataclasses
 import importlib
 import json
 import os
@@ -78,6 +79,9 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     job = muster.submit(NEOX, tasks, **address, **options)
     result = job.wait(output_path=tmp_path / "out", log_samples=True)
     assert result.tasks == local.tasks and len(result.tasks) == 2
+    assert [row["correct"] for row in local.answers("quiz")] == [
+        row["response"] != "no" for row in result.answers("quiz")
+    ]
     groups = result["quiz"].groups["answer"]
     assert list(groups) == ["11", "12"] and groups["11"].interval[0] < groups["11"].interval[1]
     assert sum(group.value for group in groups.values()) / 2 == result["quiz"][groups["11"].metric].value
@@ -87,6 +91,35 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     assert capsys.readouterr() == ("", "")
     job.wait(quiet=False, output_path=tmp_path / "out")
     assert "written to" in capsys.readouterr().err
+
+
+def test_a_notebook_passes_questions_and_gets_answers(loopback):
+    loopback.start_pool([[]])
+    rows = [{"question": f"<b>{n}?", "answer": "Paris", "reason": f"r{n}"} for n in range(2)]
+    options = {"gen_kwargs": {"max_gen_toks": 2}, "keep_columns": ["reason"], **SMALL}
+    first = muster.run(NEOX, questions=rows, name="my run", **options)
+    assert first["questions"]["muster_acc"] == first["questions"]["muster_acc,contains"]
+    answers = first.answers()
+    assert [(row["target"], row["correct"], row["column_reason"]) for row in answers] == [
+        ("Paris", False, "r0"),
+        ("Paris", False, "r1"),
+    ]
+    assert "<b>1?" in answers[1]["question"] and answers[1]["response"]
+    assert muster.Job("my run").wait().answers("questions") == answers
+    columns = {name: [row[name] for row in rows] for name in rows[0]}
+    assert muster.submit(NEOX, questions=columns, **options).id == first.job_id
+
+    second = muster.run(NEOX, questions=rows, **options | {"gen_kwargs": {"max_gen_toks": 3}})
+    comparison = muster.compare("my run", second)
+    assert (comparison["questions"].metric, comparison["questions"].difference) == ("muster_acc,contains", 0)
+    assert [row["response_a"] for row in comparison.answers("all")] == [row["response"] for row in answers]
+    page = dataclasses.replace(first, model="<script>")._repr_html_()
+    assert "&lt;script&gt;" in page and "<td>muster_acc,contains</td><td>0.0000</td>" in page
+    for unusable in ([], [{"colour": "red", "answer": "x"}]):
+        with pytest.raises(muster.UnsupportedError, match="questions.jsonl"):
+            muster.run(NEOX, questions=unusable)
+    with pytest.raises(muster.UsageError, match="questions="):
+        muster.run(NEOX, rows)
 
 
 def test_a_function_scores_in_this_python(loopback, tmp_path, monkeypatch):
@@ -99,6 +132,7 @@ def test_a_function_scores_in_this_python(loopback, tmp_path, monkeypatch):
     job = muster.submit(NEOX, tmp_path / "own.csv", **options)
     for result in (job.wait(), muster.run(NEOX, tmp_path / "own.csv", **options)):
         assert result.scores["own/muster_acc,own_grades.py:check"] == 0.5
+    assert [row["correct"] for row in result.answers()] == [True, False]
     with pytest.raises(muster.UsageError, match="another .py file"):
         muster.run(NEOX, "gsm8k", scorer=lambda response, target: True)
 

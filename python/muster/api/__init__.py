@@ -1,5 +1,6 @@
 """The names that `import muster` offers."""
 
+from muster.api.comparison import Comparison, TaskComparison, compare
 from muster.api.errors import (
     DiskError,
     JobCancelledError,
@@ -17,6 +18,7 @@ from muster.api.options import RunOptions, SubmitOptions
 from muster.api.results import GroupScore, Incomplete, Metric, Result, TaskResult
 
 __all__ = [
+    "Comparison",
     "DiskError",
     "GroupScore",
     "Incomplete",
@@ -29,12 +31,14 @@ __all__ = [
     "Result",
     "RunOptions",
     "SubmitOptions",
+    "TaskComparison",
     "TaskResult",
     "TryLaterError",
     "UnavailableError",
     "UnsupportedError",
     "UsageError",
     "WaitTimeoutError",
+    "compare",
     "run",
     "submit",
 ]

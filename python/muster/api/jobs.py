@@ -23,31 +23,54 @@ from muster.api.options import (
     take_deferred_grading,
 )
 from muster.api.program import Event, call
+from muster.api.questions import Questions, with_questions
 from muster.api.results import Result, job_id, read_partial, read_result
 
 State = Literal["running", "failed", "cancelled", "done"]
 
+_JOB_ID = re.compile(r"[0-9a-f]+(\.\d+)?")
 _MIN_WAIT_SECONDS = 2  # Even a finished job's results take a moment to fetch.
 
 
-def run(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **options: Unpack[RunOptions]) -> Result:
+def run(
+    model: StrPath,
+    tasks: Tasks = None,
+    *,
+    questions: Questions = None,
+    quiet: bool = False,
+    **options: Unpack[RunOptions],
+) -> Result:
     """Evaluates a Hub model or a directory, and waits for the result. The options are the flags of `muster run`.
+
+    `questions` are rows or a DataFrame with the columns of a benchmark file. They become the task "questions".
 
     Messages and progress go to sys.stderr unless `quiet`. After a KeyboardInterrupt, a job on a standing pool keeps
     running, and the same call attaches to it. A run with `local` or `slurm` is kept on this machine, unless `no_keep`.
     """
-    output = call("run", run_arguments(model, tasks, options), quiet).check()
-    return read_result(output.events("done"), output.warnings)
+    location = flags({name: value for name, value in options.items() if name in ConnectionOptions.__annotations__})
+    if options.get("local") or options.get("slurm"):
+        location = flags({"local": True, "no_keep": options.get("no_keep")})
+    with with_questions(tasks, questions) as named:
+        output = call("run", run_arguments(model, named, options), quiet).check(location=location)
+    return read_result(output.events("done"), output.warnings, location)
 
 
-def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **options: Unpack[SubmitOptions]) -> "Job":
+def submit(
+    model: StrPath,
+    tasks: Tasks = None,
+    *,
+    questions: Questions = None,
+    quiet: bool = False,
+    **options: Unpack[SubmitOptions],
+) -> "Job":
     """Like `run`, but returns once a standing pool has accepted the job and any shared weights."""
     for name, value in options.items():
         if value and name in RunOptions.__annotations__ and name not in SubmitOptions.__annotations__:
             place = "the job's wait()" if name in OutputOptions.__annotations__ else "muster.run"
             raise UsageError(f"muster.submit does not take {name}; pass it to {place}")
     grading = take_deferred_grading(options)
-    output = call("run", ["--detach", *run_arguments(model, tasks, options)], quiet).check()
+    with with_questions(tasks, questions) as named:
+        output = call("run", ["--detach", *run_arguments(model, named, options)], quiet).check()
     connection = {name: value for name, value in options.items() if name in ConnectionOptions.__annotations__}
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))
     job.warnings = tuple(output.warnings)
@@ -63,12 +86,12 @@ def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **option
 
 
 class Job:
-    """A job on a standing pool, or a kept local run. It outlives this process, and `Job(id)` finds it again."""
+    """A job on a standing pool, or a kept local run. `Job(id)` or `Job(name)` finds it from any process."""
 
     def __init__(self, id: str, *, quiet: bool = False, **connection: Unpack[JobLocation]) -> None:
-        self._parts = id.split()
-        if not self._parts or not all(re.fullmatch(r"[0-9a-f]+(\.\d+)?", part) for part in self._parts):
-            raise UsageError(f"{id!r} is not a job id; 'muster jobs' lists them")
+        if not id.strip() or id.startswith("-"):
+            raise UsageError(f"{id!r} is neither a job id nor a name; 'muster jobs' lists them")
+        self._parts = id.split() if all(map(_JOB_ID.fullmatch, id.split())) else [id]
         self.id = id
         self.warnings: tuple[str, ...] = ()
         self._quiet = quiet
@@ -123,12 +146,16 @@ class Job:
             except JobFailedError as error:
                 failure = failure or error
             lines += output.events("done")
+        # Joining the jobs of a sweep would show one model's scores as those of all.
+        tasks = [task for line in lines for task in line.get("results", {}).get("results", ())]
+        if len(self._parts) == 1 and len(set(tasks)) < len(tasks):
+            raise UsageError(f"{self.id!r} names a sweep; name one of its runs, which 'muster jobs' lists")
         if failure:
-            failure.partial = read_partial(lines, warnings)
+            failure.partial = read_partial(lines, warnings, self._connection)
             raise failure
         if options.get("score_locally"):
             self._scoring = {}
-        return read_result(lines, warnings)
+        return read_result(lines, warnings, self._connection)
 
     def cancel(self) -> bool:
         """Returns False if the job had already ended."""
@@ -153,7 +180,7 @@ class Job:
         if self._state_of(part) != "running":  # The command would cancel a later run of the same job.
             return False
         try:
-            call("cancel", [part.partition(".")[0], *self._connection]).check()
+            call("cancel", [part.partition(".")[0] if _JOB_ID.fullmatch(part) else part, *self._connection]).check()
         except MusterError:
             if self._state_of(part) == "running":
                 raise

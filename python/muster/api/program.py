@@ -48,6 +48,9 @@ class Listener:
     def add_event(self, event: Event) -> None:
         """Takes a JSON line of standard output. It has a `type`."""
 
+    def add_document(self, document: Event) -> None:
+        """Takes a JSON line without a `type`, as `muster compare` prints."""
+
     def add_message(self, line: str) -> None:
         """Takes a non-empty line of standard error."""
 
@@ -61,6 +64,7 @@ class Output(Listener):
     def __init__(self, quiet: bool) -> None:
         self.exit_code = 0
         self.progress: Event | None = None
+        self.document: Event = {}
         self.warnings: list[str] = []
         self._quiet = quiet
         self._events: list[Event] = []
@@ -70,7 +74,7 @@ class Output(Listener):
     def events(self, kind: str) -> list[Event]:
         return [event for event in self._events if event["type"] == kind]
 
-    def check(self, earlier: Sequence[Event] = ()) -> "Output":
+    def check(self, earlier: Sequence[Event] = (), location: Sequence[str] = ()) -> "Output":
         """Raises the error that the exit code and the job's state stand for.
 
         `earlier` are the `done` lines of the same model's other jobs, which a partial result includes.
@@ -84,7 +88,7 @@ class Output(Listener):
         for state, kind in (("failed", JobFailedError), ("cancelled", JobCancelledError)):
             if state in states and self.exit_code == kind.exit_code:
                 error = kind(message)
-                error.partial = read_partial([*earlier, *self.events("done")], self.warnings[:-1])
+                error.partial = read_partial([*earlier, *self.events("done")], self.warnings[:-1], location)
                 raise error
         raise error_for(self.exit_code, message)
 
@@ -93,6 +97,9 @@ class Output(Listener):
             self.progress = event
         else:
             self._events.append(event)
+
+    def add_document(self, document: Event) -> None:
+        self.document = document
 
     def add_message(self, line: str) -> None:
         self._show(line)
@@ -190,3 +197,5 @@ def _parse(line: str, listener: Listener) -> None:
         return  # A wrapper script may print other lines, and a killed process half a line.
     if isinstance(event, dict) and isinstance(event.get("type"), str):
         listener.add_event(event)
+    elif isinstance(event, dict):
+        listener.add_document(event)

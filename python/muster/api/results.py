@@ -5,7 +5,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from muster.api.errors import UnsupportedError
+from muster.api.errors import UnsupportedError, UsageError
+from muster.api.html_table import html_table
+
+Row = dict[str, Any]
 
 
 @dataclass(frozen=True)
@@ -81,6 +84,9 @@ class TaskResult:
         if self.incomplete:
             raise KeyError(f"{self.name} is incomplete, so it has no metric {metric}: {self.incomplete.cause}")
         if metric not in self.metrics:
+            filtered = [value for name, value in self.metrics.items() if name.partition(",")[0] == metric]
+            if len(filtered) == 1:
+                return filtered[0]
             note = self.note and f" ({self.note})"
             raise KeyError(f"{self.name} has no metric {metric}, only {', '.join(self.metrics)}{note}")
         return self.metrics[metric]
@@ -101,6 +107,8 @@ class Result:
     warnings: tuple[str, ...]
     table: str = field(repr=False)
     raw: dict[str, Any] = field(repr=False)
+    _location: Sequence[str] = field(default=(), repr=False, compare=False)  # The flags that find the run again.
+    _gradings: dict[str, str] = field(default_factory=dict, repr=False, compare=False)  # Their scorers, by job.
 
     def __getitem__(self, task: str) -> TaskResult:
         if task not in self.tasks:
@@ -110,6 +118,21 @@ class Result:
     def __str__(self) -> str:
         return self.table
 
+    def _repr_html_(self) -> str:
+        rows: list[tuple[object, ...]] = []
+        for task in self.tasks.values():
+            scored = [(task.name, task.items, name, one.value, one.stderr) for name, one in task.metrics.items()]
+            rows += scored or [(task.name, task.items, "incomplete" if task.incomplete else "not scored", None, None)]
+        return html_table(self.model, ("Task", "Items", "Metric", "Value", "Stderr"), rows, self.notes)
+
+    def answers(self, task: str | None = None) -> list[Row]:
+        """Fetches one row per answer, of all tasks or of one task or group. `pandas.DataFrame` takes the list."""
+        from muster.api.answers import read_answers  # That module imports this one.
+
+        if "--no_keep" in self._location:
+            raise UsageError("the answers were not kept; omit no_keep, or pass output_path and log_samples")
+        return read_answers(self, list(self.tasks) if task is None else _leaves(self.raw, self[task].name))
+
     @property
     def scores(self) -> dict[str, float]:
         """Every value, under "TASK/METRIC"."""
@@ -117,7 +140,7 @@ class Result:
         return {f"{task.name}/{name}": metric.value for task in tasks for name, metric in task.metrics.items()}
 
 
-def read_result(lines: Sequence[dict[str, Any]], warnings: Iterable[str]) -> Result:
+def read_result(lines: Sequence[dict[str, Any]], warnings: Iterable[str], location: Sequence[str] = ()) -> Result:
     """Joins the `done` lines of one model's jobs."""
     if not lines or any("table" not in line for line in lines):
         raise UnsupportedError("the program 'muster' returned no table; the Python API needs muster 0.3.0 or newer")
@@ -131,18 +154,26 @@ def read_result(lines: Sequence[dict[str, Any]], warnings: Iterable[str]) -> Res
         warnings=tuple(dict.fromkeys(warnings)),
         table="\n".join(line["table"] for line in lines).rstrip("\n"),
         raw=raw,
+        _location=location,
+        _gradings={job_id([one]): _grading(one) for one in about if "jobs" not in one},
     )
 
 
-def read_partial(lines: Sequence[dict[str, Any]], warnings: Iterable[str]) -> Result | None:
+def read_partial(
+    lines: Sequence[dict[str, Any]], warnings: Iterable[str], location: Sequence[str] = ()
+) -> Result | None:
     """Like `read_result`, if some of the jobs failed. Returns None if no task was scored."""
     scored = [line.get("partial", line) for line in lines if "partial" in line or "table" in line]
-    return read_result(scored, warnings) if scored else None
+    return read_result(scored, warnings, location) if scored else None
 
 
 def job_id(jobs: Iterable[dict[str, Any]]) -> str:
     """JOB.RUN for each job, separated by spaces. Built-in tasks and benchmark files run as separate jobs."""
     return " ".join(f"{job['job']}.{job['run']}" for job in jobs)
+
+
+def _grading(about: dict[str, Any]) -> str:
+    return next((grading["scorer"] for grading in about.get("grading", {}).values()), "default")
 
 
 def _merge(first: Any, second: Any) -> Any:
