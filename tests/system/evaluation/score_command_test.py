@@ -64,10 +64,17 @@ class ScoreCommand(unittest.TestCase):
         self.assertEqual([line["cause"] for line in self.lines(name)], ["unfinished_thinking", "right"])
 
     def test_a_doubtful_target_gets_a_note(self):
-        indexed = {"doc_id": 0, "target": "1", "resps": [["yes"]], "metrics": ["exact_match"], "exact_match": 1.0}
+        indexed = {"doc_id": 0, "target": "1", "resps": [["cat"]], "metrics": ["exact_match"], "exact_match": 1.0}
         self.assertIn("that the file's exact_match counts as right", self.score(self.write([indexed])).stdout)
         listed = self.score(self.write([{"response": "71", "target": "[70, 71]"}]), "--scorer", "contains")
         self.assertIn("counts as one answer", listed.stdout)
+
+    def test_the_file_supplies_its_decimal_separator_and_its_labels(self):
+        (self.folder / "commas.csv").write_text("response;target\n12.5;12,5\n45000;45.000\nEs sind 1,3 m.;3\n")
+        self.assertEqual([line["correct"] for line in self.lines("commas.csv")], [True, True, False])
+        self.assertIn("decimal commas", self.score("commas.csv").stdout)
+        name = self.write([{"response": "Very bad.", "target": target} for target in ("bad", "very bad")])
+        self.assertEqual([line["correct"] for line in self.lines(name)], [False, True])
 
     def test_a_spreadsheet_has_lists_as_text(self):
         with (self.folder / "rows.csv").open("w", newline="", encoding="utf-8-sig") as file:
