@@ -35,6 +35,9 @@ OPENBENCH_TASK = """
 from inspect_ai import Task, task
 from inspect_ai.dataset import FieldSpec, json_dataset
 from inspect_ai.scorer import exact
+from openbench.config import BenchmarkMetadata
+
+__metadata__ = BenchmarkMetadata("Words", "Words", "core", [], __name__, "words")
 
 @task
 def words():
@@ -113,6 +116,9 @@ class Clients(unittest.TestCase):
         self.assertIn('"score": 0.75', self.read("reports/*/general_mcq.json"))
 
     def test_lighteval(self) -> None:
+        # lighteval would download this file of another task when it starts.
+        (tasks,) = ROOT.glob("build/deps/client-lighteval/lib/*/site-packages/lighteval/tasks/tasks")
+        (tasks / "tinyBenchmarks.pkl").touch()
         self.write("words.py", LIGHTEVAL_TASK)
         command = f"lighteval endpoint litellm model_name=hosted_vllm/{MODEL},max_model_length=32768 words"
         self.run_client("lighteval", f"{command} --custom-tasks words.py")
@@ -120,7 +126,8 @@ class Clients(unittest.TestCase):
 
     def test_openbench(self) -> None:
         self.write("words.py", OPENBENCH_TASK)
-        self.run_client("openbench", f"bench eval words.py --model vllm/{MODEL} --log-format json --display plain")
+        command = f"bench eval words.py --model vllm/{MODEL} --model-base-url {self.url}"
+        self.run_client("openbench", f"{command} --log-format json --display plain")
         self.assertEqual(
             json.loads(self.read("*_words_*.json"))["results"]["scores"][0]["metrics"]["mean"]["value"], 0.75
         )
