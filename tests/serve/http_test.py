@@ -19,6 +19,30 @@ from tests.support.waiting import eventually
 
 CODE = "\n    if a < b:\n\t\tprint(\"é😀\\n\", '</b>')  \n\n"
 ARGUMENTS = {"text": CODE, "digits": "007", "count": 3, "force": True, "options": {"list": [1.5, "a"]}}
+# The fields that the harnesses of clients_test.py sent beside the model and the prompt.
+RECORDED_FIELDS = {
+    "evalplus": {"max_tokens": 768, "n": 2, "temperature": 0.8, "top_p": 0.95},
+    "evalscope": {"temperature": 0.0},
+    "crfm-helm": {
+        "frequency_penalty": 0,
+        "max_tokens": 5,
+        "n": 1,
+        "presence_penalty": 0,
+        "stop": None,
+        "temperature": 0.0,
+        "top_p": 1,
+    },
+    "bfcl-eval": {"max_tokens": 4096, "temperature": 0.001},
+    "lighteval": {
+        "max_completion_tokens": 64,
+        "max_tokens": 64,
+        "n": 1,
+        "response_format": {"type": "text"},
+        "stop": ["."],
+        "temperature": 0,
+    },
+    "openbench": {},
+}
 
 
 class Api(unittest.TestCase):
@@ -238,6 +262,13 @@ class Api(unittest.TestCase):
         self.assertEqual((self.last_request()["top_k"], self.last_request()["max_tokens"]), (0, 9))
         with self.assertRaisesRegex(openai.NotFoundError, "vllm/NAME"):
             self.client.responses.create(model="llama3", input="Hello")
+
+    def test_the_requests_of_real_harnesses(self) -> None:
+        for harness, fields in RECORDED_FIELDS.items():
+            path, given = (
+                (TEXT, {"prompt": say("B")}) if harness == "bfcl-eval" else (CHAT, {"messages": [user(say("B"))]})
+            )
+            self.assertEqual(self.served.post(path, {"model": "llama3"} | given | fields).text, "B", harness)
 
     def test_bad_bodies_and_keys(self) -> None:
         for body in (b"", b"[]", b"\xff{", b'{"n": NaN}', b'{"model": "\\ud800"}', b"[" * 100_000):

@@ -99,7 +99,7 @@ test_clients() {  # [TEST...]
   cached_environment client-bfcl-eval "" bfcl-eval==2026.3.23 soundfile
   cached_environment client-crfm-helm "" 'crfm-helm[openai]==0.5.16'
   cached_environment client-evalscope "" evalscope==1.16.0
-  cached_environment client-lighteval "" 'lighteval[litellm]==0.13.0' 'litellm<1.81' 'xxhash<4'
+  cached_environment client-lighteval "" 'lighteval[litellm]==0.13.0' 'litellm<1.81' 'transformers<5' 'xxhash<4'
   cached_environment client-openbench "" openbench==0.5.3 'mcp<2'
   build_programs
   MUSTER_BIN=$BIN run python3 -m tests.serve.clients_test --verbose "$@"
