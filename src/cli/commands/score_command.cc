@@ -29,6 +29,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/grades.h"
+#include "wire/results/leading_metric.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/unfinished_run.h"
 
@@ -128,6 +129,12 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
     MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, take));
   }
   if (has_any) return {};
+  if (options.task.empty() && std::ranges::any_of(row.result().tasks(), wire::is_ungraded)) {
+    return fail(
+        Code::kUnsupported,
+        "the questions of job " + row.job() +
+            " have no targets; pass --scorer judge:MODEL with --rubric, or --scorer FILE.py:NAME");
+  }
   return fail(Code::kUnsupported,
               "job " + row.job() + " has no generated answers to score" +
                   (options.task.empty() ? "" : " in a task or group named " + options.task));

@@ -96,6 +96,18 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
   return table.text() + legend;
 }
 
+// Empty unless two of the jobs have answers without a score.
+std::string how_to_compare_answers(const std::vector<SweepJob>& jobs) {
+  std::vector<std::string> ids;
+  for (const SweepJob& job : jobs) {
+    if (std::ranges::any_of(job.row.result().tasks(), wire::is_ungraded))
+      ids.push_back(job.row.job());
+  }
+  if (ids.size() < 2 || !runs_are_kept()) return "";
+  return "questions without targets get no score; to compare the answers: muster compare " +
+         ids.front() + " " + ids.back() + invocation().pool_flags + " --show changed";
+}
+
 // The jobs as one. A job that is not prepared yet counts as the largest with the same tasks.
 pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
   std::vector<int64_t> largest(jobs.back().part + 1);
@@ -500,6 +512,10 @@ Status Sweep::print_summary() {
       std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
     std::printf("%s", grouped_summary_text(summary.rows()).c_str());
     std::fflush(stdout);
+    if (const std::string advice = how_to_compare_answers(jobs_); !advice.empty()) {
+      view_.say(advice);
+      invocation().has_named_next_step = true;
+    }
     const auto linked =
         std::ranges::find_if(jobs_, [](const SweepJob& job) { return !job.page.empty(); });
     const std::string link =

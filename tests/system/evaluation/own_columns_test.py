@@ -104,6 +104,8 @@ class OwnColumns(ChatPoolTest):
             self.out("compare", "three", "four", "--show", "changed"),
             r"differ on 1 of 2 [\s\S]*A: +It is Cusco.\n +B: +It is Lima.\n$",
         )
+        self.assert_fails(self.muster("score", "three"), 78, "have no targets")
+        self.assertIn("--show changed", self.muster("results", "three", "four").stderr)
         (task,) = self.last_line("compare", "three", "four", "--show", "all")["tasks"]
         self.assertEqual([answer["question"] for answer in task["answers"]], ["France?", "Peru?"])
 
