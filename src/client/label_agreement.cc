@@ -6,6 +6,7 @@
 
 #include "base/lower_case.h"
 #include "base/printable.h"
+#include "eval/files/table.h"
 #include "eval/statistics/wilson_interval.h"
 #include "wire/results/grades.h"
 
@@ -13,7 +14,8 @@ namespace muster::client {
 namespace {
 
 Result<std::optional<bool>> label_in_cell(const Json& cell) {
-  std::string word = lower(cell.is_string() ? cell.get<std::string>() : cell.dump());
+  const std::string text = cell.is_string() ? cell.get<std::string>() : cell.dump();
+  std::string word = lower(text);
   std::erase(word, ' ');
   if (cell.is_null() || word.empty()) return std::optional<bool>();
   for (const char* yes : {"true", "yes", "1", "1.0", "correct", "right"}) {
@@ -24,13 +26,23 @@ Result<std::optional<bool>> label_in_cell(const Json& cell) {
   }
   return fail(
       Code::kDataLoss,
-      "'" + printable(word, 40) + "' is not a label; write true or false, or leave the cell empty");
+      "'" + printable(text, 40) + "' is not a label; write true or false, or leave the cell empty");
 }
 
-Result<Labels> read_label_column(const ResponseFile& file, const std::string& column) {
-  if (file.columns.empty() || !file.columns.front().contains(column))
-    return fail(Code::kDataLoss,
-                "it has no unused column '" + printable(column) + "' for --label_column");
+// The name as the file spells it. Empty if it has no such column.
+std::string find_label_column(const ResponseFile& file, const std::string& name) {
+  if (file.columns.empty() || !file.columns.front().is_object()) return "";
+  if (file.columns.front().contains(name)) return name;
+  for (const auto& cell : file.columns.front().items()) {
+    if (eval::files::column_key(cell.key()) == eval::files::column_key(name)) return cell.key();
+  }
+  return "";
+}
+
+Result<Labels> read_label_column(const ResponseFile& file, const std::string& name) {
+  const std::string column = find_label_column(file, name);
+  if (column.empty())
+    return fail(Code::kDataLoss, "it has no column '" + printable(name) + "' for --label_column");
   Labels labels{.column = column};
   for (size_t i = 0; i < file.set.texts.size(); ++i) {
     const auto label = label_in_cell(get_or_null(file.columns[file.set.texts[i].problem], column));
@@ -53,7 +65,10 @@ Result<Labels> read_labels(const ResponseFile& file, const std::string& column) 
   // The columns of a samples file describe its questions, not its responses.
   if (file.set.unit == "document") return Labels();
   for (const char* usual : {"correct", "label"}) {
-    if (auto labels = read_label_column(file, usual)) return labels;
+    if (find_label_column(file, usual).empty()) continue;
+    auto labels = read_label_column(file, usual);
+    if (labels) return labels;
+    return Labels{.note = "no agreement is computed: " + labels.error().message};
   }
   return Labels();
 }
@@ -71,7 +86,7 @@ std::string agreement_in_words(const Labels& labels, const std::vector<pb::Grade
       ++(label ? rejected : accepted);
     }
   }
-  if (total == 0) return "";
+  if (total == 0) return labels.note;
   const auto percent = [&](int64_t count) {
     return agreement_percent(static_cast<double>(count) / static_cast<double>(total));
   };

@@ -14,14 +14,15 @@ namespace muster::client {
 struct Labels {
   std::string column;
   std::vector<std::optional<bool>> values;  // One per text, or none at all. Absent: an empty cell.
+  std::string note;                         // Why a column with a usual name gives no labels.
 };
 
 // An empty `column` selects `correct` or `label`, if that has only verdicts. kDataLoss: a named
 // column is missing, or has another value than true, false, yes, no, 1, 0, correct or incorrect.
 Result<Labels> read_labels(const ResponseFile& file, const std::string& column);
 
-// How often the grades agree with the labels. A text that is not graded does not agree. Empty if no
-// text has a label.
+// How often the grades agree with the labels. A text that is not graded does not agree. If no text
+// has a label, it is `labels.note`.
 std::string agreement_in_words(const Labels& labels, const std::vector<pb::Grade>& grades);
 
 }  // namespace muster::client

@@ -102,6 +102,11 @@ class Gradings(ChatPoolTest):
         self.assertIn("no verdict on 1 of 4 texts", table)
         self.assertRegex(table, "on 1 of 3 texts .*0 wrongly accepted, 1 wrongly rejected, 1 not graded")
 
+    def test_25_labels_are_never_ignored_silently(self):
+        rows = "Response,Target,Correct\nLima,Lima,TRUE\nRome,Rome,"
+        self.assertIn("on 1 of 2 texts", self.succeed("score", self.write("a.csv", rows + "FALSE")).stdout)
+        self.assertIn("'Flase' is not a label", self.succeed("score", self.write("a.csv", rows + "Flase")).stdout)
+
     def test_25_a_file_is_judged_locally_and_a_long_text_is_not_graded(self):
         judge = write_byte_model(Path(self.path("plain")), context=128)
         file = self.write("long.csv", "response,target\n" + "word " * 50 + ",Paris\n")

@@ -142,8 +142,14 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
 
 Status score_file_texts(const ScoreOptions& options, const std::string& path,
                         const ChosenScorer& scorer, const TakeScores& take) {
-  const auto score = [&](const host::Grading& grading) {
-    return client::score_file(path, grading, options.format, options.label_column).map(take);
+  const auto score = [&](const host::Grading& grading) -> Status {
+    MUSTER_TRY(auto scored,
+               client::score_file(path, grading, options.format, options.label_column));
+    if (options.show == kDisagreements && scored.labels.empty())
+      scored.notes.emplace_back(
+          "it has no labels to disagree with; name their column with --label_column");
+    take(scored);
+    return {};
   };
   if (!scorer.judge) return score(scorer.grading);
   MUSTER_TRY(const auto access, options.server.access_of_person());

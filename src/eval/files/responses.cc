@@ -93,9 +93,14 @@ class ResponseTableReader {
 
  private:
   [[nodiscard]] bool is_self_evident() const {
-    return gold_note_.empty() && std::ranges::all_of(table_.columns(), [](const std::string& name) {
+    // Beside a target, `correct` and `label` are verdicts, on which the command reports itself.
+    const bool has_target =
+        layout_.has_answer && column_key(table_.columns()[layout_.answer]) == "target";
+    return gold_note_.empty() &&
+           std::ranges::all_of(table_.columns(), [&](const std::string& name) {
              const std::string key = column_key(name);
-             return key == "response" || key == "target" || key == "question" || key == "choices";
+             return key == "response" || key == "target" || key == "question" || key == "choices" ||
+                    (has_target && (key == "correct" || key == "label"));
            });
   }
 
