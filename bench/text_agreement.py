@@ -34,15 +34,26 @@ Fields = dict[str, Any]
 
 HEADER = (Path(__file__).parents[1] / "src/wire/generation_limits.h").read_text()
 LIMITS = {name: float(value) for name, value in re.findall(r"k(\w+) = ([\d.]+)", HEADER.split("struct TextCheck")[1])}
-CHECK = {"block": int(LIMITS["BlockTokens"]), "base": LIMITS["BaseSlack"], "per_token": LIMITS["SlackPerToken"],
-         "refute": LIMITS["RefutingSlack"]}
+CHECK = {
+    "block": int(LIMITS["BlockTokens"]),
+    "base": LIMITS["BaseSlack"],
+    "per_token": LIMITS["SlackPerToken"],
+    "refute": LIMITS["RefutingSlack"],
+}
 # From the model cards of DeepSeek-R1 and Qwen3.5.
-SETTINGS: list[Fields] = [{"temperature": 0.6, "top_p": 0.95},
-                          {"temperature": 1.0, "top_p": 0.95, "top_k": 20, "presence_penalty": 1.5}]
-QUESTIONS = ["Write a long story about a lighthouse keeper.", "Explain in detail how a compiler works.",
-             "Prove step by step that there are infinitely many primes.", "Tell the history of Rome.",
-             "Plan a journey of two weeks through Japan.", "Write an essay on why the seasons change.",
-             "A train covers 150 km in 100 minutes. How long does it need for 400 km? Think step by step."]
+SETTINGS: list[Fields] = [
+    {"temperature": 0.6, "top_p": 0.95},
+    {"temperature": 1.0, "top_p": 0.95, "top_k": 20, "presence_penalty": 1.5},
+]
+QUESTIONS = [
+    "Write a long story about a lighthouse keeper.",
+    "Explain in detail how a compiler works.",
+    "Prove step by step that there are infinitely many primes.",
+    "Tell the history of Rome.",
+    "Plan a journey of two weeks through Japan.",
+    "Write an essay on why the seasons change.",
+    "A train covers 150 km in 100 minutes. How long does it need for 400 km? Think step by step.",
+]
 GENERATORS = ["sdpa", "sdpa", "native", "native", "eager"]  # Of the texts in turn, so the batch sizes differ.
 SWAPPER = "sdpa"  # It also generates a dishonest version of each of its texts.
 SWAP_CANDIDATES = 20
@@ -115,8 +126,16 @@ def requests(options: Options, texts: int, tokens: int) -> Iterator[Fields]:
         if tokenizer.chat_template:
             messages = [{"role": "user", "content": context}]
             context = tokenizer.apply_chat_template(messages, tokenize=False, add_generation_prompt=True)
-        yield {"kind": "generate", "context": context, "max_gen_toks": tokens, "do_sample": True, "noise_seed": index,
-               "suppressed_tokens": [tokenizer.eos_token_id], "check": CHECK, **SETTINGS[index % len(SETTINGS)]}
+        yield {
+            "kind": "generate",
+            "context": context,
+            "max_gen_toks": tokens,
+            "do_sample": True,
+            "noise_seed": index,
+            "suppressed_tokens": [tokenizer.eos_token_id],
+            "check": CHECK,
+            **SETTINGS[index % len(SETTINGS)],
+        }
 
 
 def difference(ours: list[float], theirs: list[float], tolerance: float) -> float:
@@ -167,14 +186,21 @@ class Tally:
 
     def report(self) -> bool:
         charged = self.refuted + sum(share > 1 for share in self.honest)
-        print(f"honest: {self.tokens} tokens, {len(self.honest) + self.refuted} checks, {self.repairs} repairs, "
-              f"{charged} would be charged; the largest difference is {max(self.honest, default=0):.2f} of the limit")
+        print(
+            f"honest: {self.tokens} tokens, {len(self.honest) + self.refuted} checks, {self.repairs} repairs, "
+            f"{charged} would be charged; the largest difference is {max(self.honest, default=0):.2f} of the limit"
+        )
         if self.swaps:
-            print(f"swapping {statistics.fmean(self.swaps):.1%} of the tokens: refuted in {sum(self.caught_swapper)} "
-                  f"of {len(self.caught_swapper)} checks")
+            print(
+                f"swapping {statistics.fmean(self.swaps):.1%} of the tokens: refuted in {sum(self.caught_swapper)} "
+                f"of {len(self.caught_swapper)} checks"
+            )
         for name, shares in ((GUESS, self.guessed), ("the text's true median", self.guessed_median)):
-            print(f"guessing {name}: caught in {sum(share > 1 for share in shares)} of {len(shares)} texts; "
-                  f"the smallest difference is {min(shares):.2f} of the limit", flush=True)
+            print(
+                f"guessing {name}: caught in {sum(share > 1 for share in shares)} of {len(shares)} texts; "
+                f"the smallest difference is {min(shares):.2f} of the limit",
+                flush=True,
+            )
         return not charged and all(self.caught_swapper) and min(self.guessed) > 1
 
 

@@ -41,7 +41,9 @@ class _Engine(EngineLoop):
         return super().receive()
 
     def load(self, message: Message) -> None:
-        self.send({"type": "ready", "id": message["id"], "numeric_class": "approximate-invented", "max_texts": MAX_TEXTS})
+        self.send(
+            {"type": "ready", "id": message["id"], "numeric_class": "approximate-invented", "max_texts": MAX_TEXTS}
+        )
 
     def withdraw(self, ids: list[int]) -> None:
         self.batch.withdraw(ids)

@@ -8,9 +8,12 @@ environment.prepare()  # Before anything imports transformers.
 gc.disable()
 
 import tiny  # noqa: E402
+from torch.utils import collect_env  # noqa: E402
 
 gc.freeze()
 gc.enable()
+# lm-eval asks for this after each evaluation, and it takes over a second.
+collect_env.get_pretty_env_info = lambda: "the test machine"
 
 
 @pytest.fixture(autouse=True)

@@ -24,13 +24,13 @@ def decode(data: bytes, at: int) -> tuple[Any, int]:
         return struct.unpack_from(form, data, at)[0], at + struct.calcsize(form)
     if more >= 24:
         size = 1 << more - 24
-        more, at = int.from_bytes(data[at:at + size], "big"), at + size
+        more, at = int.from_bytes(data[at : at + size], "big"), at + size
     if major == 0:
         return more, at
     if major == 1:
         return -1 - more, at
     if major == 3:
-        return data[at:at + more].decode(), at + more
+        return data[at : at + more].decode(), at + more
     if major == 4:
         items = []
         for _ in range(more):

@@ -13,6 +13,8 @@ import unicodedata
 import unittest
 from pathlib import Path
 
+sys.modules["torch"] = None  # Tokenizers do not need PyTorch, whose import takes seconds.
+
 from transformers import AutoTokenizer, logging
 
 from tests.tokenizer import trained

@@ -13,6 +13,10 @@ import sys
 import types
 from pathlib import Path
 
+from muster.tasks import process
+
+process.prepare()  # It hides PyTorch, which takes seconds to import and then to describe the machine for each run.
+
 from lm_eval import simple_evaluate
 from lm_eval.api.model import LM
 from lm_eval.loggers import EvaluationTracker

@@ -138,7 +138,7 @@ class BuiltInTasks(PoolTest):
         reference = subprocess.run(
             [PYTHON, script, self.path("theirs"), json.dumps(all_runs)],
             cwd=DATASETS,
-            env={**os.environ, **offline, "PYTHONPATH": str(ROOT)},
+            env={**os.environ, **offline, "PYTHONPATH": f"{ROOT}:{ROOT}/python"},
             capture_output=True,
             text=True,
             check=False,

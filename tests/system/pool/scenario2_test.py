@@ -21,8 +21,11 @@ class Scenario2(PoolTest):
         engine.say_progress()
         engine.scores.close()
         StandInEngine.install(self.folder)
-        self.program = shutil.copy2(self.program, self.folder)
-        self.start_pool([["--owner", f"owner-{number}"] for number in range(6)], env=engine.env)
+        program = shutil.copy2(self.program, self.folder)
+        self.start_pool([])
+        for number in range(1, 7):
+            self.workers.append(self.start("worker", "--threads", "1", "--owner", f"owner-{number}", program=program, env=engine.env))
+            self.server.wait_for("worker .* joined", number)
         self.server.wait_for("copies 2 of 2")
         run = self.begin_run("--llm_name", PYTHIA, "--tasks", "tinyMMLU", "--limit", "6", "--json")
 
