@@ -58,7 +58,7 @@ def _answers(line: Row, continuations: list[Any]) -> Iterator[Row]:
     if isinstance(continuations[0], dict):  # The settings of a generation
         grades = iter(line.get("muster", {}).get("grades", ()))
         for text in (text for texts in line["resps"] for text in texts):
-            grade = {} if text is None else next(grades, {})
+            grade: Row = {} if text is None else next(grades, {})
             correct = None if grade.get("cause") == "not_graded" else grade.get("correct")
             yield {"response": text, "answer": grade.get("answer"), "correct": correct, "reason": grade.get("reason")}
     elif len(continuations) > 1 and "missing" not in line:

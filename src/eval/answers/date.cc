@@ -40,8 +40,9 @@ bool take_date(std::string_view& text, bool is_day_first, Moment& moment) {
   } else if (const char sign = char_at(rest, 0);
              is_any(sign, "/.-") && is_digit(char_at(rest, 1))) {
     month = take_field(rest, {"/", ".", "-"}, 1, 2);
-    year = take_field(rest, {"/", ".", "-"}, 4, 4);
+    year = take_field(rest, {"/", ".", "-"}, sign == '/' ? 2 : 4, 4);
     if (month < 0 || year < 0) return false;
+    if (year < 100) year += year < 69 ? 2000 : 1900;  // As POSIX's strptime() does.
     if (month > 12 || (day <= 12 && sign != '.' && !is_day_first)) std::swap(day, month);
   } else {
     if (day > 0) take(rest, {"st", "nd", "rd", "th", "er", "."});

@@ -50,7 +50,7 @@ std::vector<std::string> rivals_in(std::string_view question,
                                    std::span<const std::string> targets) {
   const PhraseList& links = mentions(question, kOr) ? kOr : kAnd;
   if (&links == &kAnd && !mentions(question, {"which of", "between", "of the two"})) return {};
-  Words words = words_of(question);
+  Words words = words_of(question.substr(question.size() - std::min<size_t>(question.size(), 400)));
   std::erase_if(words, [](const Word& word) { return word.text == "a" || word.text == "an"; });
   std::string own;
   for (const std::string& target : targets) own += joined(words_of(target));

@@ -20,7 +20,7 @@ inline const PhraseList kQuestionNouns = phrase_list(
     "प्रश्न|প্রশ্ন|ప్రశ్న|คำถาม|โจทย์|سؤال|السؤال");
 
 inline const PhraseList kOr = phrase_list(
-    "or|oder|ou|o|oppure|lub|albo|eller|veya|atau|hoặc|или|либо|或者|或|还是|または|또는|या|أو|"
+    "or|oder|ou|o| u |oppure|lub|albo|eller|veya|atau|hoặc|или|либо|或者|或|还是|または|또는|या|أو|"
     "หรือ");
 inline const PhraseList kAnd = phrase_list("and|&|und|et|y|e|и|和|と");
 inline const PhraseList kConcluding = phrase_list(
@@ -29,7 +29,8 @@ inline const PhraseList kConcluding = phrase_list(
 
 // These deny what follows them.
 inline const PhraseList kNot = phrase_list(
-    "not|isn't|wasn't|aren't|can't|cannot|never|neither|nor|rather than|instead of|non-|≠|\\neq|"
+    "not|isn't|wasn't|aren't|can't|cannot|never|neither|nor|rather than|instead "
+    "of|non-|non|≠|\\neq|"
     "nicht|kein|keine|weder|pas|no es|no son|não é|não|non è|niet|inte|nie|bukan|tidak|không phải|"
     "không|не|Не|不是|并非|不|没有|没|沒|ไม่ใช่|ไม่|ليس|ليست");
 // These deny what precedes them.
@@ -42,14 +43,14 @@ inline const PhraseList kWrong = phrase_list(
     "sbagliata|неверно|неверный|неверен|不正确|不对|错|誤り|間違|不正解|틀");
 
 inline const PhraseList kYes =
-    phrase_list("y|yeah|yep|ja|oui|sí|sì|sim|tak|evet|да|Да|是的|是|对|有|はい|네|예|ใช่|نعم|हाँ");
+    phrase_list("y|yeah|yep|ja|oui|sí|si|sì|sim|tak|evet|да|Да|是的|是|对|有|はい|네|예|ใช่|نعم|हाँ");
 inline const PhraseList kNo = phrase_list(
     "n|nope|nein|nee|nej|non|não|nie|hayır|нет|Нет|不是|不对|没有|否|不|いいえ|아니요|아니오|ไม่ใช่|"
     "لا|नहीं");
 
 // Frequent words of languages that write a decimal comma, which English lacks.
 inline const PhraseList kDecimalCommaWords = phrase_list(
-    "ist|sind|und|sie|das|antwort|beträgt|kostet|sont|les|une|réponse|coûte|es|una|tiene|cuesta|"
+    "ist|sind|il|und|sie|das|antwort|beträgt|kostet|sont|les|une|réponse|coûte|es|una|tiene|cuesta|"
     "respuesta|é|uma|resposta|è|sono|risposta|het|een|zijn|är|cevap|adalah|là|Ответ|ответ|это|и|в");
 
 }  // namespace muster::eval::answers

@@ -177,7 +177,7 @@ std::vector<Marker> markers_in(std::string_view text) {
     std::optional<Marker> marker;
     if (c == '\\' || c == '<' || c == '[' || c == '#') {
       marker = box_marker(text, at);
-    } else if (is_alpha(c) ? is_any(c, "acjorv") && !is_alpha(char_at(text, at - 1))
+    } else if (is_alpha(c) ? !is_alpha(char_at(text, at - 1)) && is_any(c, "acjorv")
                            : static_cast<unsigned char>(c) >= 0xD0) {
       marker = phrase_marker(text, at);
     }

@@ -45,12 +45,8 @@ Finding opening_number(const NumberChooser& chooser, std::string_view reply) {
   const std::string_view first = first_sentence(reply.substr(0, 400));
   const std::string_view rest = trimmed(after(reply, first));
   const bool is_only_emphasis = has(first, " **") && !has(rest, "**") && !has(rest, "=");
-  const bool states_fact = chooser.asks_for_fact() && !has(reply, "=") &&
-                           !mentions(first, {"we", "i", "let"}) && !is_tentative(first) &&
-                           !is_bare_number(first) && !mentions(rest, kConcluding) &&
-                           !mentions(rest, {"total", "in all", "wait", "**"});
   const bool is_result =
-      states_fact ||
+      chooser.states_fact(first, rest) ||
       (is_bare_number(first) && !is_bare_number(first_sentence(rest.substr(0, 400)))) ||
       ((introduces_explanation(rest) || is_only_emphasis) &&
        !opens_with(first, {"let", "we", "to", "this", "first"}));
@@ -129,6 +125,9 @@ bool has_target_value(std::string_view question, const Numeral& given, const Qua
 bool counts_other_things(const Quantity& given, const Quantity& target, std::string_view reply) {
   const bool is_plural =
       given.noun.size() > 3 && given.noun.ends_with('s') && given.noun != "units";
+  if (!target.unit.empty())
+    return is_plural && is_alpha(target.unit[0]) && given.noun[0] != lower(target.unit[0]) &&
+           !given.noun.ends_with("ss");
   return !target.noun.empty() && (is_plural || !given.unit.empty()) &&
          !has(lower(reply), target.noun.substr(0, 3));
 }

@@ -5,6 +5,7 @@
 
 #include "eval/answers/language.h"
 #include "eval/answers/numerals.h"
+#include "eval/answers/stance.h"
 #include "eval/answers/types.h"
 #include "eval/answers/units.h"
 
@@ -119,12 +120,14 @@ bool is_day_of_month(const Candidate& candidate) {
           (take_month(lead) > 0 && (lead.empty() || lead == ".")));
 }
 
-// A position, an ordinal, a bound or a denial, as in "Step 2", "the 19th" or "not 70".
+// A position, an ordinal, a decade, a bound or a denial, as in "Step 2", "the 19th" or "not 70".
 bool is_no_quantity(const Candidate& candidate) {
   return opens_with(candidate.tail, {"st", "nd", "rd", "th"}) ||
          closes_with(candidate.lead,
                      {"step", "figure", "equation", "#", "more than", "less than"}) ||
-         ends_with_denial(candidate.lead);
+         ends_with_denial(candidate.lead) || calls_wrong(candidate.tail) ||
+         (candidate.numeral.text.size() == 4 && opens_with(candidate.tail, {"s"}) &&
+          closes_with(candidate.lead, {"the", "early", "late"}));
 }
 
 // Whether the words around the number make it a circumstance, as in "for the 3 boys".
@@ -234,7 +237,7 @@ size_t heaviest(const std::vector<Candidate>& candidates) {
 }  // namespace
 
 NumberChooser::NumberChooser(std::string_view question, std::string_view unit)
-    : has_question_(!question.empty()) {
+    : question_(question) {
   may_ask_for_percent_ = question.empty() || has(question, "%") ||
                          mentions(question, {"percent", "percentage", "probability", "chance"});
   for (Numeral& numeral : numerals_in(question)) given_.insert(std::move(numeral.value));
@@ -244,6 +247,21 @@ NumberChooser::NumberChooser(std::string_view question, std::string_view unit)
     asked_unit_ = leading_word(question);
   }
   if (!unit.empty()) asked_unit_ = unit.substr(0, unit.find('/'));
+}
+
+bool NumberChooser::states_fact(std::string_view first, std::string_view rest) const {
+  if (given_.size() > 1 || rest.empty() || is_tentative(first) ||
+      mentions(first, {"we", "i", "let", "="}) ||
+      mentions(rest, {"=", "so", "thus", "therefore", "hence", "actually", "wait", "total",
+                      "in all", "**"}))
+    return false;
+  const Stance stance(question_, first);
+  const int asked = stance.count_asked(first);
+  return asked > 0 && std::ranges::none_of(last_sentences(rest, 6), [&](std::string_view later) {
+           return has_digit(later) &&
+                  (stance.count_asked(later) >= asked ||
+                   mentions(later, {"that is", "that's", "makes", "gives", "means", "get"}));
+         });
 }
 
 NumberChooser::Choice NumberChooser::choose(std::string_view sentence, bool follows_mark) const {
@@ -259,7 +277,7 @@ NumberChooser::Choice NumberChooser::choose(std::string_view sentence, bool foll
     Candidate next{.numeral = numeral,
                    .lead = head.substr(head.size() - std::min(head.size(), kContextBytes)),
                    .tail = after(sentence, numeral.text).substr(0, kContextBytes)};
-    if (is_no_quantity(next)) continue;
+    if (is_no_quantity(next) || is_disbelieved(sentence, numeral.text)) continue;
     if (next.numeral.value.empty() || is_operand(next) || is_worded_operation(numerals, i) ||
         is_worded_operation(numerals, i + 1)) {
       choice.has_formula = true;

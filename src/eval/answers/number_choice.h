@@ -22,15 +22,17 @@ class NumberChooser {
   // It prefers a number with this unit, or else with the one that the question asks for.
   explicit NumberChooser(std::string_view question, std::string_view unit = "");
 
-  // Whether the question gives too few numbers for a calculation.
-  [[nodiscard]] bool asks_for_fact() const { return has_question_ && given_.size() <= 1; }
+  // Whether the first sentence answers a question that gives nothing to calculate with, and the
+  // rest only adds other facts.
+  [[nodiscard]] bool states_fact(std::string_view first, std::string_view rest) const;
 
   // `follows_mark`: a number at the start is the result.
   [[nodiscard]] Choice choose(std::string_view sentence, bool follows_mark) const;
 
  private:
   std::set<std::string> given_;
-  bool has_question_ = false, may_ask_for_percent_ = true;
+  std::string_view question_;
+  bool may_ask_for_percent_ = true;
   std::string asked_unit_;  // "apples" for "How many apples ...?"
 };
 

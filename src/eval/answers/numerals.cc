@@ -382,11 +382,16 @@ std::optional<Numeral> numeral_at(std::string_view text, size_t at, Notation not
     const bool is_stated = at == 0 || closes_with(text.substr(0, at), {"是", "为", "有", "は"});
     if (!has_digit(numeral->text) && (!is_stated || count_words(rest.substr(0, 9)) > 1))
       return std::nullopt;
-  } else if (is_prose && take(rest, {"\\frac{-", "\\dfrac{-", "\\tfrac{-"})) {
-    const auto above = take_integer(rest);
-    const auto below = take(rest, {"}"}) ? take_latex_integer(rest) : std::nullopt;
-    if (above && below) numeral = Numeral{.value = fraction_text(*above, *below)};
-    is_negative = !is_negative;
+  } else if (std::string_view part = rest;
+             is_prose && take(part, {"\\frac{", "\\dfrac{"}) &&
+             has(part.substr(0, part.substr(0, 14).find("}{") + 3), "-")) {
+    is_negative ^= take(part, {"-"});
+    const auto above = take_integer(part);
+    if (!above || !take(part, {"}{"})) return std::nullopt;
+    is_negative ^= take(part, {"-"});
+    const auto below = take_integer(part);
+    if (below && take(part, {"}"})) numeral = Numeral{.value = fraction_text(*above, *below)};
+    rest = part;
   } else if (is_alpha(char_at(rest, 0))) {
     if (is_word_start) numeral = spelled_numeral_at(text, text.size() - rest.size());
     if (numeral) rest = after(text, numeral->text);
@@ -408,7 +413,11 @@ std::optional<Numeral> numeral_at(std::string_view text, size_t at, Notation not
 std::vector<Numeral> numerals_in(std::string_view prose) {
   std::vector<Numeral> numerals;
   for (size_t at = 0; at < prose.size(); ++at) {
-    if (prose[at] == ' ' || (is_alpha(prose[at]) && is_alpha(char_at(prose, at - 1)))) continue;
+    const char c = lower(prose[at]);
+    const bool may_start =
+        is_lower(c) ? !is_alpha(char_at(prose, at - 1)) && is_any(c, "zotfsenm")
+                    : is_digit(c) || is_any(c, "-.\\") || static_cast<uint8_t>(c) >= 0xC0;
+    if (!may_start) continue;
     if (auto numeral = numeral_at(prose, at, Notation::kProse)) {
       at += numeral->text.size() - 1;
       numerals.push_back(*std::move(numeral));

@@ -152,7 +152,7 @@ Finding letter_under_mark(const Options& options, const Mark& mark, std::string_
     if (Finding option = options.stated_in(mark.content)) return option;
   }
   const bool names_other =
-      opens_with(skip_markup(mark.content), {"none", "neither"}) ||
+      opens_with(skip_markup(mark.content), {"none", "neither", "unknown"}) ||
       (count_words(mark.content) == 1 && letter_in(Options(Problem()), mark.content, true));
   return names_other && options.letter_of(mark.content) == 0
              ? Finding{Outcome::kUnfit, "", mark.content}

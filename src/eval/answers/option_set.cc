@@ -31,17 +31,20 @@ Finding letter_set_in(const Options& options, std::string_view text) {
       named.push_back({run, word.text});
   }
   std::set<char> letters;
+
   for (size_t begin = 0, end = 1; begin < named.size(); ++end) {
-    if (end < named.size() && continues_list(between(named[end - 1].text, named[end].text)))
-      continue;
+    const std::string_view gap =
+        end < named.size() ? between(named[end - 1].text, named[end].text) : ".";
+    if (!has(gap, ".") && continues_list(gap)) continue;
     const auto group = std::span(named).subspan(begin, end - begin);
     const std::string_view where = extent(group), tail = after(text, where);
     begin = end;
     if (ends_with_denial(before(text, where)) || calls_wrong(tail) ||
-        opens_with(trimmed(tail), kIsNot))
+        opens_with(tail, {" is false", " are false"}) || opens_with(trimmed(tail), kIsNot))
       continue;
     if (mentions(where, kOr)) return {Outcome::kHedge, "", where};
     for (const Word& word : group) letters.insert(word.plain.begin(), word.plain.end());
+    if (group.size() > 1 && gap.starts_with('.')) break;  // The next sentence explains the list.
   }
   return letters.empty() ? Finding()
                          : Finding{Outcome::kAnswer, std::string(letters.begin(), letters.end()),
@@ -55,6 +58,7 @@ std::string target_letters(const Options& options, std::string_view target) {
       !has(target.substr(0, 2), ","))
     return "";
   const Words words = words_of(target, 30);
+  if (words.empty() || is_digit(words[0].plain[0])) return "";
   const std::string letters = letter_set_in(options, target).answer;
   const bool is_set =
       words.size() == 1 ? letters == target : letters.size() + has(target, " and ") == words.size();

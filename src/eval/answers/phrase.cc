@@ -39,6 +39,8 @@ std::optional<std::string_view> find_symbols(std::string_view question, std::str
     }
     return std::nullopt;
   }
+  if (mentions(text, {"<=", ">=", "=>"}) && target.size() == 1 && is_any(target[0], "<>"))
+    return std::nullopt;
   const std::string said = last_brackets(text), wanted = last_brackets(target);
   if (said != wanted && said != last_brackets(question) + wanted) return std::nullopt;
   return trimmed(text.substr(text.rfind('\n') + 1));

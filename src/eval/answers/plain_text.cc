@@ -18,9 +18,9 @@ bool is_superscript(int32_t code) {
 // Empty if the character stays. `previous` is the one before it.
 std::string plain_character(int32_t code, int32_t previous) {
   constexpr std::pair<int32_t, const char*> kSigns[] = {
-      {U'−', "-"},   {U'⁄', "/"},   {U'∕', "/"}, {0x66B, "."}, {0x66C, "'"},
-      {0x66A, "%"},  {0x60C, ","},  {U'’', "'"}, {U'♯', "#"},  {U'、', ", "},
-      {U'？', "? "}, {U'！', "! "}, {U'°', "°"}, {U'￥', "¥"}};
+      {U'−', "-"},   {U'⁄', "/"},   {U'∕', "/"},   {0x66B, "."}, {0x66C, "'"},
+      {0x66A, "%"},  {0x60C, ","},  {U'’', "'"},   {U'♯', "#"},  {U'⁺', "+"},
+      {U'、', ", "}, {U'？', "? "}, {U'！', "! "}, {U'°', "°"},  {U'￥', "¥"}};
   if (code < 0x80) return {static_cast<char>(code)};
   if (code == U'，' && (previous < 0xFF10 || previous > 0xFF19)) return ", ";
   for (const auto& [sign, plain] : kSigns) {
@@ -37,7 +37,7 @@ std::string plain_character(int32_t code, int32_t previous) {
   const auto form = property.decomp_type;
   std::string plain;
   if (is_superscript(code)) {
-    if (!is_superscript(previous)) plain += '^';
+    if (previous > ' ' && !is_superscript(previous)) plain += '^';
   } else if (form == UTF8PROC_DECOMP_TYPE_FRACTION) {
     if (utf8proc_category(previous) == UTF8PROC_CATEGORY_ND) plain += ' ';
   } else if (form != UTF8PROC_DECOMP_TYPE_WIDE && form != UTF8PROC_DECOMP_TYPE_SUB &&
@@ -84,7 +84,7 @@ size_t space_after_sign(std::string_view lead, std::string_view tail) {
   std::string_view rest = tail;
   if (!take(rest, {" ", "\\,", "\\;", "\\!", "\\ "}) || !is_digit(char_at(rest, 0))) return 0;
   const bool is_sign =
-      (tail[0] == '\\' && skip_markup(lead).empty()) ||
+      (tail[0] == '\\' && lead.size() < 20 && skip_markup(lead).empty()) ||
       closes_with(lead, {"is", "ist", "answer:", "=", "{", "(", "[", " $", "#", ">"});
   return is_sign ? tail.size() - rest.size() : 0;
 }

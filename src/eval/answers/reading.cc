@@ -7,7 +7,7 @@
 #include "base/printable.h"
 #include "eval/answers/formula.h"
 #include "eval/answers/language.h"
-#include "eval/answers/numerals.h"
+#include "eval/answers/number.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/reply.h"
 #include "eval/answers/types.h"
@@ -37,6 +37,15 @@ bool seems_to_be_question(Type type, const Problem& problem, std::string_view re
 bool is_sentence(std::string_view target) {
   const size_t words = count_words(target) / (is_ascii(target[0]) || has(target, " ") ? 1 : 2);
   return words >= 8 || (words >= 4 && (closes_with(target, {".", "。"}) || has(target, " is ")));
+}
+
+// False for a number, and for words of any script around one.
+bool needs_algebra(const std::string& formula) {
+  const bool has_script =
+      std::ranges::any_of(formula, [](unsigned char c) { return c >= 0xD0 && c != 0xE2; });
+  const auto quantity = target_quantity(formula);
+  return !has_script && !(quantity && quantity->noun.empty()) && !looks_like_prose(formula) &&
+         !mentions(formula, {"is", "of", "rs."});
 }
 
 // `text` is the answer's place in the response.
@@ -96,9 +105,7 @@ struct ResponseReader {
     // Algebra can show that a formula equals a number.
     if (type == judge_number && scorer == Scorer::kMath) {
       const Finding formula = judge_formula(c).found;
-      if (formula && !sole_numeral(formula.answer, Notation::kProse) &&
-          !looks_like_prose(formula.answer))
-        type = judge_formula;
+      if (formula && needs_algebra(formula.answer)) type = judge_formula;
     }
     Judgement judgement = type(c);
     // Without the question, a restatement of it looks like a further one.
@@ -118,6 +125,10 @@ struct ResponseReader {
     Reading reading = reading_of(type, judgement, response.substr(begin, end - begin));
     reading.begin = begin;
     reading.end = end;
+    if (reading.score == 0 && found.outcome == Outcome::kStatement &&
+        judgement.objection == nullptr && !c.targets.empty() &&
+        mentions(found.is_marked ? found.where : c.reply, {lower(c.targets[0])}))
+      reading.reason = "the response mentions the target, but not as its answer";
     if (reading.score == 0 && type == judge_formula && scorer != Scorer::kMath)
       reading.doubt = Doubt::kFormula;
     if (reading.score == 0 && (type == judge_phrase || type == judge_label) && !c.targets.empty() &&
@@ -131,7 +142,10 @@ struct ResponseReader {
     std::optional<Reading> first;
     for (const TypedTargets& targets : typed_targets(scorer, problem, options, conventions)) {
       const bool has_answer = first && first->begin < first->end;
-      if (has_answer && targets.is_fallback) continue;
+      // A sentence with a formula may end with some number.
+      const bool is_weak = has_answer && first->doubt == Doubt::kFormula && !first->is_marked &&
+                           sole_numeral(first->answer);
+      if (has_answer && targets.is_fallback && !is_weak) continue;
       Reading reading = read_as(targets, separator);
       if (reading.score == 1) return reading;
       if (!first || (!has_answer && targets.type != judge_phrase)) first = std::move(reading);

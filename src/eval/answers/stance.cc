@@ -11,7 +11,7 @@ constexpr size_t kMaxClauseBytes = 200;
 const PhraseList kDisbelief = phrase_list(
     "not think|don't think|not believe|don't believe|i doubt|wouldn't say|would not say|not true "
     "that|"
-    "not sure if|not sure whether|unlikely|glaube nicht|pense pas|crois pas|no creo|不认为");
+    "not sure|unlikely that|unlikely to be|glaube nicht|pense pas|crois pas|no creo|不认为");
 const PhraseList kNaming =
     phrase_list("known|called|referred|named|spelled|simply|just|more|short|so");
 
@@ -25,7 +25,8 @@ bool is_hedged(std::string_view lead, std::string_view tail) {
                {"known as", "called", "referred to", "often", "usually", "typically", "such as"}))
     return false;
   if (const auto whole = lead; take_last(lead, kOr))  // Portuguese has the article "o".
-    return count_words(lead) > 0 && !closes_with(lead, {",", "(", "é", "foi"}) &&
+    return count_words(lead) > 0 && !closes_with(lead, {"(", "é", "foi"}) &&
+           (!closes_with(lead, {","}) || (!is_set_off && count_words(tail) == 0)) &&
            whole[lead.size()] != 'O';
   if (is_upper(char_at(tail, 0)) || !take(tail, kOr)) return false;
   return is_set_off ? is_tentative(tail.substr(0, 12)) : !opens_with(trimmed(tail), kNaming);
@@ -62,6 +63,10 @@ bool calls_wrong(std::string_view tail) {
   return opens_with(tail, kWrong);
 }
 
+bool is_disbelieved(std::string_view text, std::string_view where) {
+  return mentions(clause_before(text, where), kDisbelief);
+}
+
 Stance::Stance(std::string_view question, std::string_view text)
     : text_(text), asked_(joined(words_of(question))) {}
 
@@ -72,7 +77,8 @@ int Stance::count_asked(std::string_view part) const {
 }
 
 bool Stance::denies(std::string_view where) const {
-  if (ends_with_denial(before(text_, where)) || mentions(clause_before(text_, where), kDisbelief))
+  if (ends_with_denial(before(text_, where)) || is_disbelieved(text_, where) ||
+      opens_with(after(text_, where), {"? no"}))
     return true;
   std::string_view tail = skip_markup(clause_after(text_, where));
   const bool is_wrong = calls_wrong(tail);
@@ -95,6 +101,9 @@ bool Stance::asserts(std::string_view where) const {
     return false;
   if (mentions(clause, {"some", "many", "people"}) &&
       mentions(clause, {"say", "think", "believe"}) && mentions(tail, {"but"}))
+    return false;
+  // "It is X, although some ..." has already answered.
+  if (opens_with(trimmed(clause), {"although some", "though some", "while some", "with some"}))
     return false;
   // After another answer, "there are also ..." only adds to it. German's "also" concludes.
   const std::string_view whole(clause.data(),

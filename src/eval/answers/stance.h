@@ -15,6 +15,8 @@ std::string_view clause_after(std::string_view text, std::string_view where);
 
 // Whether the words after a candidate reject it, as "is wrong" does.
 bool calls_wrong(std::string_view tail);
+// Whether its clause begins like "I don't think it is".
+bool is_disbelieved(std::string_view text, std::string_view where);
 
 class Stance {
  public:

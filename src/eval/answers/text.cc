@@ -88,7 +88,9 @@ bool take(std::string_view& text, Phrases phrases) {
 bool take_last(std::string_view& text, Phrases phrases) {
   size_t end = text.size();
   for (int i = 0; i < 8 && is_any(char_at(text, end - 1), " *_\t"); ++i) --end;
+  const char last = lower(char_at(text, end - 1));
   for (const std::string_view phrase : phrases) {
+    if (phrase.back() != last) continue;
     const size_t begin = end - phrase.size();
     if (phrase.size() > end || !equals_phrase(text.substr(begin, phrase.size()), phrase)) continue;
     if (starts_letter(text, begin) && ends_letter(text, begin)) continue;
@@ -213,6 +215,7 @@ std::vector<std::string_view> last_sentences(std::string_view text, size_t count
 
 bool ends_with_denial(std::string_view text) {
   take_last(text, {"\\(", "(", "$", "\""});
+  take_last(text, {"city of", "town of", "state of"});
   take_last(text, {"option", "choice", "the", "a", "an"});
   take_last(text, {"be", "in", "on", "at", "by"});
   take_last(text, {"really", "actually", "at all", "very"});

@@ -56,6 +56,8 @@ std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
   };
   const std::string_view question = problem.question;
   const auto& labels = conventions.labels;
+  const bool is_closed = opens_with(question, {"is", "are", "was", "does", "do", "did", "can"}) &&
+                         !mentions(question, {"how", "what", "or", "you"});
   const bool is_option = names_options(problem, options);
   const bool is_math =
       std::ranges::any_of(problem.targets, [](const auto& one) { return has(one, "\\"); });
@@ -63,7 +65,8 @@ std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
     const std::string text = PlainText(final_answer_of(whole)).text;
     if (text.empty()) continue;
     const PlainText number(text, conventions.decimal_separator == ',' ? ',' : '.');
-    const bool is_formula = scorer == Scorer::kMath && may_be_formula(text);
+    const bool is_formula =
+        scorer == Scorer::kMath && may_be_formula(text) && !looks_like_prose(text);
     const Type words = std::ranges::binary_search(labels, text) ? judge_label : judge_phrase;
     if (is_option && (options.are_known() || !is_formula || !is_lower(text[0]))) {
       add(judge_option, text);
@@ -84,7 +87,8 @@ std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
       const bool is_bit = text == "0" || text == "1";
       const bool may_be_list = number.shown_separator == ',' && is_list(question, text);  // "2,5"
       if (may_be_list && is_formula) add(judge_formula, text);
-      add(judge_number, number.text);
+      if (is_bit && is_closed) add(judge_yes_no, text);
+      add(judge_number, number.text, is_bit && is_closed);
       if (may_be_list && conventions.decimal_separator != ',') add(judge_list, text);
       if (is_bit && !mentions(question, {"how", "what"})) add(judge_yes_no, text, true);
     } else if (is_yes_no(text)) {

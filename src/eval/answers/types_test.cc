@@ -45,6 +45,8 @@ TEST(TargetTypes, ComeFromTheRow) {
        {"A", "", "(A) is wrong, so (B).", "Which? (A) x (B) y"},
        {"8", "A spider has 8 legs. Insects have 6.", "It has 6 legs. An octopus has 8.",
         "How many legs has a spider?"},
+       {"168", "One day has 24 hours. A week has 168 hours.|A week has 7 days. That is 168 hours.",
+        "", "How many hours are in a week?"},
        {"K", "K is the symbol.|The symbol K stands for it.", "It is P.", "What denotes potassium?"},
        {"12 Angry Men", "It is 12 Angry Men.", "12 Monkeys"},
        {"One Direction", "One Direction", "1"}});
@@ -124,23 +126,21 @@ TEST(NumberType, ComparesUnitsAndVariables) {
 }
 
 TEST(DateType, ComparesByValue) {
-  expect_rows(
-      {{"1969-07-20",
-        "It was on July 20, 1969.|Jul 20, 1969|the 20th of July 1969|20.07.1969|20/7/1969|"
-        "1969年7月20日|am 20. Juli 1969|20 de julio de 1969|20-Jul-1969",
-        "July 21, 1969|July 1969|Not on July 20, 1969.|July 20, 1969 or July 21, 1969"},
-       {"July 20, 1969", "1969-07-20"},
-       {"07/20/1969", "7/20/1969", "It was 07/20/1969, so now it is 07/21/1969."},
-       {"07/08/1969", "July 8, 1969", "08/07/1969"},
-       {"March 1930", "On 15 March 1930."},
-       {"09:05", "9:05|At 9:05 a.m.|09:05:00", "9:05 pm|9:50|19:05"},
-       {"17:30:00", "5:30 PM|17h30", "5:30 AM"},
-       {"5 a.m.", "5 AM|05:00|5", "5 p.m."},
-       {"2024-01-31T14:00:00", "At 2 pm on Jan. 31, 2024", "January 31, 2024 at 3 pm"},
-       {"1989",
-        "It fell in 1989, on 9 November.|In 1989, on November 9.|1989年11月9日|On 1989-11-09."},
-       {"1989", "It fell in 1989. It had stood for 28 years.", "1989 or 1990|In 1961.",
-        "When did the wall fall?"}});
+  expect_rows({{"1969-07-20",
+                "It was on July 20, 1969.|Jul 20, 1969|the 20th of July 1969|20.07.1969|20/7/1969|"
+                "1969年7月20日|am 20. Juli 1969|20 de julio de 1969|20-Jul-1969",
+                "July 21, 1969|July 1969|Not on July 20, 1969.|July 20, 1969 or July 21, 1969"},
+               {"July 20, 1969", "1969-07-20"},
+               {"07/20/1969", "7/20/1969", "It was 07/20/1969, so now it is 07/21/1969."},
+               {"07/08/1969", "July 8, 1969", "08/07/1969"},
+               {"March 1930", "On 15 March 1930."},
+               {"09:05", "9:05|At 9:05 a.m.|09:05:00", "9:05 pm|9:50|19:05"},
+               {"17:30:00", "5:30 PM|17h30", "5:30 AM"},
+               {"5 a.m.", "5 AM|05:00|5", "5 p.m."},
+               {"2024-01-31T14:00:00", "At 2 pm on Jan. 31, 2024", "January 31, 2024 at 3 pm"},
+               {"1989", "It fell in 1989, on 9 November.|In 1989, on November 9.|1989年11月9日"},
+               {"1989", "It fell in 1989. It had stood for 28 years.", "1989 or 1990|In 1961.",
+                "When did the wall fall?"}});
 }
 
 TEST(OptionType, ReadsTheChoiceInAnyLanguage) {
@@ -229,6 +229,7 @@ TEST(YesNoType, ReadsTheVerdictInAnyForm) {
   expect_rows(
       {{"Y", "Yes.|Y", "No."},
        {"N", "No.", "Yes."},
+       {"1", "Yes, there are 2.", "No, only 1 cat.", "Is there a dog?"},
        {"F", "False", "True"},
        {"1", "Yes.|True", "No."},
        {"0", "No, it is not.", "No idea."},

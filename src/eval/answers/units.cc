@@ -1,6 +1,6 @@
 #include "eval/answers/units.h"
 
-#include <unordered_map>
+#include <map>
 
 #include "eval/answers/text.h"
 
@@ -21,14 +21,15 @@ constexpr std::string_view kOtherUnits =
     "min minute minuto мин минут 分钟|h hr hrs hour stunde heure hora час часа часов 小时 時間|"
     "day tag tage jour día 天|week woche semaine semana|month monat monate mois meses|"
     "year yr yrs jahr jahre ans año|in inch inches|ft foot feet|yd yard|mi mile|mi/h mph|"
-    "km/h kph kmh|lb lbs|pound|oz ounce|t ton tonne|gal gallon|cup|acre|ha hectare|atm|psi|"
+    "km/h kph kmh|lb lbs|pound|oz ounce|t ton tonne|gal gallon|cup|stone|decade|century "
+    "centuries|acre|ha hectare|atm|psi|"
     "° deg degree grad degré grado 度|°C C celsius centigrade 摄氏度|°F F fahrenheit|K kelvin|M "
     "molar|"
     "rad radian|% percent prozent|$ usd dollar dólares buck 美元|¢ cent|€ eur euro 欧元|£ gbp|"
     "pence|¥ yen yuan jpy cny 元 円|₹ inr rupee|₩ 원|chf franc franken|BC bce|AD ce";
 
-std::unordered_map<std::string, std::string> make_unit_table() {
-  std::unordered_map<std::string, std::string> table;
+std::map<std::string, std::string> make_unit_table() {
+  std::map<std::string, std::string> table;
   const auto add = [&](const PhraseList& prefix, std::string_view units) {
     for (const std::string_view entry : phrase_list(units)) {
       const PhraseList names = phrase_list(entry, ' ');
@@ -43,6 +44,7 @@ std::unordered_map<std::string, std::string> make_unit_table() {
   };
   for (const std::string_view prefix : phrase_list(kUnitPrefixes))
     add(phrase_list(prefix, ' '), kMetricUnits);
+  table["kilos"] = "kg";  // Not a prefix with the symbol of the second.
   for (const std::string_view units : {kMetricUnits, kOtherUnits}) add({""}, units);
   table.erase("us");
   return table;
@@ -92,7 +94,10 @@ std::string take_unit(std::string_view& text) {
   if (take(rest, {"^2", "^{2}", "2", " squared"})) power = "^2";
   if (take(rest, {"^3", "^{3}", "3", " cubed"})) power = "^3";
   unit += power;
+  if (take(rest, {" s^-1", " s^{-1}"})) unit += "/s";
+  if (take(rest, {" s^-2", " s^{-2}"})) unit += "/s^2";
   text = rest;
+  // The window also bounds the recursion.
   if (!take(rest, {"/", " / ", " per ", " an ", " pro ", " par ", " por "})) return unit;
   rest = rest.substr(0, std::min(rest.find('/'), size_t{30}));
   const std::string below = take_unit(rest);

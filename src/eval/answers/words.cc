@@ -69,8 +69,10 @@ size_t read_signs(std::string_view text, size_t at, std::string& plain) {
     plain += sign;
     return text.size() - rest.size();
   }
-  while (plain.size() < 3 && (is_any(char_at(text, at), "+#") ||
-                              (char_at(text, at) == '-' && !is_alnum(char_at(text, at + 1)))))
+  while (plain.size() < 3 &&
+         (is_any(char_at(text, at), "+#") ||
+          (char_at(text, at) == '-' && !is_alnum(char_at(text, at + 1)) &&
+           (plain.size() == 1 || plain == "ab" || char_at(text, at + 1) != ' '))))
     plain += text[at++];
   return at;
 }

@@ -80,10 +80,11 @@ StatedVerdict verdict_of(const Finding& statement, size_t index) {
 // One sentence may answer by restating the question, as "There is no dog in the picture" does.
 StatedVerdict implied_verdict(std::string_view question, std::string_view text) {
   static const PhraseList kEvasions = phrase_list(
-      "i|we|you|?|yes|but|if|whether|or|may|might|doubt|way|idea|clear|sure|certain|known|possible|"
+      "i|we|you|?|yes|but|if|whether|or|may|might|doubt|way|idea|determined|answered|clear|sure|"
+      "certain|known|possible|"
       "enough|information|answer|only|chance|possibility");
-  static const PhraseList kNegations =
-      phrase_list("not|isn't|aren't|doesn't|don't|wasn't|didn't|is no|are no|has no|have no");
+  static const PhraseList kNegations = phrase_list(
+      "not|cannot|can't|isn't|aren't|doesn't|don't|wasn't|didn't|is no|are no|has no|have no");
   if (text.size() > 200 || first_sentence(text).size() < text.size() || mentions(text, kEvasions) ||
       mentions(question, kNegations))
     return {};
