@@ -1,6 +1,7 @@
 #include "eval/answers/marks.h"
 
 #include <algorithm>
+#include <bitset>
 #include <optional>
 
 #include "eval/answers/language.h"
@@ -170,15 +171,29 @@ Mark read_mark(std::string_view text, const Marker& marker) {
           before(text, after(text, content)).substr(marker.begin), content};
 }
 
+// A hash of three bytes, in either case.
+size_t trigram_at(std::string_view text, size_t at) {
+  return (text[at] & 31U) << 10 | (text[at + 1] & 31U) << 5 | (text[at + 2] & 31U);
+}
+
 std::vector<Marker> markers_in(std::string_view text) {
+  // Every marker begins with one of these, so nearly all positions cost one lookup.
+  static const auto kStarts = [] {
+    std::bitset<1U << 15> starts;
+    for (const PhraseList& list :
+         {kAnswerNouns, phrase_list(R"(opt cho val res \bo \fb \fr <an <fi <|b [an ###)", ' ')}) {
+      for (const std::string_view start : list) starts.set(trigram_at(start, 0));
+    }
+    return starts;
+  }();
   std::vector<Marker> markers;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const char c = lower(text[at]);
+  for (size_t at = 0; at + 2 < text.size(); ++at) {
+    if (!kStarts[trigram_at(text, at)]) continue;
+    const char c = text[at];
     std::optional<Marker> marker;
     if (c == '\\' || c == '<' || c == '[' || c == '#') {
       marker = box_marker(text, at);
-    } else if (is_alpha(c) ? !is_alpha(char_at(text, at - 1)) && is_any(c, "acjorv")
-                           : static_cast<unsigned char>(c) >= 0xD0) {
+    } else if (!is_alpha(c) || !is_alpha(char_at(text, at - 1))) {
       marker = phrase_marker(text, at);
     }
     if (!marker) continue;

@@ -256,10 +256,13 @@ bool NumberChooser::states_fact(std::string_view first, std::string_view rest) c
                       "in all", "**"}))
     return false;
   const Stance stance(question_, first);
-  const int asked = stance.count_asked(first);
+  const auto fit = [&](std::string_view text) {
+    return stance.count_asked(text) + (!asked_unit_.empty() && mentions(text, {asked_unit_}));
+  };
+  const int asked = fit(first);
   return asked > 0 && std::ranges::none_of(last_sentences(rest, 6), [&](std::string_view later) {
            return has_digit(later) &&
-                  (stance.count_asked(later) >= asked ||
+                  (fit(later) >= asked ||
                    mentions(later, {"that is", "that's", "makes", "gives", "means", "get"}));
          });
 }

@@ -181,8 +181,9 @@ std::optional<uint64_t> take_number_word(std::string_view& text) {
       !is_any(lower(char_at(text, 2)), "reouvxgnif")) {
     return std::nullopt;
   }
+  const char start[] = {lower(text[0]), lower(text[1]), lower(text[2])};
   for (size_t i = 0; i < kWords.size(); ++i) {
-    if (kWords[i][1] == lower(text[1]) && take(text, {kWords[i]}))
+    if (kWords[i].starts_with(std::string_view(start, 3)) && take(text, {kWords[i]}))
       return i <= 20 ? i : (i - 18) * 10;
   }
   return std::nullopt;
@@ -350,6 +351,7 @@ std::optional<Numeral> myriad_numeral_at(std::string_view text, size_t at) {
       rest = next;
       break;
     }
+    if (kFactors[index] == last_factor) break;
     last_factor = kFactors[index];
     if (count < 0) count = last_factor < 1e4 ? 1 : 0;
     if (last_factor < 1e4) {

@@ -98,6 +98,10 @@ void rewrite_numbers(char decimal_separator, PlainText& plain) {
     plain.origins[size++] = plain.origins[from];
   };
   for (size_t at = 0; at < text.size();) {
+    if (size == at && !is_digit(text[at]) && text[at] != '-') {
+      size = ++at;  // Nothing has moved yet.
+      continue;
+    }
     if (!is_digit(text[at])) {
       put(text[at], at);
       at += text[at] == '-' ? 1 + space_after_sign(text.substr(0, at), text.substr(at + 1)) : 1;

@@ -39,6 +39,16 @@ bool is_sentence(std::string_view target) {
   return words >= 8 || (words >= 4 && (closes_with(target, {".", "。"}) || has(target, " is ")));
 }
 
+// False if no separator has three digits after it. Other scripts have digits of their own.
+bool may_have_thousands(std::string_view text) {
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (!is_ascii(text[at]) ||
+        (is_any(text[at], ".,") && is_digit(char_at(text, at + 3)) && is_digit(text[at + 2])))
+      return true;
+  }
+  return false;
+}
+
 // False for a number, and for words of any script around one.
 bool needs_algebra(const std::string& formula) {
   const bool has_script =
@@ -178,7 +188,7 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
   if (!has_digit(target)) return reader.read('.');
 
   // For "45.000", the response's other numbers decide, then its language, and then the file.
-  const PlainText said(response, '.');
+  const PlainText said(may_have_thousands(response) ? response : "", '.');
   const bool has_commas = conventions.decimal_separator == ',' ||
                           (said.has_ambiguous_number && mentions(said.text, kDecimalCommaWords));
   const char separator = said.shown_separator != 0 ? said.shown_separator : has_commas ? ',' : '.';
@@ -188,7 +198,10 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
                       answer.ends_with(".000") != target.ends_with(".000");
   if (reading.score == 0 && PlainText(answer, '.').has_ambiguous_number) {
     Reading other = reader.read(separator == '.' ? ',' : '.');
-    if (other.score == 1 && has(target, answer)) return other;  // It is written like the target.
+    // If both are ambiguous, they are written alike, as "1.125" and "1,125" are.
+    if (other.score == 1 &&
+        (has(target, answer) || (has_commas && PlainText(target, '.').has_ambiguous_number)))
+      return other;
     is_ambiguous = other.score == 1;
   }
   if (reading.score == 0 && conventions.decimal_separator == 0 &&
