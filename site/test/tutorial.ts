@@ -25,6 +25,7 @@ async function with_list(act: () => Promise<unknown>) {
   const reply = page.waitForResponse((response) => response.url().includes('/items/questions?'));
   await act();
   const { items } = (await (await reply).json()) as { items: unknown[] };
+  await page.locator('#list tbody tr').nth(items.length - 1).waitFor();
   await page.locator('#list tbody tr').nth(items.length).waitFor({ state: 'detached' });
 }
 
@@ -43,7 +44,7 @@ try {
   assert.ok((await visible_answers(page, 1280, 800)) >= 8);
   assert.ok((await visible_answers(page, 390, 844)) >= 2);
   const verdicts = await texts_of('#list tbody .outcome');
-  await page.getByLabel('Verdict by').selectOption('lm-eval’s metric');
+  await with_list(() => page.getByLabel('Verdict by').selectOption('lm-eval’s metric'));
   await page.getByRole('link', { name: /^Correct\s*0$/ }).waitFor();
   await with_list(() => page.goBack());
   await with_list(() => page.getByRole('link', { name: /^Wrong\s*\d/ }).click());
