@@ -19,7 +19,7 @@ from tests.docs.transcript import Example, blocks, first_missing, shell_examples
 from tests.support.processes import RUN_S, NotSaid, Process
 from tests.support.programs import BIN, NO_DATA_DOWNLOADS, ROOT, WITH_LM_EVAL
 
-QUICK_PAGES = ["README.md", "docs/guides/run.md", "docs/guides/python.md"]
+QUICK_PAGES = ["README.md", "docs/guides/run.md"]
 PYTHON_BIN = Path(WITH_LM_EVAL["MUSTER_LM_EVAL"]).parent
 HARNESS_BIN = PYTHON_BIN.parents[1] / "harnesses/bin"
 
