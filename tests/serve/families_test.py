@@ -231,7 +231,7 @@ class Forcing(unittest.TestCase):
             second = read(codec, first, thought, "stop_string")
             self.assertEqual(second.request["context"], f'{first.request["context"]}{thought}{gap}{{"why":')
             self.assertEqual(second.request["max_tokens"], 100 - len(thought))
-            fitting = read(codec, second, ' "</think>", "ok": true} Done!')
+            fitting = read(codec, second, ' "</think>", "ok": true} And so', "limit")
             self.assertEqual(fitting, Parsed('{"why": "</think>", "ok": true}', "Hm."))
             self.assertIn("$.ok", read(codec, second, ' "", "ok": 1}').misfit)
             cut = read(codec, first, thought.partition("m.")[0], "limit")

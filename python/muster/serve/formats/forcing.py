@@ -64,7 +64,8 @@ def checked(parsed: Parsed, demand: Demand) -> Parsed:
     except (ValueError, RecursionError) as error:
         return replace(parsed, misfit=f"it is not JSON: {error}")
     misfit = find_misfit(value, demand.schema, "response_format")
-    return replace(parsed, misfit=misfit) if misfit else replace(parsed, content=content[:end])
+    is_cut = parsed.is_cut and end == len(content)  # Clients refuse to parse a reply that was cut.
+    return replace(parsed, misfit=misfit) if misfit else replace(parsed, content=content[:end], is_cut=is_cut)
 
 
 def _misfit_of_call(call: Json, demand: Demand) -> str:
