@@ -165,6 +165,8 @@ TEST(RunPublishing, IsForTheResearcherWhoBeganARunWithPublicData) {
 
   const pb::JobRow published = changed(run, researcher("ada"), asked);
   EXPECT_TRUE(changed(published, researcher("bob"), renaming("x")).is_published());
+  EXPECT_TRUE(changed(published, researcher("bob"), removal()).is_published());
+  EXPECT_FALSE(changed(published, researcher("ada"), removal()).is_published());
   asked.set_publish(false);
   EXPECT_FALSE(changed(published, wire::JobViewer::all_seeing(), asked).is_published());
 }
