@@ -62,10 +62,12 @@ class Gradings(ChatPoolTest):
 
         self.write("grade.py", "def check(response, target):\n    return True")
         self.succeed("score", "own", "--scorer", function)
-        self.assertEqual(self.scores("results", "own"), own, "a later grading does not lead")
+        default = {"muster_acc,contains": 0}
+        shown = list(self.scores("results", "own").items())
+        self.assertEqual(shown, [*own.items(), *default.items()], "a later grading does not lead")
         self.assertEqual([line["correct"] for line in self.lines("score", "own")], [True, False])
-        self.assertEqual(self.scores("results", "own", "--grading", "grade"), {"muster_acc,grade.py:check": 1})
-        self.assertEqual(self.scores("results", "own", "--grading", "default"), {"muster_acc,contains": 0})
+        self.assertEqual(self.scores("results", "own", "--grading", "grade"), dict.fromkeys(own, 1) | default)
+        self.assertEqual(self.scores("results", "own", "--grading", "default"), default)
         mixed = self.muster("compare", "own", "other", "--grading", "grade", "--metric", "muster_acc", env=self.env)
         self.assert_fails(mixed, 1, "nothing was compared")
         self.assertIn("default, grade.py:check", self.muster("score", "own", "--grading", "x", env=self.env).stderr)

@@ -85,7 +85,7 @@ class TaskResult:
             raise KeyError(f"{self.name} is incomplete, so it has no metric {metric}: {self.incomplete.cause}")
         if metric not in self.metrics:
             filtered = [value for name, value in self.metrics.items() if name.partition(",")[0] == metric]
-            if len(filtered) == 1:
+            if len(filtered) == 1 or (filtered and metric.startswith("muster_acc")):  # The shown grading is first.
                 return filtered[0]
             note = self.note and f" ({self.note})"
             raise KeyError(f"{self.name} has no metric {metric}, only {', '.join(self.metrics)}{note}")

@@ -13,6 +13,32 @@
 #include "wire/task_options.h"
 
 namespace muster::cli {
+namespace {
+
+// A kept grading replaces the job's own muster_acc in `run`, but programs may read that key.
+void append_default_scores(client::PoolClient& pool, const pb::JobRow& run, Json& file) {
+  const auto has_kept_grading = [](const pb::TaskResult& task) {
+    return !task.grading().id().empty();
+  };
+  if (std::ranges::none_of(run.result().tasks(), has_kept_grading)) return;
+  const auto stored = pool.items(run.job(), run.run());
+  if (!stored) {
+    pool.on_news("warning: the results lack the default grading: " + stored.error().message);
+    return;
+  }
+  const Json own = results::results_json(stored->row());
+  for (const char* section : {"results", "groups"}) {
+    if (!own.contains(section)) continue;
+    for (const auto& task : own.at(section).items()) {
+      Json& scores = file[section][task.key()];
+      for (const auto& score : task.value().items()) {
+        if (!scores.contains(score.key())) scores[score.key()] = score.value();
+      }
+    }
+  }
+}
+
+}  // namespace
 
 Status check_same_model(const std::vector<pb::JobRow>& runs) {
   const pb::ModelPin& first = runs.front().model();
@@ -91,6 +117,7 @@ Json joined_results(client::PoolClient& pool, const std::vector<pb::JobRow>& run
                     {"tasks", std::vector<std::string>(tasks.begin(), tasks.end())}});
   }
   Json json = results::results_json(joined_run(runs), names, configs);
+  for (const pb::JobRow& run : runs) append_default_scores(pool, run, json);
   json["muster"]["uploaded"] = has_upload;
   if (runs.size() > 1) json["muster"]["jobs"] = std::move(jobs);
   return json;
