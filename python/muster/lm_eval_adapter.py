@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from muster import versions
+from muster.chat.dependencies import dependencies
 from muster.patching import replaced
 
 # The definitions and calls that this file relies on, by file of lm-eval. White space does not count. The calls are
@@ -65,6 +66,8 @@ def problem() -> str:
     spec = importlib.util.find_spec("lm_eval")
     for file, excerpts in _RELIED_ON.items():
         path = Path(spec.origin).parent / file if spec and spec.origin else None
+        if path:
+            dependencies.add(path)
         source = "".join(path.read_text("utf-8", "replace").split()) if path and path.is_file() else ""
         if not all("".join(excerpt.split()) in source for excerpt in excerpts):
             command = f"pip install --force-reinstall --no-deps {versions.LM_EVAL}"

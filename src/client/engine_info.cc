@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "base/child_process.h"
+#include "base/python_program.h"
 #include "wire/failure.h"
 
 namespace muster::client {
@@ -47,9 +48,11 @@ Result<Json> engine_info(const Path& engine, const Path& model, const Path& toke
 
 std::vector<std::string> installed_packages(const Path& engine,
                                             const std::set<std::string>& packages) {
-  std::vector<std::string> command = {"installed"}, installed;
+  std::vector<std::string> command = {engine.string(), "installed"}, installed;
   command.insert(command.end(), packages.begin(), packages.end());
-  const Json reply = query_engine(engine, std::move(command)).value_or(nullptr);
+  const auto output = run_python_query({.arguments = std::move(command), .inherits_signals = true});
+  if (!output || !output->exit.succeeded()) return installed;
+  const Json reply = parse_json(output->out, kMaxOutput).value_or(nullptr);
   for (const std::string& package : packages) {
     if (get_or_null(reply, package) == true) installed.push_back(package);
   }

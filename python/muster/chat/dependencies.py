@@ -1,5 +1,6 @@
 """Collects the files that a reply depends on, so that the parent can reuse the reply while they are unchanged."""
 
+import json
 import os
 import re
 import sys
@@ -33,6 +34,11 @@ class Dependencies:
         # The parent could not find a relative path from another directory, nor a name that is not UTF-8.
         are_usable = all(os.path.isabs(path) and path.isprintable() for path in paths)
         return sorted(paths) if self._are_known and are_usable else None
+
+    def report(self) -> None:
+        """Lets the parent cache the output of a command that inspects the installation (base/python_program.h)."""
+        if os.environ.get("MUSTER_LIST_DEPENDENCIES"):
+            print("depends on:", json.dumps(self.paths()), file=sys.stderr, flush=True)
 
 
 dependencies = Dependencies()

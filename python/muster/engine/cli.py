@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from muster import versions
+from muster.chat.dependencies import dependencies
 from muster.engine import environment
 from muster.engine.base.errors import Code, EngineError, as_engine_error, log
 from muster.engine.base.options import DEVICES, DTYPES, MODEL_OPTIONS, Options
@@ -90,6 +91,7 @@ def run(argv: list[str], dispatch: Callable[[list[str]], None] | None = None) ->
 
 def print_installed(packages: list[str]) -> None:
     print(json.dumps({name: any(importlib.metadata.distributions(name=name)) for name in packages}))
+    dependencies.report()
 
 
 def _dispatch(argv: list[str]) -> None:
@@ -98,6 +100,8 @@ def _dispatch(argv: list[str]) -> None:
         print_installed(arguments.packages)
         return
     is_check = arguments.command == "check"
+    if is_check:
+        dependencies.report()
     if problem := versions.unmet(versions.ENGINE, "transformers"):
         if is_check:
             print(versions.conflict(versions.ENGINE))

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from muster import lm_eval_adapter, versions
+from muster.chat.dependencies import dependencies
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
@@ -47,6 +48,7 @@ def _check() -> int:
     problem = lm_eval_adapter.problem()
     if shown := versions.conflict(versions.PLUGIN) if versions.unmet(versions.PLUGIN, "lm-eval") else problem:
         print(shown)
+    dependencies.report()
     return _EXIT_UNSUPPORTED if problem else 0
 
 

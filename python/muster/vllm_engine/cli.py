@@ -6,6 +6,7 @@ import json
 from typing import NoReturn
 
 from muster import versions
+from muster.chat.dependencies import dependencies
 from muster.engine import cli
 from muster.engine.base.errors import Code, EngineError, as_engine_error, printable
 from muster.vllm_engine import environment
@@ -27,6 +28,8 @@ def _parser() -> argparse.ArgumentParser:
 def _dispatch(argv: list[str]) -> None:
     environment.prepare()
     arguments = _parser().parse_args(argv)
+    if arguments.command == "check":
+        dependencies.report()
     if arguments.command == "installed":
         cli.print_installed(arguments.packages)
     elif arguments.command == "cards":

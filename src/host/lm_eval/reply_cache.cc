@@ -1,6 +1,5 @@
 #include "host/lm_eval/reply_cache.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,32 +11,13 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/python_program.h"
 #include "wire/records/secret_box.h"
 
 namespace muster::host {
 namespace {
 
 constexpr size_t kMaxCachedReplyBytes = size_t{64} << 20;
-
-struct DependencyStates {
-  std::string digest;
-  std::chrono::system_clock::time_point last_change;
-};
-
-// The ctime also reveals a copy that preserves the mtime. A missing file is a state too.
-DependencyStates states_of_dependencies(const Json& paths) {
-  Hasher hasher;
-  time_t last_change = 0;
-  for (const Json& path : paths) {
-    struct stat status {};
-    if (path.is_string()) (void)::stat(path.get<std::string>().c_str(), &status);
-    hasher.add_field(std::to_string(status.st_ino) + " " + std::to_string(status.st_size));
-    for (const timespec& time : {status.st_mtim, status.st_ctim})
-      hasher.add_field(std::to_string(time.tv_sec) + "." + std::to_string(time.tv_nsec));
-    last_change = std::max(last_change, status.st_ctim.tv_sec);
-  }
-  return {hasher.finish_sha256().hex(), std::chrono::system_clock::from_time_t(last_change)};
-}
 
 // These choose the packages and the Hub cache that the child reads.
 std::set<std::string_view> variables_of_reply() {

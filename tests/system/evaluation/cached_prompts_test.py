@@ -1,11 +1,13 @@
 """A repeated local run does not render its chat template again, unless the prompts may have changed."""
 
 import json
+import os
 import shlex
 import unittest
 from pathlib import Path
+from unittest import mock
 
-from tests.support.chat_pool import ChatPoolTest
+from tests.support.chat_pool import LM_EVAL_PYTHON, ChatPoolTest
 from tests.support.waiting import eventually
 
 
@@ -35,8 +37,21 @@ class CachedPrompts(ChatPoolTest):
         eventually(lambda: not self.renders(model), "the prompts are rendered every time")
         self.assertEqual(len(self.jobs), 1)
 
-    def test_of_a_hub_model(self) -> None:
+    def test_of_a_hub_model_without_any_python_until_a_package_changes(self) -> None:
+        packages = Path(self.path("packages"))
+        (packages / "__pycache__").mkdir(parents=True)
+        log = f"import sys\nwith open({str(self.steps)!r}, 'a') as log: print(sys.orig_argv, file=log)\n"
+        (packages / "sitecustomize.py").write_text(log)
+        self.env["PYTHONPATH"] = str(packages)
+        self.env["PATH"] = f"{os.environ['PATH']}:{LM_EVAL_PYTHON.absolute().parent}"
+        self.enterContext(mock.patch.dict(os.environ))
+        # A program that a variable names is never checked.
+        del self.env["MUSTER_LM_EVAL"], os.environ["MUSTER_LM_EVAL"], os.environ["MUSTER_TRANSFORMERS_ENGINE"]
         self.repeat_until_cached("lab/chat")
+        eventually(lambda: not self.renders("lab/chat") and not self.steps.read_text(), "Python starts every time")
+        (packages / "new_package").mkdir()
+        self.assertTrue(self.renders("lab/chat"))
+        self.assertIn("'check'", self.steps.read_text())
 
     def test_of_a_directory_until_its_template_changes(self) -> None:
         self.repeat_until_cached(self.path("model"))
