@@ -15,7 +15,7 @@ from tqdm import tqdm
 from lm_eval_muster.errors import EXIT_DETACHED, EXIT_FAILED, EXIT_UNSUPPORTED, Detached, MusterError
 from lm_eval_muster.items import Item
 from muster.api.errors import UnsupportedError
-from muster.api.program import PREFIX, Event, Listener, Output, find_program, run_program
+from muster.api.program import ONE_MACHINE_NOTE, PREFIX, Event, Listener, Output, find_program, run_program
 
 
 @dataclass
@@ -101,7 +101,7 @@ class _AskOutput(Listener):
             case {"type": "accepted", "job": str(name), "run": int(run)}:
                 job.id, job.run = name, run
             case {"type": "progress", "settled": int(settled)}:
-                bar.set_postfix_str(event.get("reason", ""), refresh=False)
+                bar.set_postfix_str(event.get("local_reason", event.get("reason", "")), refresh=False)
                 if not bar.update(settled - bar.n):
                     bar.refresh()
             case {"type": "answer", "index": int(index), "responses": list(responses)}:
@@ -113,6 +113,8 @@ class _AskOutput(Listener):
                     bar.update(bar.total - bar.n)
 
     def add_message(self, line: str) -> None:
+        if line.rstrip() == ONE_MACHINE_NOTE:
+            return
         message = _name_document(line.rstrip().removeprefix(PREFIX), self.items)
         self.messages.append(message.replace("add --local", "add local=True to --model_args"))
         self.show_note(self.messages[-1].replace("use --force", "add force=True to --model_args"))

@@ -19,6 +19,8 @@ Event = dict[str, Any]
 
 PREFIX = "muster: "  # Of warnings and errors. Status lines have none.
 _POLL_SECONDS = 0.1
+# --json prints this after every local run. Like the terminal, Python does not show it.
+ONE_MACHINE_NOTE = "muster: computed on one machine; the result was not cross-checked"
 _PROGRESS_SECONDS = 10
 _STOP_SECONDS = 30  # The program may have Slurm jobs to cancel.
 
@@ -102,7 +104,8 @@ class Output(Listener):
         self.document = document
 
     def add_message(self, line: str) -> None:
-        self._show(line)
+        if line != ONE_MACHINE_NOTE:
+            self._show(line)
         self._last_message = line.removeprefix(PREFIX)
         if line.startswith(PREFIX):
             self.warnings.append(self._last_message)
@@ -110,10 +113,11 @@ class Output(Listener):
     def show_progress(self) -> None:
         if self._quiet or self.progress is None or time.monotonic() < self._next_progress:
             return
-        reason = self.progress["reason"]
+        reason = self.progress.get("local_reason", self.progress["reason"])
         if not reason and (rate := self.progress.get("tokens_per_second")):
             reason = f"{rate:.0f} tokens/s"
-        self._show("{settled} of {total} items settled".format(**self.progress) + (reason and f"; {reason}"))
+        state = "done" if "local_reason" in self.progress else "settled"
+        self._show("{settled} of {total} items ".format(**self.progress) + state + (reason and f"; {reason}"))
         self._next_progress = time.monotonic() + _PROGRESS_SECONDS
         self.progress = None
 

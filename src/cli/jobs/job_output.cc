@@ -8,6 +8,7 @@
 #include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/local/local_run.h"
+#include "cli/output/local_wait.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "client/ended_run.h"
@@ -113,16 +114,18 @@ Json accepted_line(const pb::SubmitReply& reply) {
 }
 
 Json progress_line(const pb::JobRow& row) {
-  return {{"type", "progress"},
-          {"settled", row.settled_items()},
-          {"total", row.total_items()},
-          {"machines", row.activity().machines()},
-          {"phase", wire::phase_name(row)},
-          {"tokens_per_second", row.activity().tokens_per_second()},
-          {"running_texts", row.activity().running_texts()},
-          {"max_texts", row.activity().max_texts()},
-          {"limit", row.activity().limit()},
-          {"reason", row.reason()}};
+  Json line{{"type", "progress"},
+            {"settled", row.settled_items()},
+            {"total", row.total_items()},
+            {"machines", row.activity().machines()},
+            {"phase", wire::phase_name(row)},
+            {"tokens_per_second", row.activity().tokens_per_second()},
+            {"running_texts", row.activity().running_texts()},
+            {"max_texts", row.activity().max_texts()},
+            {"limit", row.activity().limit()},
+            {"reason", row.reason()}};
+  if (computes_alone()) line["local_reason"] = local_wait_words(row.reason());
+  return line;
 }
 
 Json done_line(const pb::JobRow& row) {

@@ -80,7 +80,7 @@ bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
 
 void print_closing_notes(const LocalRunTarget& target) {
   std::fflush(stdout);
-  if (computes_alone() && !invocation().hides_pool())
+  if (computes_alone() && !invocation().hides_pool() && target.served_models == 0)
     std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
   if (!runs_are_kept() || !has_kept_runs()) return;
   if (!invocation().has_named_next_step)

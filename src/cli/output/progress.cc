@@ -10,6 +10,7 @@
 
 #include "base/printable.h"
 #include "cli/output/invocation.h"
+#include "cli/output/local_wait.h"
 #include "cli/output/terminal.h"
 #include "wire/failure.h"
 
@@ -20,7 +21,7 @@ constexpr size_t kMostWords = 1000;  // Bytes of a line.
 constexpr int64_t kBarWidth = 16;
 constexpr size_t kLeastColumns = 20;  // To draw in.
 constexpr auto kLineEvery = std::chrono::seconds(5);
-// A local run explains only a longer wait, because the reasons name the parts of a pool.
+// A local run explains only a longer wait.
 constexpr auto kRoutineWait = std::chrono::seconds(10);
 constexpr double kMinRateSeconds = 3;  // A shorter measurement says little about the rest.
 
@@ -122,6 +123,7 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
   if (row.reason().empty()) return phase_words(row);
   if (invocation().hides_pool() && shown_at_ - waits_since_ < kRoutineWait)
     return phase == pb::Activity::LOADING ? "loading the model" : phase_words(row);
+  if (invocation().hides_pool()) return waiting_words(local_wait_words(row.reason()));
   if (wire::waiting_cause(row) != Cause::kNoCoordinator) return waiting_words(row.reason());
   const bool is_unassigned = row.coordinator().empty();
   return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";

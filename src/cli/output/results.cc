@@ -62,6 +62,9 @@ pb::JobRow with_shown_notes(pb::JobRow row) {
 std::vector<std::string> table_notes(const pb::JobRow& row) {
   std::vector<std::string> lines = results::run_notes(with_shown_notes(row));
   if (invocation().is_brief) std::erase(lines, wire::kAboutScorerMetric);
+  if (invocation().hides_pool())  // Only a pool ranks runs.
+    std::erase_if(lines,
+                  [](const std::string& line) { return line.starts_with("Reported scores"); });
   return lines;
 }
 
