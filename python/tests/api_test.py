@@ -93,6 +93,14 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     assert "written to" in capsys.readouterr().err
 
 
+def test_a_local_runs_choices_follow_the_main_metric(loopback, capsys):
+    result = muster.run(NEOX, ["tinyHellaswag"], local=True, limit=8, num_fewshot=0)
+    answers = result.answers()
+    assert [row["correct"] for row in answers] == [row["acc_norm"] == 1 for row in answers]
+    assert [row["correct"] for row in answers] == [row["answer"] == row["target"] for row in answers]
+    assert "cross-checked" not in capsys.readouterr().err and "cross-checked" in result.warnings[-1]
+
+
 def test_a_notebook_passes_questions_and_gets_answers(loopback):
     loopback.start_pool([[]])
     rows = [{"question": f"<b>{n}?", "answer": "Paris", "reason": f"r{n}"} for n in range(2)]

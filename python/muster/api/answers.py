@@ -1,12 +1,14 @@
 """Reads a run's answers from its samples files, as flat rows."""
 
+import functools
 import json
 import re
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from muster.api.errors import UnsupportedError
 from muster.api.options import flags
 from muster.api.program import call
 from muster.api.results import Result, Row
@@ -23,7 +25,7 @@ def read_answers(result: Result, tasks: list[str]) -> list[Row]:
                 output.check()
             for task in tasks:
                 if path := files.get("samples_" + re.sub(r'[<>:"/\\|?*\[\]]+', "__", task)):
-                    rows += _task_rows(task, path)
+                    rows += _task_rows(task, path, functools.partial(_read_picks, result, job, task))
     return rows
 
 
@@ -32,17 +34,28 @@ def with_columns(row: Row, columns: Row) -> Row:
     return row | {f"column_{name}" if name in row else name: cell for name, cell in columns.items()}
 
 
-def _task_rows(task: str, path: Path) -> Iterator[Row]:
+def _read_picks(result: Result, job: str, task: str) -> dict[int, Row]:
+    """Each document's choice and verdict by the task's main metric. Empty if the task has no such score."""
+    output = call("score", [job, *result._location, f"--task={task}"])
+    if output.exit_code != UnsupportedError.exit_code:
+        output.check()
+    return {pick["doc_id"]: pick for pick in output.documents}
+
+
+def _task_rows(task: str, path: Path, read_picks: Callable[[], dict[int, Row]]) -> Iterator[Row]:
     documents: dict[int, tuple[Row, Row]] = {}
     with path.open("rb") as file:
         for line in map(json.loads, file):  # A document has a line for each filter.
             _, metrics = documents.setdefault(line["doc_id"], (line, {}))
             metrics.update({f"{name},{line['filter']}".removesuffix(",none"): line[name] for name in line["metrics"]})
+    # The samples have neither the lengths that acc_norm divides by, nor which metric leads.
+    picks = read_picks() if any("acc_norm" in line for line, _ in documents.values()) else {}
     for doc_id, (line, metrics) in documents.items():
         doc = line["doc"] if isinstance(line["doc"], dict) else {}
         requests = list(line["arguments"].values())
         question = doc.get("question") or doc.get("context") or requests[0]["arg_0"]
-        for sample, answer in enumerate(_answers(line, [request.get("arg_1") for request in requests])):
+        continuations = [request.get("arg_1") for request in requests]
+        for sample, answer in enumerate(_answers(line, continuations, picks.get(doc_id, {}))):
             row = {
                 "task": task,
                 "doc_id": doc_id,
@@ -54,13 +67,19 @@ def _task_rows(task: str, path: Path) -> Iterator[Row]:
             yield with_columns(row, line.get("columns", {}))
 
 
-def _answers(line: Row, continuations: list[Any]) -> Iterator[Row]:
+def _answers(line: Row, continuations: list[Any], pick: Row) -> Iterator[Row]:
     if isinstance(continuations[0], dict):  # The settings of a generation
         grades = iter(line.get("muster", {}).get("grades", ()))
         for text in (text for texts in line["resps"] for text in texts):
             grade: Row = {} if text is None else next(grades, {})
             correct = None if grade.get("cause") == "not_graded" else grade.get("correct")
             yield {"response": text, "answer": grade.get("answer"), "correct": correct, "reason": grade.get("reason")}
+    elif pick.get("answer"):
+        label = pick["answer"].partition(".")[0]  # "A" to "Z", then "27".
+        best = int(label) - 1 if label.isdigit() else ord(label) - ord("A")
+        yield {"response": continuations[best].strip(), "answer": str(best), "correct": pick["correct"]}
+    elif "acc_norm" in line:
+        yield {"correct": pick.get("correct")}
     elif len(continuations) > 1 and "missing" not in line:
         likelihoods = [float(responses[0][0]) for responses in line["resps"]]
         best = likelihoods.index(max(likelihoods))

@@ -66,12 +66,16 @@ class Output(Listener):
     def __init__(self, quiet: bool) -> None:
         self.exit_code = 0
         self.progress: Event | None = None
-        self.document: Event = {}
+        self.documents: list[Event] = []
         self.warnings: list[str] = []
         self._quiet = quiet
         self._events: list[Event] = []
         self._last_message = ""
         self._next_progress = time.monotonic() + _PROGRESS_SECONDS
+
+    @property
+    def document(self) -> Event:
+        return self.documents[-1] if self.documents else {}
 
     def events(self, kind: str) -> list[Event]:
         return [event for event in self._events if event["type"] == kind]
@@ -101,7 +105,7 @@ class Output(Listener):
             self._events.append(event)
 
     def add_document(self, document: Event) -> None:
-        self.document = document
+        self.documents.append(document)
 
     def add_message(self, line: str) -> None:
         if line != ONE_MACHINE_NOTE:
