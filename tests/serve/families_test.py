@@ -242,6 +242,14 @@ class Forcing(unittest.TestCase):
         self.assertEqual(reply(LLAMA, formats.call("llama3", ARGUMENTS), **body), Parsed("", "", [CALL]))
         self.assertIsInstance(reply(LLAMA, "It is 43.", **body), Prepared)
 
+    def test_an_endless_schema_is_refused_wherever_the_stack_ends(self) -> None:
+        def check(depth: int) -> None:
+            return check(depth - 1) if depth else schemas.check_schemas([{"not": {"$ref": "#"}}], "tools")
+
+        for depth in range(10):
+            with self.assertRaisesRegex(ApiError, "cannot be used"):
+                check(depth)
+
     def test_schemas_are_bounded_and_nothing_is_fetched(self) -> None:
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         remote = {"$ref": f"http://127.0.0.1:{listener.getsockname()[1]}/a"}

@@ -49,6 +49,11 @@ def _bounded(param: str) -> Iterator[None]:
         problem = f"{error.json_path}: {error.message}"
     except Exception as error:
         problem = str(error)
+    except BaseException as error:
+        # A limit that is reached within jsonschema's Rust code arrives as this class, which cannot be imported.
+        if type(error).__name__ != "PanicException":
+            raise
+        problem = "it refers to itself without end, or needs too much time"
     raise ApiError(f"the schema in '{param}' cannot be used: {problem[:_MAX_MESSAGE_CHARACTERS]}", param)
 
 
