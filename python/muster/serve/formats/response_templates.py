@@ -110,7 +110,7 @@ _MISTRAL = CallFormat(_calls(r"\[TOOL_CALLS\]", "", _TEXT), r"\[TOOL_CALLS\]", c
 
 _GLM = CallFormat(
     _calls(
-        r"<tool_call>\s*(?P<name>[^\s<{]+)",
+        r"<tool_call>\s*(?P<name>[^\s<{]+)(?=\s*<)",
         r"</tool_call>(?<=(?:</arg_value>|<tool_call>\s*[^\s<]+)\s*</tool_call>)",
         _tags("<arg_key>", r"(?P<key>[^<]+)</arg_key>\s*<arg_value>", "</arg_value>"),
     ),
