@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 
 from tests.serve.script import say
-from tests.serve.support import Served, ServePool
+from tests.serve.support import BOS, TEXT, Served, ServePool, add_bos_token
 from tests.slurm import stand_in
 from tests.support.descendants import flags_of, processes_with
 from tests.support.processes import free_port
@@ -67,6 +67,15 @@ class Harness(ServeTest):
     def setUp(self) -> None:
         super().setUp()
         self.pool.use_stand_in_for_ask()
+
+    def test_only_text_prompts_get_a_bos_token_unless_the_user_chooses(self) -> None:
+        for flags, is_automatic in (([], True), (["--model_args=add_bos_token=None"], False)):
+            served = self.pool.serve([add_bos_token(self.model)], *flags).ready()
+            self.assertEqual((served.chat("Hello").status, served.post(TEXT, {"prompt": "A"}).status), (200, 200))
+            served.stop()
+            chat, text = (line["requests"][0]["context"] for line in self.pool.recorded("lines")[-2:])
+            self.assertEqual((BOS in chat, text), (False, BOS * is_automatic + "A"))
+            self.assertEqual("--model_args=add_bos_token=False" in self.pool.recorded("arguments")[-1], is_automatic)
 
     def test_it_gets_its_arguments_and_variables_and_its_code_is_returned(self) -> None:
         words = ["--max-tokens", "[a,b]", "", "--", "--help", "$(x) 'é'"]
@@ -164,6 +173,12 @@ class Harness(ServeTest):
 
 
 class Local(ServeTest):
+    def test_the_native_engine_serves_a_template_without_bos_with_a_warning(self) -> None:
+        harness = (sys.executable, "-c", CLIENT, "chat", "Hello")
+        done = self.pool.muster("serve", "--local", "--llm_name", add_bos_token(self.model), "--", *harness)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("so chats get a BOS token", done.stderr)
+
     def test_local_models_share_one_pool_and_their_runs_are_kept(self) -> None:
         models = [self.model, self.pool.model("judge")]
         harness = ["sh", "-c", '"$@"; exit 3', "sh", sys.executable, "-c", CLIENT, "chat", "A", "judge", "B"]

@@ -21,7 +21,7 @@ from typing import Any
 
 from tests.serve import formats
 from tests.serve.codecs_support import FOLDER, codec_of, prepare, read
-from tests.serve.support import FORMATS, user, write_chat_model
+from tests.serve.support import BOS, FORMATS, Json, add_bos_token, user, write_chat_model
 
 # isort: split
 from muster.serve import endpoint  # noqa: F401
@@ -30,21 +30,44 @@ from muster.serve.codec import Codec
 from muster.serve.formats.parsing import Parsed, ReplyParser
 from muster.serve.formats.reply_format import ReplyFormat, Start
 from muster.serve.formats.response_templates import CALL_FORMATS
+from muster.serve.formats.thinking import thinking_that_ends_at
 from muster.serve.harness import endpoint_variables
 from muster.serve.inputs.errors import ApiError, FatalError
 from muster.serve.inputs.json_text import parse_json
 from muster.serve.inputs.request import Chat, read_request
+from muster.serve.inputs.settings import ModelSettings
 from muster.serve.parents import Parents
 from muster.serve.repeats import Repeats
 from muster.serve.sample_ledger import SampleLedger
 
 SEED = int(os.environ.get("MUSTER_FUZZ_SEED", "1"))
-READERS = {name: ReplyFormat(name, [ReplyParser(form)], form.thinking) for name, form in CALL_FORMATS.items()}
+READERS = {
+    name: ReplyFormat(name, [ReplyParser(form)], form.thinking or thinking_that_ends_at("</think>"))
+    for name, form in CALL_FORMATS.items()
+}
+VALUES: list[Any] = [None, True, 3, 2.5, 10**400, "", "3", "1e999", "(", "{1}", [], ["a"], [[1]], {}, {"a": 1}]
+
+
+def random_schema(generator: random.Random, depth: int = 2) -> Json:
+    """It may be invalid or recursive."""
+    part = random_schema(generator, depth - 1) if depth else {}
+    keywords = {
+        "type": generator.choice(["object", "array", "string", "int", "number", "any", ["boolean", "null"]]),
+        "$ref": generator.choice(["#", "#/$defs/b", "#/properties/a", "#/missing"]),
+        "properties": {"a": part},
+        "required": ["a"],
+        "enum": generator.sample(VALUES, 2),
+        generator.choice(["allOf", "anyOf", "oneOf"]): [part, {"type": "null"}],
+        generator.choice(["items", "additionalProperties", "not"]): part,
+        generator.choice(["const", "default", "nullable", "pattern", "multipleOf"]): generator.choice(VALUES),
+    }
+    chosen = generator.sample(list(keywords), generator.randrange(4))
+    return {key: generator.choice(VALUES) if generator.random() < 0.1 else keywords[key] for key in chosen}
 
 
 def rounds(count: int) -> Iterator[random.Random]:
-    """Each of the three random tests gets a third of MUSTER_FUZZ_SECONDS."""
-    end = time.monotonic() + float(os.environ.get("MUSTER_FUZZ_SECONDS", "0")) / 3
+    """Each of the four random tests gets a quarter of MUSTER_FUZZ_SECONDS."""
+    end = time.monotonic() + float(os.environ.get("MUSTER_FUZZ_SECONDS", "0")) / 4
     for number in itertools.takewhile(lambda number: number < count or time.monotonic() < end, itertools.count()):
         yield random.Random(f"{SEED} {number}")
 
@@ -78,10 +101,11 @@ class Replies(unittest.TestCase):
             ("qwen-json", '<tool_call>{"name": "f", "arguments": {"a": "\\ud800"}}</tool_call>'),
             ("qwen-json", "<tool_call>" + "[" * 5000),
             ("qwen-xml", "<tool_call>\n<function=f>\n<parameter=text>\nno end\n</function>\n</tool_call>"),
+            ("glm", "<tool_call>Sorry."),
             ("gemma4", '<|tool_call>call:f{text:<|"|>no end}<tool_call|>'),
             ("llama3", '{"name": "f", "parameters": {"a"}}'),
         ]:
-            reasoning = "Hm." if form in formats.THINKS else ""
+            reasoning = "Hm." if form != "llama3" else ""
             self.assertEqual(parse(form, formats.thinking(form, "Hm.") + call), Parsed(call, reasoning, [], True))
 
     def test_a_cut_call_is_never_delivered_with_fewer_arguments(self) -> None:
@@ -107,27 +131,51 @@ class Replies(unittest.TestCase):
             self.assertTrue(parsed.calls == [{"name": formats.NAME, "arguments": {"text": text}}], (form, filler))
 
     def test_random_arguments_survive(self) -> None:
-        words = [*' \n\t"\\{}<>|:,é😀', "    ", "</think>", "<think>", "</tool_call>", "null", "1", "x" * 500]
+        words = ["'", *'[](); \n\t"\\{}<>|:,é😀', "    ", "</think>", "<think>", "</tool_call>", "null", "1", "x" * 500]
         for generator in rounds(300):
-            form = generator.choice(list(FORMATS))
+            form = generator.choice(list(READERS))
             text = "".join(generator.choices(words, k=generator.randrange(12)))
-            arguments = {"text": text, "count": generator.randrange(-9, 9), "options": {"list": [text, True]}}
+            listed = [text, "a" if form == "minimax-m3" else True]  # Its nested values have no type without a schema.
+            arguments = {"text": text, "count": generator.randrange(-9, 9), "options": {"list": listed}}
             if "}</tool_call>" in "".join(text.split()) or '<|"|>' in text + '<|"|':  # The format is ambiguous.
                 continue
             padding = "x" * generator.randrange(1, 1100)  # It moves the ends of the parser's pieces.
             parsed = parse(form, formats.thinking(form, padding) + formats.call(form, arguments))
             calls = [{"name": formats.NAME, "arguments": arguments}]
-            self.assertEqual(parsed, Parsed("", padding if form in formats.THINKS else "", calls), form)
+            self.assertEqual(parsed, Parsed("", padding if form != "llama3" else "", calls), form)
 
     def test_any_text_gives_a_reply_that_can_be_sent(self) -> None:
         for generator in rounds(300):
-            form = generator.choice(list(FORMATS))
+            form = generator.choice(list(READERS))
             whole = formats.thinking(form, "Hm.") + formats.call(form, {"text": "a", "count": 1}) * 2
             cuts = (sorted(generator.choices(range(len(whole) + 1), k=2)) for _ in range(generator.randrange(6)))
             text = "".join(whole[begin:end] for begin, end in cuts) + "Last."
             parsed = parse(form, text, generator.random() < 0.5)
             json.dumps(vars(parsed), ensure_ascii=False, allow_nan=False).encode()
             self.assertIn("Last.", parsed.content + parsed.reasoning, (form, text))
+
+    def test_any_schema_is_applied_or_refused(self) -> None:
+        codec, outcomes = codec_of("qwen-xml", template_arguments={"enable_thinking": False}), set()
+        for generator in rounds(150):
+            part, value = random_schema(generator), generator.choice(VALUES)
+            schema = {"properties": {"a": part}, "$defs": {"b": random_schema(generator)}}
+            tools = [{"type": "function", "function": {"name": formats.NAME, "parameters": schema}}]
+            form = generator.choice(list(READERS))
+            parsed = READERS[form].parse(Start(), formats.call(form, {"a": value}), tools)
+            self.assertEqual([list(call["arguments"]) for call in parsed.calls], [["a"]], (form, schema, value))
+            demands: list[tuple[Json, str]] = [
+                ({"tools": tools, "tool_choice": "required"}, formats.call("qwen-xml", {"a": value})),
+                ({"response_format": {"type": "json_schema", "json_schema": {"schema": part}}}, json.dumps(value)),
+            ]
+            for body, text in demands:
+                try:
+                    prepared = prepare(codec, **body)
+                    parsed = read(codec, prepared, text.removeprefix(prepared.reading.written))
+                    json.dumps(vars(parsed), ensure_ascii=False, allow_nan=False).encode()
+                    outcomes.add("misfit" if parsed.misfit else "fit")
+                except ApiError as error:
+                    outcomes.add(str(error.status))
+        self.assertEqual(outcomes, {"fit", "misfit", "400"})
 
 
 class Formats(unittest.TestCase):
@@ -244,18 +292,11 @@ class Requests(unittest.TestCase):
             self.assertEqual(keys - endpoint_variables("url", "host", "key", given).keys(), kept)
 
     def test_a_bos_token_that_the_client_did_not_ask_for_is_reported(self) -> None:
-        begin = "<|endoftext|>"
-        settings = {"tokenizer_class": "PreTrainedTokenizerFast", "bos_token": begin}
-        tokenizer = json.loads(Path(write_chat_model(os.path.join(FOLDER.name, "bos")), "tokenizer.json").read_text())
-        parts = [{"SpecialToken": {"id": begin, "type_id": 0}}, {"Sequence": {"id": "A", "type_id": 0}}]
-        tokens = {begin: {"id": begin, "ids": [256], "tokens": [begin]}}
-        tokenizer["post_processor"] = {
-            "type": "TemplateProcessing",
-            "single": parts,
-            "pair": parts,
-            "special_tokens": tokens,
-        }
-        codec = codec_of(files={"tokenizer_config.json": json.dumps(settings), "tokenizer.json": json.dumps(tokenizer)})
+        folder = add_bos_token(write_chat_model(os.path.join(FOLDER.name, "bos")))
+        codec = Codec(ModelSettings("lab/chat"), {"path": folder, "generation": {}})
+        self.assertTrue(codec.adds_bos_to_chats())
+        with_bos = ModelSettings("lab/chat", template_arguments={"chat_template": BOS + "{{ messages[0].content }}"})
+        self.assertFalse(Codec(with_bos, {"path": folder, "generation": {}}).adds_bos_to_chats())
         for body, warns in [
             ({}, True),
             ({"prompt": [97]}, True),
@@ -263,6 +304,25 @@ class Requests(unittest.TestCase):
             ({"prompt": "a"}, False),
         ]:
             self.assertEqual("add_bos_token=False" in str(prepare(codec, **body).warnings), warns, body)
+
+    def test_the_endpoint_adds_the_bos_token_where_vllm_does(self) -> None:
+        folder = add_bos_token(write_chat_model(os.path.join(FOLDER.name, "own bos")))
+        pin = {"path": folder, "generation": {}, "add_bos_token": False, "endpoint_adds_bos": True}
+        codec = Codec(ModelSettings("lab/chat"), pin)
+        self.assertEqual(prepare(codec), prepare(codec_of()))
+        for prompt, adds, context, tokens in [
+            ("a", True, BOS + "a", 2),
+            (BOS + "a", True, BOS + "a", 2),
+            ("a", False, "a", 1),
+            ([97], True, "a", 1),
+            ([256, 97], True, BOS + "a", 2),
+        ]:
+            given = prepare(codec, prompt=prompt, add_special_tokens=adds)
+            self.assertEqual((given.request["context"], given.prompt_tokens, given.warnings), (context, tokens, []))
+        chosen = Codec(ModelSettings("lab/chat"), pin | {"endpoint_adds_bos": False})
+        self.assertEqual(prepare(chosen, prompt="a").request["context"], "a")
+        add_bos_token(folder, pre_tokenizer={"type": "Metaspace", "replacement": "_", "prepend_scheme": "first"})
+        self.assertEqual(prepare(Codec(ModelSettings("lab/chat"), pin), prompt="a").request["context"], BOS + " a")
 
     def test_a_stop_token_is_not_part_of_the_text(self) -> None:
         codec, response = codec_of(), {"text": "a.", "token_ids": [97, 46], "ending": "end_token"}

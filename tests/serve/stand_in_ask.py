@@ -48,6 +48,8 @@ def main() -> None:
     settings = os.path.join(model, "generation_config.json")
     generation = json.loads(Path(settings).read_text()) if os.path.exists(settings) else {}
     pin = {"name": os.path.basename(model), "commit": "0" * 64, "path": model, "generation": generation}
+    if "--model_args=add_bos_token=False" in sys.argv:
+        pin["add_bos_token"] = False
     emit(type="accepted", job="0123456789abcdef", run=1, page="https://pool.example/jobs/0123456789abcdef", model=pin)
     held: list[tuple[int, dict[str, Any]]] = []
     threading.Thread(target=release, args=(model, held), daemon=True).start()

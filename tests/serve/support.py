@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
-from tests.support.byte_model import write_byte_model
+from tests.support.byte_model import END_TOKEN, write_byte_model
 from tests.support.processes import RUN_S, Pool, Process, free_port
 from tests.support.programs import ROOT, WITH_LM_EVAL
 
@@ -21,6 +21,7 @@ _Result = TypeVar("_Result")
 
 ENDPOINT = str(Path(WITH_LM_EVAL["MUSTER_LM_EVAL"]).with_name("muster-serve"))
 CHAT, TEXT = "/chat/completions", "/completions"
+BOS = "<|endoftext|>"
 # The special tokens of each file in templates/.
 FORMATS = {
     "qwen-json": ["<|im_start|>", "<|im_end|>"],
@@ -34,6 +35,17 @@ FORMATS = {
 def write_chat_model(folder: str, form: str = "qwen-json", context: int = 4096) -> str:
     write_byte_model(Path(folder), context, FORMATS[form])
     Path(folder, "chat_template.jinja").write_text((Path(__file__).parent / "templates" / f"{form}.jinja").read_text())
+    return folder
+
+
+def add_bos_token(folder: str, **parts: Json) -> str:
+    """Makes the model's tokenizer begin each text with BOS. `parts` replace those of tokenizer.json."""
+    pieces = [{"SpecialToken": {"id": BOS, "type_id": 0}}, {"Sequence": {"id": "A", "type_id": 0}}]
+    tokens = {BOS: {"id": BOS, "ids": [END_TOKEN], "tokens": [BOS]}}
+    parts["post_processor"] = {"type": "TemplateProcessing", "single": pieces, "pair": pieces, "special_tokens": tokens}
+    changes: Json = {"tokenizer.json": parts, "tokenizer_config.json": {"bos_token": BOS}}
+    for name, change in changes.items():
+        Path(folder, name).write_text(json.dumps(json.loads(Path(folder, name).read_text()) | change))
     return folder
 
 

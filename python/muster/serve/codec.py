@@ -19,7 +19,11 @@ _MAX_GENERATED_TOKENS = 131_072  # As in src/eval/generation_settings.h.
 _MAX_PROMPT_BYTES = 8 << 20  # As in src/wire/job_limits.h.
 _ADDED_TOKENS = (
     "the engines add the tokenizer's BOS token to a prompt that lacks it, as in 'muster run'; to leave it out, as "
-    "vLLM does, add add_bos_token=False to --model_args"
+    "vLLM does, add add_bos_token=False to --model_args, which needs the transformers or vLLM engine"
+)
+_CHANGED_TOKENS = (
+    "a prompt of /v1/completions has other tokens after the BOS token than by itself; to let the engines add that "
+    "token, add add_bos_token=None to --model_args"
 )
 
 
@@ -83,6 +87,15 @@ class Codec:
             note += f"; thinking ends at {form.thinking.end}"
         return Description(self._files.context_tokens, [form.warning, note] if form.warning else [note])
 
+    def adds_bos_to_chats(self) -> bool:
+        """Whether the engines would add a BOS token that the chat template does not write."""
+        if self._tokenizer.encode("") != [self._tokenizer.bos_token_id] or not self._renderer:
+            return False
+        try:
+            return self._files.adds_tokens_to(self._renderer.prompt(Chat([{"role": "user", "content": "Hello"}])))
+        except ApiError:
+            return False
+
     def prepare(self, given: Chat | Text, settings: Json) -> Prepared:
         return self._prepare_chat(given, settings) if isinstance(given, Chat) else self._prepare_text(given, settings)
 
@@ -110,6 +123,9 @@ class Codec:
 
     def _prepare_text(self, given: Text, settings: Json) -> Prepared:
         prompt = given.prompt if isinstance(given.prompt, str) else self._files.text_of(given.prompt)
+        is_exact = True
+        if isinstance(given.prompt, str) and given.adds_special_tokens:
+            prompt, is_exact = self._files.with_bos(prompt)
         request, tokens = self._request(prompt, settings, "prompt")
         start = Start(bool(self.format.thinking and self.format.thinking.is_left_open(prompt)))
         is_enabled = self._settings.template_arguments.get("enable_thinking") is not False
@@ -119,7 +135,7 @@ class Codec:
             differs = not given.adds_special_tokens and self._files.adds_tokens_to(prompt)
         else:
             differs = tokens != len(given.prompt)
-        return Prepared(request, tokens, reading, [_ADDED_TOKENS] if differs else [])
+        return Prepared(request, tokens, reading, [_ADDED_TOKENS] * differs + [_CHANGED_TOKENS] * (not is_exact))
 
     def _prepare_chat(self, chat: Chat, settings: Json) -> Prepared:
         renderer, thinking = self._renderer_for(chat), self.format.thinking

@@ -98,7 +98,7 @@ def _serve() -> None:
         message = pickle.loads(sys.stdin.buffer.read(length))
         result: object = None
         try:
-            if codec is None:
+            if isinstance(message[0], ModelSettings):
                 codec = Codec(*message)
             else:
                 method, arguments, options = message

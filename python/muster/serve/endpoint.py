@@ -51,7 +51,7 @@ class Endpoint:
         os.environ["MUSTER_BIN"] = self._settings.bin
         stopped = self._watch_for_stop()
         work = asyncio.create_task(self._serve())
-        ends = [model.stream.ended for model in self._models]
+        ends = [model.ended for model in self._models]
         events: list[asyncio.Future[Any]] = [work, stopped, *ends]
         try:
             await asyncio.wait(events, return_when=asyncio.FIRST_COMPLETED)

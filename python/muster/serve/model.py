@@ -4,10 +4,12 @@ import asyncio
 import contextlib
 import hashlib
 import json
+import re
 import secrets
 import string
 from collections.abc import AsyncIterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from typing import Any
 
 from muster.api.program import Event
 from muster.serve.codec import Codec, Prepared
@@ -33,6 +35,7 @@ _TEMPORARY_STATUSES = {"quota": 429, "pool": 503}
 _ID_ALPHABET = string.ascii_letters + string.digits
 _ID_CHARACTERS = 9  # Mistral's templates accept no other length.
 _MAX_WARNINGS = 20
+_OWN_BOS = re.compile(r"--model_args=\W*add_bos_token\b")  # A pin does not show the value None.
 
 
 @dataclass(frozen=True)
@@ -70,7 +73,9 @@ class ServedModel:
         self.context_tokens = 0
         self.notes: list[str] = []
         self.stream = AskStream(settings)
+        self.ended: asyncio.Future[FatalError] = asyncio.Future()  # Why the job has ended, once the model is open.
         self.summary = Summary()
+        self._settings = settings
         self._codec = CodecProcess(settings)
         self._parents = Parents()
         self._repeats = Repeats[_Item](ledger, 2 * MAX_WAITING_ITEMS)
@@ -80,18 +85,16 @@ class ServedModel:
 
     async def open(self) -> None:
         await self._codec.start()
-        pin = await self.stream.open()
-        self._weights = [part["commit"] or part["name"] for part in (pin, pin.get("adapter")) if part]
-        self._weights += [pin.get("subfolder"), pin.get("gguf_file")]
-        await self._codec.load(pin)
+        await self._open_job()
+        has_own_choice = any(_OWN_BOS.match(word) for word in self._settings.ask_arguments)
+        if not has_own_choice and await self._codec.call(Codec.adds_bos_to_chats):
+            await self._reopen_without_bos()
+        self.stream.ended.add_done_callback(lambda end: self.ended.set_result(end.result()))
         description = await self._codec.call(Codec.describe)
         self.context_tokens, self.notes = description.context_tokens, description.notes
 
     async def wait_until_ready(self) -> None:
-        """Asks for one new token, because a busy pool lends no machine to a job without items."""
-        request = {"kind": "generate_until", "context": "muster checks that the model is ready.", "max_tokens": 1}
-        request |= {"until": [], "do_sample": True, "temperature": 1, "seed": secrets.randbits(63), "repeat": 0}
-        event = await asyncio.shield(self.stream.send({"requests": [request]})[1])
+        event = await self._generate_one_token()
         if event["type"] == "missing" and event["code"] not in _TEMPORARY_STATUSES:
             raise FatalError(f"{self.name} cannot generate text: {event['cause']}")
 
@@ -124,6 +127,40 @@ class ServedModel:
                 self.summary.add(choice, order.prepared.request["do_sample"])
                 if misfit := choice.parsed.misfit:
                     self._warn("a reply does not fit its tool_choice or response_format", f": {misfit}")
+
+    async def _open_job(self, endpoint_adds_bos: bool = False) -> None:
+        pin = await self.stream.open()
+        self._weights = [part["commit"] or part["name"] for part in (pin, pin.get("adapter")) if part]
+        self._weights += [pin.get("subfolder"), pin.get("gguf_file")]
+        await self._codec.load(pin | {"endpoint_adds_bos": endpoint_adds_bos})
+
+    async def _reopen_without_bos(self) -> None:
+        """The native engine lacks the option, and only an answer shows that the pool has another engine."""
+        say(f"{self.name}: its chat template has no BOS token, so muster tries add_bos_token=False, to match vLLM")
+        await self._replace_stream("--model_args=add_bos_token=False")
+        with contextlib.suppress(FatalError):
+            await self._open_job(endpoint_adds_bos=True)
+            event = await self._generate_one_token()
+            if event["type"] == "answer" or event["code"] == "quota":
+                return
+        await self._replace_stream()
+        self._warn("the job with add_bos_token=False failed; muster continues without it, so chats get a BOS token")
+        await self._open_job()
+
+    async def _replace_stream(self, *arguments: str) -> None:
+        await self.stream.close()
+        self.stream = AskStream(replace(self._settings, ask_arguments=[*self._settings.ask_arguments, *arguments]))
+
+    async def _generate_one_token(self) -> Event:
+        """A busy pool lends no machine to a job without items. Raises FatalError if the job ends first."""
+        request = {"kind": "generate_until", "context": "muster checks that the model is ready.", "max_tokens": 1}
+        request |= {"until": [], "do_sample": True, "temperature": 1, "seed": secrets.randbits(63), "repeat": 0}
+        _, outcome = self.stream.send({"requests": [request]})
+        events: list[asyncio.Future[Any]] = [outcome, self.stream.ended]
+        await asyncio.wait(events, return_when=asyncio.FIRST_COMPLETED)
+        if not outcome.done():
+            raise self.stream.ended.result()
+        return outcome.result()
 
     def _warn(self, warning: str, detail: str = "") -> None:
         if warning not in self._warnings and len(self._warnings) < _MAX_WARNINGS:

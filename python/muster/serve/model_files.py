@@ -17,12 +17,14 @@ _UNLIMITED_TOKENS = int(1e30)  # A tokenizer's model_max_length if it has none.
 class ModelFiles:
     """`pin` is the `model` of the line `accepted` (docs/reference/ask.md).
 
+    With the further key `endpoint_adds_bos`, the job's add_bos_token=False is not the user's choice.
     Creating it may raise TaskError or FatalError.
     """
 
     def __init__(self, settings: ModelSettings, pin: Json) -> None:
         self._settings = settings
-        self._add_bos_token = pin.get("add_bos_token")
+        self._adds_bos_here = bool(pin.get("endpoint_adds_bos"))
+        self._add_bos_token = None if self._adds_bos_here else pin.get("add_bos_token")
         model = _source(pin, pin.get("subfolder") or "", pin.get("gguf_file") or "")
         self._model = TokenizerSource() if model.gguf_file else model
         self._source = _source(pin["tokenizer"]) if pin.get("tokenizer") else model
@@ -32,7 +34,7 @@ class ModelFiles:
                 "max_length= to --model_args"
             )
         self.tokenizer = self._load_tokenizer()
-        self._adds_tokens = self._add_bos_token is not False and bool(self.tokenizer.encode(""))
+        self._adds_tokens = pin.get("add_bos_token") is not False and bool(self.tokenizer.encode(""))
         self.context_tokens: int = pin.get("max_length") or self._context_tokens()
 
     def chat_template(self, with_tools: bool) -> ChatTemplate | None:
@@ -56,12 +58,22 @@ class ModelFiles:
         begin = self.tokenizer.bos_token
         return self._adds_tokens and not (begin and prompt.startswith(begin))
 
+    def with_bos(self, prompt: str) -> tuple[str, bool]:
+        """Writes the BOS token in place of the engines. Also returns whether that gives the tokenizer's own ids."""
+        begin = self.tokenizer.bos_token
+        if not self._adds_bos_here or prompt.startswith(begin):
+            return prompt, True
+        ids = self.tokenizer.encode(prompt)
+        # SentencePiece may put a space before a text, but not after a special token.
+        exact = next((text for text in (begin + prompt, f"{begin} {prompt}") if self._encode(text) == ids), None)
+        return exact or begin + prompt, exact is not None
+
     def text_of(self, ids: list[int]) -> str:
         """A prompt that the engines encode as these tokens, apart from any that they add. Raises ApiError."""
         if max(ids) >= len(self.tokenizer):
             raise ApiError(f"the token ids in 'prompt' must be below {len(self.tokenizer)}", "prompt")
         whole, rest = (self.tokenizer.decode(part, clean_up_tokenization_spaces=False) for part in (ids, ids[1:]))
-        for text in (whole, rest):  # SentencePiece decodes a space after the BOS token.
+        for text in (whole, self.with_bos(rest)[0]):  # SentencePiece decodes a space after the BOS token.
             if self._encode(text) == ids:
                 return str(text)
         if self.tokenizer.encode(whole, add_special_tokens=False) == ids:
