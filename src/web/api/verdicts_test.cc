@@ -58,7 +58,7 @@ class VerdictsTest : public PagedRunsStage {
       ASSERT_TRUE(id) << id.error().message;
     };
     write();
-    *part.mutable_grading() = grading;
+    *part.mutable_grading() = std::move(grading);
     write();
   }
 };
