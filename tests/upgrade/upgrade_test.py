@@ -180,13 +180,13 @@ class Upgrade(ReleasedTest):
     def test_texts_in_postgresql(self):
         self.upgrade_texts(self.postgres.url(), restore_into=self.path("pool.db"))
 
-    def test_a_released_coordinator_gets_no_answer_with_one_vote(self):
+    def test_a_released_coordinator_gets_answers_with_one_vote_only_from_release_4(self):
         self.reuse = True
         self.run_with_released("coordinator")
-        for limit in ("5", "6"):
+        for limit, reused in (("5", 3), ("6", 3 if IS_BEFORE_RELEASE_4 else 5)):
             done = self.run_job("--tasks", "tinyMMLU", "--num_fewshot", "0", "--limit", limit, "--redundancy", "1",
                                 model=MODEL)[-1]
-            self.assertEqual(done["results"]["muster"]["reused"]["tinyMMLU"], 0 if IS_FIRST_RELEASE else 3)
+            self.assertEqual(done["results"]["muster"]["reused"]["tinyMMLU"], 0 if IS_FIRST_RELEASE else reused)
 
     def kept_run(self, name: str) -> dict[str, object]:
         """The scores and samples of a local run."""
