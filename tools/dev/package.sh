@@ -15,7 +15,6 @@ offer() {
 }
 
 make_packages() {  # BUILD
-  tools hatchling
   run $DEPS/tools/bin/python packaging/make_packages.py "$1" dist
 }
 
@@ -41,7 +40,7 @@ cmd_package() {  # [debian]
     say "these packages will need glibc 2.36; for glibc 2.28, put micromamba, mamba or conda on PATH"
     set -- debian
   fi
-  if [ $# = 0 ]; then portable_packages; else needs_debian "package debian"; build_programs; make_packages build/release; fi
+  if [ $# = 0 ]; then portable_packages; else needs_debian "package debian"; build_programs; tools hatchling; make_packages build/release; fi
   local image tarball
   tarball=muster-linux-$(uname -m).tar.gz
   image=muster-worker:$(sed -n 's/^project(muster VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt)

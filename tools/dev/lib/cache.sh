@@ -54,6 +54,8 @@ cache_entry() {
     chmod 755 "$ENTRY"
     touch "$ENTRY.state"  # An interrupted entry expires too.
     "$3" "$ENTRY" "${@:4}"
+    # shellcheck disable=SC2181  # With ||, `set -e` would not apply inside the function; a caller's || disables it too.
+    [ $? = 0 ] || exit 1
     entry_state "$ENTRY" > "$ENTRY.state"
     rm -rf "$link"
     ln -s "$ENTRY" "$link"
