@@ -135,7 +135,6 @@ void announce_view(const std::string& link, int port) {
 Status serve_view(const ViewOptions& options) {
   std::promise<void> stop;
   io::StopSignal signal;
-  ::signal(SIGXFSZ, SIG_IGN);
   MUSTER_TRY_STATUS(check_view_port(options.port));
   MUSTER_TRY(const auto source, open_kept_runs());
   MUSTER_TRY(const std::string page, first_view_page(options.run));

@@ -18,7 +18,6 @@ namespace muster::apps {
 Result<std::unique_ptr<Daemon>> Daemon::begin(const DaemonFlags& flags, const std::string& name) {
   std::unique_ptr<Daemon> daemon(new Daemon);
   ::signal(SIGPIPE, SIG_IGN);  // A console that is gone does not end a daemon.
-  ::signal(SIGXFSZ, SIG_IGN);  // A file that may not grow is a write that fails, like a full disk.
   io::raise_descriptor_limit();
   begin_log(flags, name, daemon->signal_);
   MUSTER_TRY(auto folder, flags.state_dir.empty()

@@ -7,7 +7,6 @@
 
 #include <cerrno>
 #include <chrono>
-#include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -83,10 +82,8 @@ Status check_place_for_pool(const Path& parent) {
                 "the file system of " + parent.string() + " refuses file locks (" + cause + ")");
   }
   const std::string block(4096, 'x');
-  const auto on_size_limit = std::signal(SIGXFSZ, SIG_IGN);
   const bool is_written = ::write(probe.fd, block.data(), block.size()) == std::ssize(block) &&
                           ::fdatasync(probe.fd) == 0;
-  std::signal(SIGXFSZ, on_size_limit);
   return is_written ? Status() : fail(Code::kDisk, "");
 }
 
