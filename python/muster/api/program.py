@@ -121,7 +121,7 @@ class Output(Listener):
         if not reason and (rate := self.progress.get("tokens_per_second")):
             reason = f"{rate:.0f} tokens/s"
         state = "done" if "local_reason" in self.progress else "settled"
-        self._show("{settled} of {total} items ".format(**self.progress) + state + (reason and f"; {reason}"))
+        self._show("{settled} of {total} items ".format(**self.progress) + state + (f"; {reason}" if reason else ""))
         self._next_progress = time.monotonic() + _PROGRESS_SECONDS
         self.progress = None
 

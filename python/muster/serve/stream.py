@@ -74,7 +74,7 @@ class AskStream(Listener):
             self.jobs.append(event)
             self._accepted.set()
         elif event["type"] == "progress":
-            self._reason = event.get("local_reason", event["reason"])
+            self._reason = event["local_reason" if "local_reason" in event else "reason"]
             self._show_reason()
 
     def _show_reason(self) -> None:
