@@ -109,6 +109,7 @@ class PrivateRuns(HubPoolTest):
         run, public = f"{job}.1", f"{self.public_job}.1"
         names = {"job": job, "run": 1, "task": TASK, "number": 0, "organisation": organisation, "name": name, "id": job}
         required = {"/marks": f"task={TASK}", "/compare": f"a={public}&b={run}"}
+        required["/1/scores"] = f"task={TASK}&group_by=topic"
         queries = {"q": [name, job], "model": [model], "shares": [run, public], "pin": [run], "job": [job]}
         queries |= {"show": ["all"], "machine": self.machines}
         for method, template, parameters in operations():
@@ -218,7 +219,9 @@ class PrivateRuns(HubPoolTest):
 
         for user in (self.ada, self.researcher("Ops")):
             for method, path, _ in self.api_requests(job, SECRET):
-                if method == "GET" and re.match(rf"/jobs/{job}|/models/lab/secret|/compare", path):
+                if "/1/scores?" in path:  # Others are told that there is no such job.
+                    self.assertIn("own file has columns", self.api(method, path, self.bearer(user))[1])
+                elif method == "GET" and re.match(rf"/jobs/{job}|/models/lab/secret|/compare", path):
                     self.assertEqual(self.api(method, path, self.bearer(user))[0], 200, path)
             for path in ("/jobs", "/models", f"/machines/{self.machines[0]}"):
                 self.assertIn(SECRET, self.api("GET", path, self.bearer(user))[1], path)
