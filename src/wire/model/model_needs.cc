@@ -51,6 +51,11 @@ bool packs_weights(const pb::Engine& engine, const pb::ModelPin& model) {
 
 Status check_packages(const pb::Engine& engine, const pb::ModelPin& model) {
   if (packs_weights(engine, model)) return {};
+  if (model.quantization() == "modelopt") {  // No package lets transformers read it.
+    return fail(Code::kUnsupported,
+                "needs a current vllm engine and GPUs that hold the model, because its weights are "
+                "quantized with ModelOpt");
+  }
   std::string missing;
   const auto& installed = engine.packages();
   for (const std::string& package : model.packages()) {

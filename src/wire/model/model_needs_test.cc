@@ -121,6 +121,20 @@ TEST(ModelNeeds, QuantizedWeightsAreSizedAsEachEngineLoadsThem) {
   EXPECT_FALSE(can_run(with_cards({80}), pin));
 }
 
+TEST(ModelNeeds, OnlyVllmReadsModelOpt) {
+  pb::ModelPin pin = pin_of(32 * kGigabyte, "bfloat16");
+  pin.set_bytes(18 * kGigabyte);
+  pin.set_quantization("modelopt");
+  pin.set_native_obstacle("its weights are quantized");
+  EXPECT_TRUE(can_run(with_cards({24}), pin));
+  const auto found = placements(with_cards({80}), pin);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found.front().engine, "vllm");
+  const Status refused = can_run(offer_of(kFallbackEngine), pin);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().message.starts_with("needs a current vllm engine"));
+}
+
 TEST(ModelNeeds, AWorkerMayRefusePickles) {
   pb::Abilities worker;
   add_engine(kFallbackEngine, worker);
