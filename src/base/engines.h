@@ -28,6 +28,17 @@ inline constexpr char kInstallVllmEngine[] =
 std::filesystem::path find_vllm_engine();
 std::string vllm_engine_advice();
 
+inline constexpr char kInstallLlamaEngine[] =
+    "install it with the wheel's extra [gguf], or in a checkout with './dev setup llama'";
+// The program muster-engine-llama, or an empty path if it or llama.cpp's library is missing.
+std::filesystem::path find_llama_engine();
+std::string llama_engine_advice();
+// The GPU backends that are installed beside that library, such as "vulkan". It loads nothing.
+std::vector<std::string> llama_gpu_backends();
+
+// The dtype of a job in which llama.cpp computes with the weights as a GGUF file stores them.
+inline constexpr char kPackedDtype[] = "packed";
+
 // A program that runs models for a worker. CONTRIBUTING.md shows how to add one.
 struct EngineSpec {
   const char* name;  // For --engine and pb::Engine.
@@ -42,6 +53,9 @@ struct EngineSpec {
   // a job that does not generate.
   bool is_for_generation = false;
   const char* packed_methods = "";  // As in pb::Engine, separated by spaces.
+  bool runs_packed = false;         // It runs the jobs with kPackedDtype, and no others.
+  // How long a load may neither read nor allocate. Compiling kernels can take many minutes.
+  int max_load_stall_minutes = 30;
 
   [[nodiscard]] bool is_native() const { return find_program == nullptr; }
   [[nodiscard]] bool is_installed() const { return is_native() || !find_program().empty(); }
@@ -50,6 +64,15 @@ struct EngineSpec {
 // In the order in which a worker tries them. The last one reads the most models.
 inline constexpr EngineSpec kEngines[] = {
     {.name = "native", .maps_files = true, .working_bytes = uint64_t{512} << 20},
+    {.name = "llama",
+     .find_program = find_llama_engine,
+     .install_advice = kInstallLlamaEngine,
+     .local_advice = llama_engine_advice,
+     .uses_gpus = true,
+     .maps_files = true,
+     .working_bytes = 1'500'000'000,
+     .runs_packed = true,
+     .max_load_stall_minutes = 5},
     {.name = "vllm",
      .find_program = find_vllm_engine,
      .install_advice = kInstallVllmEngine,
@@ -66,6 +89,7 @@ inline constexpr EngineSpec kEngines[] = {
      .working_bytes = 1'000'000'000},
 };
 inline constexpr const EngineSpec& kNativeEngine = kEngines[0];
+inline constexpr const EngineSpec& kLlamaEngine = kEngines[1];
 inline constexpr const EngineSpec& kFallbackEngine = kEngines[std::size(kEngines) - 1];
 
 // Null for "auto" and for an engine of a later release.

@@ -20,7 +20,8 @@ void require(pb::Feature feature, bool is_needed, Needs& needs) {
 }
 
 void require_options(const pb::ModelOptions& options, const std::string& dtype, Needs& needs) {
-  require(pb::FEATURE_16_BIT, !dtype.empty() && dtype != "float32", needs);
+  require(dtype == kPackedDtype ? pb::FEATURE_PACKED : pb::FEATURE_16_BIT,
+          !dtype.empty() && dtype != "float32", needs);
   for (const OptionValue& entry : option_values(options))
     needs.features.set(feature_of(*entry.option));
 }
@@ -55,7 +56,12 @@ bool is_native_feature(int feature) {
 
 bool has_engine_feature(const EngineSpec& engine, int feature) {
   if (feature >= pb::FEATURE_PAGES) return false;
+  if (feature == pb::FEATURE_PACKED) return engine.runs_packed;
   if (engine.is_native()) return is_native_feature(feature);
+  if (engine.runs_packed) {
+    return feature != pb::FEATURE_PICKLE && feature != pb::FEATURE_ADAPTER &&
+           feature != pb::FEATURE_TOKENIZER && feature != pb::FEATURE_TENSOR_PARALLEL_SIZE;
+  }
   return !engine.is_for_generation ||
          (feature != pb::FEATURE_PICKLE && feature != pb::FEATURE_ADAPTER &&
           feature != pb::FEATURE_GGUF_FILE);
@@ -158,12 +164,18 @@ pb::Engine offer_of(const EngineSpec& engine) {
   return offer;
 }
 
+pb::Engine& add_offer(const EngineSpec& engine, pb::Abilities& abilities) {
+  return engine.runs_packed ? *abilities.add_packed_offers() : *abilities.add_offers();
+}
+
 pb::Engine& add_engine(const EngineSpec& engine, pb::Abilities& abilities) {
   abilities.add_engines(engine.name);
-  pb::Engine& offer = *abilities.add_offers() = offer_of(engine);
+  pb::Engine& offer = add_offer(engine, abilities) = offer_of(engine);
   offer.set_on_gpu(engine.uses_gpus && abilities.gpu_memory_bytes() > 0);
   offer.set_memory_bytes(offer.on_gpu() ? abilities.gpu_memory_bytes() : abilities.memory_bytes());
-  if (offer.on_gpu()) offer.add_card_free_bytes(offer.memory_bytes());
+  if (!offer.on_gpu()) return offer;
+  offer.add_card_free_bytes(offer.memory_bytes());
+  offer.set_host_memory_bytes(abilities.memory_bytes());
   return offer;
 }
 

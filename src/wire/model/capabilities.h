@@ -36,6 +36,9 @@ const pb::Capabilities& own_capabilities();
 // An engine of this release, without the machine's memory and packages.
 pb::Engine offer_of(const EngineSpec& engine);
 
+// Appends an empty offer to the list that this engine's offers belong to.
+pb::Engine& add_offer(const EngineSpec& engine, pb::Abilities& abilities);
+
 // Adds an engine of this release, with the memory that `abilities` states. Returns its offer.
 pb::Engine& add_engine(const EngineSpec& engine, pb::Abilities& abilities);
 

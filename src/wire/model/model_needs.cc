@@ -70,10 +70,61 @@ Status check_packages(const pb::Engine& engine, const pb::ModelPin& model) {
                   "environment and restart the worker, or evaluate the unquantized model");
 }
 
+uint64_t capped_size(uint64_t bytes) { return std::min(bytes, kMaxCountedSize); }
+
+// transformers maps a GGUF file and expands every tensor to float32 in RAM, even for a GPU or for
+// a 16-bit dtype. 0 for other models.
+uint64_t expansion_memory(const pb::ModelPin& model, const pb::Engine& engine) {
+  if (model.options().gguf_file().empty() || is_packed(model)) return 0;
+  const uint64_t expanded = 4 * capped_size(model.parameters());
+  return capped_size(model.bytes()) + expanded + expanded / 10 +
+         capped_size(engine.working_bytes());
+}
+
+// `has` is 0 if it is unknown.
+Status check_fits(uint64_t needed, uint64_t has, const std::string& what) {
+  if (has == 0 || needed <= has) return {};
+  return fail(Code::kUnsupported,
+              "needs " + format_bytes(needed) + " of " + what + " and has " + format_bytes(has));
+}
+
+Status check_memory_suffices(const pb::Engine& engine, const pb::ModelPin& model) {
+  const uint64_t needed = memory_needed(model, engine), has = capped_size(engine.memory_bytes());
+  if (has == 0 && !engine.card_free_bytes().empty())
+    return fail(Code::kUnsupported, "has no usable GPU");
+  if (!engine.on_gpu()) return check_fits(needed, has, "memory");
+  const uint64_t host = capped_size(engine.host_memory_bytes());
+  if (is_packed(model) && needed > has) {  // The other layers stay in RAM.
+    return check_fits(needed + capped_size(engine.working_bytes()), has + host,
+                      "GPU memory and RAM together");
+  }
+  MUSTER_TRY_STATUS(check_fits(needed, has, "GPU memory"));
+  return check_fits(expansion_memory(model, engine), host, "RAM to expand the GGUF file");
+}
+
+std::string missing_engine(const pb::Abilities& abilities, const pb::ModelPin& model) {
+  if (is_packed(model))
+    return std::string("needs the llama engine for dtype=packed; ") + kInstallLlamaEngine;
+  return abilities.packed_offers().empty() ? "has no known engine"
+                                           : "runs only GGUF files with dtype=packed";
+}
+
 }  // namespace
 
 bool is_dtype(std::string_view dtype) {
   return dtype == "float32" || dtype == "bfloat16" || dtype == "float16";
+}
+
+Status check_can_pack(const pb::ModelOptions& options) {
+  if (options.gguf_file().empty())
+    return fail(Code::kUnsupported, "dtype=packed requires a GGUF file; remove dtype=");
+  static const pb::Capabilities llama = offer_of(kLlamaEngine).capabilities();
+  for (const OptionValue& entry : option_values(options)) {
+    if (supports(llama, needs_of(feature_of(*entry.option)))) continue;
+    return fail(Code::kUnsupported, std::string("dtype=packed does not support ") +
+                                        entry.option->name + "=; remove one of them");
+  }
+  return {};
 }
 
 std::string resolve_dtype(std::string_view requested, uint64_t parameters,
@@ -99,6 +150,7 @@ uint64_t card_room(uint64_t free_bytes) {
 }
 
 uint64_t weight_memory(const pb::ModelPin& model, const pb::Engine& engine) {
+  if (is_packed(model)) return capped_size(model.bytes());
   // A quantization package keeps the weights packed, except for one that unpacks them in the first
   // forward pass. The KV cache comes on top, and only the worker knows that size.
   const bool stays_packed = !model.packages().empty() && model.packages(0) != "compressed-tensors";
@@ -114,26 +166,27 @@ uint64_t memory_needed(const pb::ModelPin& model, const pb::Engine& engine) {
       engine.card_free_bytes().empty() ? std::min(engine.working_bytes(), kMaxCountedSize) : 0;
   for (const uint64_t free_bytes : engine.card_free_bytes())
     working += std::min(free_bytes, kCardWorkingBytes);
-  return weight_memory(model, engine) + working;
+  const uint64_t loaded = weight_memory(model, engine) + working;
+  return engine.on_gpu() ? loaded : std::max(loaded, expansion_memory(model, engine));
+}
+
+const google::protobuf::RepeatedPtrField<pb::Engine>& offers_for(const pb::Abilities& abilities,
+                                                                 const pb::ModelPin& model) {
+  return is_packed(model) ? abilities.packed_offers() : abilities.offers();
 }
 
 Status can_run(const pb::Engine& engine, const pb::ModelPin& model) {
   const Needs needs = needs_of(model);
   if (!supports(engine.capabilities(), needs)) return refuse_needs(engine, needs, model);
   MUSTER_TRY_STATUS(check_packages(engine, model));
-  const uint64_t needed = memory_needed(model, engine), has = engine.memory_bytes();
-  if (has == 0 && !engine.card_free_bytes().empty())
-    return fail(Code::kUnsupported, "has no usable GPU");
-  if (has == 0 || needed <= has) return {};
-  return fail(Code::kUnsupported, "needs " + format_bytes(needed) + " of " +
-                                      (engine.on_gpu() ? "GPU " : "") + "memory and has " +
-                                      format_bytes(has));
+  return check_memory_suffices(engine, model);
 }
 
 Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model) {
-  if (abilities.offers().empty()) return fail(Code::kUnsupported, "has no known engine");
+  const auto& offers = offers_for(abilities, model);
   Status able;
-  for (const pb::Engine& engine : abilities.offers()) {
+  if (offers.empty()) able = fail(Code::kUnsupported, missing_engine(abilities, model));
+  for (const pb::Engine& engine : offers) {
     able = can_run(engine, model);
     if (able) break;
   }

@@ -20,6 +20,11 @@ inline constexpr uint64_t kMaxFloat32Parameters = 1'000'000'000;
 // Whether `dtype` is "float32", "bfloat16" or "float16".
 bool is_dtype(std::string_view dtype);
 
+inline bool is_packed(const pb::ModelPin& model) { return model.dtype() == kPackedDtype; }
+
+// Whether a job with these options may have kPackedDtype. The error names what prevents it.
+Status check_can_pack(const pb::ModelOptions& options);
+
 // The dtype of a job: `requested` unless that is empty; otherwise float32 for a small model and the
 // checkpoint's dtype for a large one. A checkpoint of another or unknown dtype gets bfloat16.
 std::string resolve_dtype(std::string_view requested, uint64_t parameters,
@@ -37,11 +42,17 @@ std::string load_key(const pb::ModelPin& model);
 // if its weight_memory() is at most the sum of their card_room().
 inline constexpr uint64_t kCardWorkingBytes = 1'500'000'000;
 uint64_t card_room(uint64_t free_bytes);
-// The weights in the type that the engine holds them in, plus a tenth.
+// The weights in the type that the engine holds them in, plus a tenth. With kPackedDtype, the size
+// of the files.
 uint64_t weight_memory(const pb::ModelPin& model, const pb::Engine& engine);
 
-// That, plus the working memory on the CPU or on each of the engine's cards.
+// That, plus the working memory on the CPU or on each of the engine's cards. On the CPU, it
+// includes what expanding a GGUF file takes.
 uint64_t memory_needed(const pb::ModelPin& model, const pb::Engine& engine);
+
+// The offers of a worker that apply to the model's dtype.
+const google::protobuf::RepeatedPtrField<pb::Engine>& offers_for(const pb::Abilities& abilities,
+                                                                 const pb::ModelPin& model);
 
 // Whether an engine, or any engine of a worker, can run the model. The error (kUnsupported) is a
 // phrase about the worker, such as "needs 16.1 GB of memory and has 8.0 GB". The abilities of an

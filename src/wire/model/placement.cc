@@ -29,12 +29,16 @@ CardGroups groups_of_size(const pb::Engine& engine, size_t size, const std::mult
   return groups;
 }
 
+uint64_t total_room(const pb::Engine& engine) {
+  uint64_t total = 0;
+  for (const uint64_t free_bytes : engine.card_free_bytes()) total += card_room(free_bytes);
+  return total;
+}
+
 // A small card beside a large one would take room away.
 CardGroups groups_with_cache(const pb::Engine& engine, uint64_t bytes,
                              const std::multiset<int>& failed) {
-  uint64_t total = 0;
-  for (const uint64_t free_bytes : engine.card_free_bytes()) total += card_room(free_bytes);
-  CardGroups groups = group_cards(engine, std::min(bytes, total), failed);
+  CardGroups groups = group_cards(engine, std::min(bytes, total_room(engine)), failed);
   std::erase_if(groups, [&](const std::vector<int>& group) {
     return std::ranges::any_of(
         group, [&](int card) { return even_room(engine, {card}) > even_room(engine, group); });
@@ -80,6 +84,7 @@ uint64_t even_room(const pb::Engine& engine, const std::vector<int>& cards) {
 std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb::ModelPin& model,
                                               const std::multiset<int>& failed) {
   const uint64_t weights = weight_memory(model, engine), cache = cache_memory(model);
+  if (is_packed(model)) return group_cards(engine, std::min(weights, total_room(engine)), failed);
   CardGroups copies;
   if (const uint32_t size = model.options().tensor_parallel_size(); size > 0) {
     copies = groups_of_size(engine, size, failed);
@@ -102,7 +107,7 @@ bool generates(const pb::ModelPin& model) {
 
 std::vector<Placement> placements(const pb::Abilities& abilities, const pb::ModelPin& model) {
   std::vector<Placement> found;
-  for (const pb::Engine& engine : abilities.offers()) {
+  for (const pb::Engine& engine : offers_for(abilities, model)) {
     if (!can_run(engine, model)) continue;
     auto copies = engine.on_gpu() ? copies_on_cards(engine, model) : CardGroups(1);
     if (!copies.empty()) found.push_back({engine.name(), std::move(copies)});

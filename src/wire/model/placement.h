@@ -26,6 +26,8 @@ std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t byt
 // The cards of each copy of the model. Every group holds the weights. As far as the cards suffice,
 // a group also has tensor_parallel_size cards, or without that option room for the KV cache of
 // kMinBatchTexts texts of the job's full length.
+//
+// A packed model that exceeds the cards gets all of them, and keeps its other layers in RAM.
 inline constexpr uint64_t kMinBatchTexts = 8;
 std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb::ModelPin& model,
                                               const std::multiset<int>& failed = {});
