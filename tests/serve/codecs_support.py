@@ -21,7 +21,7 @@ from muster.serve.inputs.request import read_request
 from muster.serve.inputs.settings import ModelSettings
 
 FOLDER = tempfile.TemporaryDirectory()
-REAL_TEMPLATES = ROOT / "build/deps/chat-templates"
+REAL_TEMPLATES = ROOT / "build/deps/llama-source/models/templates"
 _folders = (os.path.join(FOLDER.name, str(number)) for number in itertools.count())
 
 

@@ -3,6 +3,7 @@
 #: setup ci            install everything that lint and test need, and make the release build meanwhile
 #: setup transformers  install the transformers engine, for any model and for GPUs (about 3 GB); 'setup cuda' does the same
 #: setup vllm          install the vLLM engine, for fast generation on GPUs
+#: setup llama [BACKEND]  compile llama.cpp for the llama engine, which runs GGUF files; BACKEND: cpu, vulkan, cuda or hip
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 source tools/dev/lib/vllm.sh
@@ -26,7 +27,8 @@ setup_ci() {
 }
 
 cmd_setup() {
-  [[ "${1:-}" =~ ^(transformers|cuda|vllm|ci)?$ ]] || usage_error
+  [[ "${1:-}" =~ ^(transformers|cuda|vllm|llama|ci)?$ && "${2:-}" =~ ^(cpu|vulkan|cuda|hip)?$ ]] || usage_error
+  if [ "${1:-}" = llama ]; then setup_programs; setup_llama "${2:-cpu}"; return; fi
   if [ "${1:-}" = ci ]; then setup_ci; return; fi
   if [ "${1:-}" = vllm ]; then setup_vllm; return; fi
   if [ -n "${1:-}" ]; then setup_transformers; return; fi

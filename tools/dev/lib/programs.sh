@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Builds the programs, and installs what they need.
+source tools/dev/lib/llama.sh
 source tools/dev/lib/pages.sh
 
 # What the programs are compiled against. Highway (libhwy-dev) is used as headers only.
@@ -54,6 +55,7 @@ setup_build() {
 
 configure() {  # PRESET
   local flags=()
+  [[ ! $1 =~ ^(release|package|portable|quick|arm)$ ]] || setup_llama_source
   if [[ $TOOLCHAIN = conda || $1 = portable ]]; then
     # The files of a new environment have old dates, so ninja would not notice them.
     [ "build/$1/build.ninja" -nt build/conda/stamp ] || run rm -rf "build/$1"

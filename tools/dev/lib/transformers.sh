@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The transformers engine's environment and test models.
-source tools/dev/lib/install.sh
+source tools/dev/lib/llama.sh
 
 # For the transformers engine only. They are not in $MODELS, where every model needs reference values.
 TRANSFORMERS_PRETRAINED=(openai-community/gpt2 EleutherAI/pythia-160m)
@@ -21,20 +21,12 @@ setup_transformers() {
   once transformers/own_code "$(digest < python/launcher.sh)" run link_own_code
 }
 
-chat_templates() {  # FOLDER REQUIREMENT
-  say "taking real chat templates from the source archive of $2 (downloads 80 MB)"
-  local archive=$1/llama_cpp_python-${2#*==}.tar.gz
-  run $DEPS/python/bin/python -m pip download -q --no-deps --no-binary "${2%==*}" --dest "$1" "$2"
-  run tar -xzf "$archive" -C "$1" --strip-components=5 --wildcards '*/models/templates/*.jinja'
-  run rm "$archive"
-}
-
 setup_transformers_tests() {
   local model
   setup_transformers
   # The clients of `muster serve` have an environment of their own, as a user's would.
   cached_environment harnesses "" "$(pin inspect_ai)" "$(pin openai)"
-  cached_files $DEPS/chat-templates "" chat_templates "$(pin llama-cpp-python)"
+  setup_llama_source
   for model in "${TRANSFORMERS_PRETRAINED[@]}"; do
     hub_model $DEPS/transformers-models "$model" config.json tokenizer.json tokenizer_config.json model.safetensors
   done

@@ -1,0 +1,23 @@
+# A project of its own, which builds llama.cpp's shared libraries from ./source. See tools/dev/lib/llama.sh.
+cmake_minimum_required(VERSION 3.25)
+set(CMAKE_BUILD_TYPE Release CACHE STRING "")
+project(llama_cpp C CXX)
+
+set(BUILD_SHARED_LIBS ON)
+set(LLAMA_OPENSSL OFF)
+set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
+set(CMAKE_INSTALL_RPATH "$ORIGIN")
+add_compile_options(-w)
+add_subdirectory(source EXCLUDE_FROM_ALL)
+
+# The kernels keep -O3. These targets describe graphs or read flags, and compile much sooner with less.
+function(optimize level)
+  foreach(target IN LISTS ARGN)
+    if(TARGET ${target})
+      target_compile_options(${target} PRIVATE ${level})
+    endif()
+  endforeach()
+endfunction()
+optimize(-O2 llama)
+optimize(-O1 ggml-vulkan)
+optimize(-O0 llama-common cpp-httplib)
