@@ -1,5 +1,5 @@
-// muster-engine: the one command for both engines. It contains the native engine, and becomes
-// muster-engine-transformers for what the native engine cannot do.
+// muster-engine: the one command for all engines. It contains the native engine, and becomes
+// another engine's program for what the native engine cannot do.
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -16,6 +16,7 @@
 #include "engine/model/self_check.h"
 #include "engine/program/command_line.h"
 #include "engine/program/engine_choice.h"
+#include "engine/program/loaded_model.h"
 #include "engine/program/model_info.h"
 #include "engine/program/requests_file.h"
 #include "engine/program/serve.h"
@@ -46,7 +47,7 @@ class Program {
     if (!other.empty()) return become(other);
     switch (command_.what) {
       case What::kServe:
-        return serve(command_.fd);
+        return serve(command_.fd, load_for_worker);
       case What::kInfo:
         return print_info();
       case What::kEncode:
@@ -59,7 +60,7 @@ class Program {
  private:
   // Returns only if it fails.
   Status become(const Path& program) const {
-    execv(program.c_str(), transformers_arguments(arguments_).data());
+    execv(program.c_str(), forwarded_arguments(command_, arguments_).data());
     return fail(Code::kDisk, program.string() + ": " + std::strerror(errno));
   }
 
@@ -94,8 +95,10 @@ class Program {
       const Path other = info ? Path() : fallback_engine(command_, info.error());
       if (!other.empty()) return become(other);
     }
-    return encode_file(command_.tokenizer.empty() ? command_.model : command_.tokenizer,
-                       command_.texts, command_.output);
+    const Path directory = command_.tokenizer.empty() ? command_.model : command_.tokenizer;
+    MUSTER_TRY(Tokenizer tokenizer, Tokenizer::load(directory));
+    MUSTER_TRY(const std::string lines, encode_file(tokenizer, command_.texts));
+    return write_output(command_.output, lines);
   }
 
   Status answer() const {
@@ -106,7 +109,8 @@ class Program {
     if (!config) return fall_back(config.error());
     MUSTER_TRY(auto items, generates ? read_generate_requests(command_.requests, *config)
                                      : read_score_requests(command_.requests));
-    MUSTER_TRY_STATUS(answer_requests(*model, std::move(items), command_));
+    MUSTER_TRY(const std::string lines, answer_requests(*model, std::move(items), command_));
+    MUSTER_TRY_STATUS(write_output(command_.output, lines));
     std::_Exit(0);  // Freeing the tokenizer and the cache takes longer than a small job.
   }
 

@@ -17,7 +17,7 @@ constexpr double kInfiniteSlack = std::numeric_limits<double>::infinity();
 }  // namespace
 
 Continuation::Continuation(const GenerateRequest& request, std::vector<TokenId> prompt,
-                           StopRule stop_rule, const DecoderSpec& spec, Precision precision)
+                           StopRule stop_rule, const ModelLimits& spec, Precision precision)
     : decoding_(request.decoding),
       stop_rule_(std::move(stop_rule)),
       limits_(request.check),

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "base/result.h"
-#include "engine/families/decoder_spec.h"
 #include "engine/generation/draft_check.h"
 #include "engine/generation/request.h"
 #include "engine/generation/stop_rule.h"
 #include "engine/generation/token_counts.h"
+#include "engine/model/predictor.h"
 
 namespace muster::engine {
 
@@ -27,7 +27,7 @@ class Continuation {
  public:
   // The ids of `prompt` and of the request's prefix must be within the vocabulary.
   Continuation(const GenerateRequest& request, std::vector<TokenId> prompt, StopRule stop_rule,
-               const DecoderSpec& spec, Precision precision);
+               const ModelLimits& spec, Precision precision);
 
   // It is valid until end_step().
   [[nodiscard]] Sequence sequence() const;

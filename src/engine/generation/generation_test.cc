@@ -11,6 +11,7 @@
 #include "engine/generation/choice.h"
 #include "engine/generation/draft_check.h"
 #include "engine/generation/stop_rule.h"
+#include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 #include "engine/generation/continuation.h"
-#include "engine/model/decoder.h"
+#include "engine/model/predictor.h"
 
 namespace muster::engine {
 
@@ -27,7 +27,7 @@ class Generator {
     Result<Generation> outcome;
   };
 
-  Generator(Decoder& decoder, int64_t max_texts) : decoder_(&decoder), max_texts_(max_texts) {}
+  Generator(Predictor& decoder, int64_t max_texts) : decoder_(&decoder), max_texts_(max_texts) {}
 
   void add(RequestId id, Continuation continuation);
   void withdraw(int64_t item);
@@ -52,7 +52,7 @@ class Generator {
   // The status of each running row.
   std::vector<Status> predict(const std::function<void()>& progress);
 
-  Decoder* decoder_;
+  Predictor* decoder_;
   int64_t max_texts_, generated_tokens_ = 0;
   std::deque<Row> checks_, texts_;  // Those that wait.
   std::vector<Row> running_;

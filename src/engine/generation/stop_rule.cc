@@ -31,7 +31,7 @@ void cut_before(std::string& text, const std::string& stop) {
 
 }  // namespace
 
-Result<StopRule> StopRule::create(Tokenizer& tokenizer, const GenerateRequest& request,
+Result<StopRule> StopRule::create(TextCodec& tokenizer, const GenerateRequest& request,
                                   int64_t room) {
   MUSTER_TRY_STATUS(tokenizer.can_decode());
   StopRule rule;

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "engine/generation/request.h"
 #include "engine/generation/thinking.h"
-#include "engine/tokenizer/tokenizer.h"
+#include "engine/tokenizer/text_codec.h"
 
 namespace muster::engine {
 
@@ -18,7 +18,7 @@ class StopRule {
   // `room` is how many tokens fit into the model's context after the prompt. kUnsupported if the
   // tokenizer cannot decode, and kDataLoss if the prefix leaves no room. The tokenizer must outlive
   // the rule.
-  static Result<StopRule> create(Tokenizer& tokenizer, const GenerateRequest& request,
+  static Result<StopRule> create(TextCodec& tokenizer, const GenerateRequest& request,
                                  int64_t room);
 
   // Returns whether this token ends the segment.
@@ -39,7 +39,7 @@ class StopRule {
   void push(TokenId token);
   [[nodiscard]] bool completes(const Stop& stop) const;
 
-  const Tokenizer* tokenizer_ = nullptr;
+  const TextCodec* tokenizer_ = nullptr;
   bool is_for_pool_ = false;
   size_t prefix_length_ = 0, max_new_tokens_ = 0, byte_limit_ = 0;
   std::vector<TokenId> end_tokens_;

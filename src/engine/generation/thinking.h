@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "engine/generation/request.h"
-#include "engine/tokenizer/tokenizer.h"
+#include "engine/tokenizer/text_codec.h"
 
 namespace muster::engine {
 
@@ -18,7 +18,7 @@ std::string without_leading_space(std::string_view text);
 class Thinking {
  public:
   // The tokenizer must outlive this object.
-  Thinking(const Tokenizer& tokenizer, ThinkEnd marker)
+  Thinking(const TextCodec& tokenizer, ThinkEnd marker)
       : tokenizer_(&tokenizer), marker_(std::move(marker)) {}
 
   // Call this after each token.
@@ -31,7 +31,7 @@ class Thinking {
  private:
   [[nodiscard]] std::string recent(std::span<const TokenId> tokens, size_t lookback) const;
 
-  const Tokenizer* tokenizer_;
+  const TextCodec* tokenizer_;
   ThinkEnd marker_;
   size_t end_ = 0;    // The number of tokens that complete the latest marker, or 0.
   std::string rest_;  // What follows the marker in its last token.

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/byte_size.h"
 #include "engine/model/network.h"
 #include "engine/model/tolerance.h"
 
@@ -51,6 +50,10 @@ Result<Decoder> Decoder::load(const Path& directory, const DecoderOptions& optio
   return Decoder(std::move(state));
 }
 
+ModelLimits Decoder::limits() const {
+  return {spec().vocabulary, spec().max_positions, spec().long_rope_after};
+}
+
 void Decoder::set_threads(int threads) { state_->pool.resize(threads); }
 
 Result<std::vector<std::vector<Prediction>>> Decoder::predict(std::span<const Sequence> sequences,
@@ -60,12 +63,7 @@ Result<std::vector<std::vector<Prediction>>> Decoder::predict(std::span<const Se
     longest = std::max(longest, std::ssize(sequence.tokens));
   const int64_t needed = cache_bytes_for(state_->spec, longest);
   const int64_t limit = state_->options.max_cache_bytes;
-  if (needed > limit) {
-    return fail(Code::kFailed, "a sequence of " + std::to_string(longest) + " tokens needs " +
-                                   format_bytes(needed) + " of KV cache, and the limit is " +
-                                   format_bytes(limit) +
-                                   "; raise --kv_cache or use a machine with more memory");
-  }
+  if (needed > limit) return fail(cache_limit_error(longest, needed, limit));
   return state_->network->predict(sequences, observer);
 }
 
@@ -87,7 +85,7 @@ int64_t Decoder::efficient_batch_tokens() const {
 
 int64_t Decoder::computed_tokens() const { return state_->network->computed_tokens(); }
 
-double Decoder::tolerance(std::span<const TokenId> probe, std::string_view dtype) {
+Result<double> Decoder::tolerance(std::span<const TokenId> probe, std::string_view dtype) {
   return measure_tolerance(state_->spec, state_->weights, *state_->kernels, state_->pool, probe,
                            dtype);
 }

@@ -8,7 +8,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "engine/families/decoder_spec.h"
-#include "engine/model/prediction.h"
+#include "engine/model/predictor.h"
 #include "engine/weights/checkpoint.h"
 
 namespace muster::engine {
@@ -26,45 +26,29 @@ struct DecoderOptions {
 // depends only on the tokens up to its position: not on the other sequences of a call, the cache,
 // the threads or the instruction set. (With LongRoPE it also depends on whether the sequence is
 // longer than long_rope_after.) Use an object from one thread at a time.
-class Decoder {
+class Decoder final : public Predictor {
  public:
   // Maps the weights without reading them. kUnsupported, kNotFound or kDataLoss name the file and
   // the field or tensor.
   static Result<Decoder> load(const Path& directory, const DecoderOptions& options = {});
   Decoder(Decoder&&) noexcept;
   Decoder& operator=(Decoder&&) noexcept;
-  ~Decoder();
+  ~Decoder() override;
 
-  // The default is 1. Cheap if the number does not change.
-  void set_threads(int threads);
-
-  // For each sequence, one Prediction per output. Common prefixes are computed once, and cached
-  // tokens only if they are outputs, so generation passes its whole sequence at each step.
-  // Sequences that do not fit into the cache together are computed in turn. kFailed, with both
-  // sizes, if a sequence alone exceeds max_cache_bytes.
+  [[nodiscard]] ModelLimits limits() const override;
+  void set_threads(int threads) override;
   Result<std::vector<std::vector<Prediction>>> predict(std::span<const Sequence> sequences,
-                                                       const Observer& observer = {});
-
-  // Call this after a prediction that is not finite: its values may have reached earlier tokens.
-  void clear_cache();
-  // Whether sequences with so many distinct tokens in all stay in the cache from call to call.
-  [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const;
-  // How many distinct tokens the cache holds.
-  [[nodiscard]] int64_t cache_tokens() const;
-  // Lowers that number. The cache then reuses its memory, which is cheaper than new pages.
-  void limit_cache(int64_t tokens);
-  // How many texts to generate at once on the current threads, from 1 to 1,024. More would make a
-  // step longer and a token hardly cheaper.
-  [[nodiscard]] int64_t efficient_texts() const;
-  // About how many new tokens a call needs to run at full speed on the current threads.
-  [[nodiscard]] int64_t efficient_batch_tokens() const;
-  // How many tokens went through the layers since loading.
-  [[nodiscard]] int64_t computed_tokens() const;
-
-  // Estimates how far two honest machines differ on this model when they compute in `dtype`
-  // ("float32", "float16" or "bfloat16"), in nats per (1 + tokens); at least 1e-4. `probe` is two
-  // or more tokens of ordinary text. Costs two forward passes over them.
-  [[nodiscard]] double tolerance(std::span<const TokenId> probe, std::string_view dtype);
+                                                       const Observer& observer = {}) override;
+  void clear_cache() override;
+  [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const override;
+  [[nodiscard]] int64_t cache_tokens() const override;
+  void limit_cache(int64_t tokens) override;
+  [[nodiscard]] int64_t efficient_texts() const override;
+  [[nodiscard]] int64_t efficient_batch_tokens() const override;
+  [[nodiscard]] int64_t computed_tokens() const override;
+  // `dtype` is "float32", "float16" or "bfloat16".
+  [[nodiscard]] Result<double> tolerance(std::span<const TokenId> probe,
+                                         std::string_view dtype) override;
 
   // Of the names, types, shapes and bytes of the tensors. Reads those that are not in the user's
   // DigestCache, on all threads.

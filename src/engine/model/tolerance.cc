@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/model/network.h"
+#include "engine/model/predictor.h"
 
 namespace muster::engine {
 namespace {
@@ -31,13 +32,7 @@ double measure_tolerance(const DecoderSpec& spec, const DecoderWeights& weights,
     return Network(spec, weights, kernels, pool, {.noise = {roundoff}}).predict({&sequence, 1})[0];
   };
   const std::vector<Prediction> precise = predict(0), noisy = predict(unit_roundoff(dtype));
-  double squares = 0;
-  for (size_t i = 0; i < precise.size(); ++i) {
-    const double error =
-        (precise[i].target - precise[i].log_sum_exp) - (noisy[i].target - noisy[i].log_sum_exp);
-    squares += error * error;
-  }
-  const double tolerance = kSafetyFactor * std::sqrt(squares / static_cast<double>(precise.size()));
+  const double tolerance = kSafetyFactor * typical_difference(precise, noisy);
   return std::isfinite(tolerance) ? std::max(kMinTolerance, tolerance) : kMinTolerance;
 }
 

@@ -11,16 +11,16 @@
 namespace muster::engine {
 namespace {
 
-// The transformers engine parses their values itself.
+// The other engines parse their values themselves.
 void add_transformers_flags(CLI::App& app, CommandLine& command) {
   for (const ModelOption& option : kModelOptions) {
     if (option.is_native) continue;
     const std::string flag = std::string("--") + option.name;
-    const auto note_flag = [&command, name = flag](const std::string&) {
-      command.transformers_flag = name;
+    const auto note_flag = [&command, name = option.name](const std::string& value) {
+      command.options[name] = value;
     };
     app.add_option_function<std::string>(flag, note_flag, option.help)
-        ->group("Transformers engine only");
+        ->group("Not in the native engine");
   }
 }
 
@@ -70,7 +70,7 @@ CommandLine parse_command_line(int argc, char** argv) {
     one->add_option("--output", command.output, "File for the results, as JSON lines")->required();
   }
   for (CLI::App* one : {score, generate, info, encode}) {
-    one->add_option("--model", command.model, "Model directory")->required();
+    one->add_option("--model", command.model, "Model directory or GGUF file")->required();
     one->add_option("--tokenizer", command.tokenizer,
                     "Directory of a tokenizer to use instead of the model's");
     add_transformers_flags(*one, command);
@@ -85,7 +85,7 @@ CommandLine parse_command_line(int argc, char** argv) {
                     "Where to compute: auto, cpu, cuda or cuda:N; auto uses a GPU if there is one");
     one->add_option("--dtype", command.dtype,
                     "Type to compute in; auto is float32 up to 1 B parameters")
-        ->check(CLI::IsMember({"auto", "float32", "bfloat16", "float16"}));
+        ->check(CLI::IsMember({"auto", "float32", "bfloat16", "float16", "packed"}));
     one->add_option("--threads", command.threads, "Threads (default: a fair share of the cores)")
         ->check(CLI::Range(1, 1024));
     one->add_flag("--safetensors_only")->description("Refuse weights in pickle format");

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "base/file.h"
@@ -16,7 +17,8 @@ struct CommandLine {
   int exit_code = 0;           // For kNothing.
   std::string model, tokenizer, requests, texts, output;
   std::string engine = "auto", dtype = "auto";
-  std::string transformers_flag;  // A flag that was given and that only that engine has; or empty.
+  std::map<std::string, std::string>
+      options;  // The given model options that the native engine lacks.
   Device device = Device::kAuto;
   int threads = 0, fd = -1;
   int64_t kv_cache = 0;  // In bytes. 0: the default.

@@ -19,10 +19,17 @@ void print_note(const std::string& text) {
 
 // The part of the command that only the transformers engine supports; empty if there is none.
 std::string transformers_feature(const CommandLine& command) {
-  if (!command.transformers_flag.empty()) return command.transformers_flag;
+  if (!command.options.empty()) return "--" + command.options.begin()->first;
   if (command.device == Device::kCuda) return "--device cuda";
   if (command.dtype != "auto" && command.dtype != "float32") return "--dtype " + command.dtype;
   return "";
+}
+
+bool asks_for_llama(const CommandLine& command) {
+  if (command.engine != "auto") return command.engine == "llama";
+  std::error_code error;
+  return command.dtype == "packed" ||
+         (command.model.ends_with(".gguf") && !std::filesystem::is_directory(command.model, error));
 }
 
 // Whether to compute on a GPU. With --device cuda, a missing or broken GPU is an error.
@@ -52,14 +59,16 @@ Path allowed_transformers_engine(const CommandLine& command) {
 }  // namespace
 
 Result<Path> choose_engine(const CommandLine& command) {
-  MUSTER_TRY(const bool on_gpu, uses_gpu(command));
-  if (const EngineSpec* named = find_engine(command.engine);
-      named != nullptr && !named->is_native()) {
+  // llama.cpp finds its own GPUs, of any maker.
+  const bool is_llama = asks_for_llama(command);
+  MUSTER_TRY(const bool on_gpu, is_llama ? Result<bool>(false) : uses_gpu(command));
+  const std::string name = is_llama ? "llama" : command.engine;
+  if (const EngineSpec* named = find_engine(name); named != nullptr && !named->is_native()) {
     Path program = named->find_program();
     if (!program.empty()) return program;
     return fail(command.device == Device::kCuda ? Code::kFailed : Code::kUnsupported,
-                "--engine " + command.engine + " needs the " + command.engine + " engine; " +
-                    named->local_advice());
+                (name == command.engine ? "--engine " + name : command.model) + " needs the " +
+                    name + " engine; " + named->local_advice());
   }
   if (const std::string feature = transformers_feature(command); !feature.empty()) {
     Path program = allowed_transformers_engine(command);
@@ -91,7 +100,7 @@ Error with_install_advice(const CommandLine& command, Error refusal) {
   return refusal;
 }
 
-std::vector<char*> transformers_arguments(std::span<char*> arguments) {
+std::vector<char*> forwarded_arguments(const CommandLine& command, std::span<char*> arguments) {
   std::vector<char*> kept;
   for (size_t i = 0; i < arguments.size(); ++i) {
     const std::string_view argument = arguments[i];
@@ -101,7 +110,7 @@ std::vector<char*> transformers_arguments(std::span<char*> arguments) {
       if (const size_t colon = argument.find(':'); colon != std::string_view::npos)
         arguments[i][colon] = '\0';
     }
-    if (flag != "--kv_cache" && flag != "--stats") {
+    if (asks_for_llama(command) || (flag != "--kv_cache" && flag != "--stats")) {
       kept.push_back(arguments[i]);
       continue;
     }

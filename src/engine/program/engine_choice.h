@@ -22,7 +22,8 @@ Path fallback_engine(const CommandLine& command, const Error& refusal);
 // Adds how to get the transformers engine, if that is missing and may read the model.
 Error with_install_advice(const CommandLine& command, Error refusal);
 
-// The arguments for execv, without the native engine's own flags. Prints a note for each of those.
-std::vector<char*> transformers_arguments(std::span<char*> arguments);
+// The arguments for execv, without the flags that the engine lacks. Prints a note for each of
+// those.
+std::vector<char*> forwarded_arguments(const CommandLine& command, std::span<char*> arguments);
 
 }  // namespace muster::engine

@@ -1,28 +1,31 @@
 #include "engine/program/loaded_model.h"
 
-#include <algorithm>
 #include <cstdio>
 #include <utility>
-#include <vector>
 
+#include "base/engines.h"
+#include "base/model_options.h"
 #include "base/printable.h"
 #include "engine/cores/usable_memory.h"
+#include "engine/model/self_check.h"
 #include "engine/program/memory_plan.h"
 #include "engine/program/model_notes.h"
 
 namespace muster::engine {
 namespace {
 
-constexpr int64_t kMaxProbeTokens = 160;
-// Prose, numbers and a multiple-choice question, as benchmarks have them.
-constexpr char kToleranceProbe[] =
-    "The following are questions (with answers) about everyday science.\n\n"
-    "A kettle holds 1.5 litres of water at 20 degrees. Why does it take longer to boil when it is "
-    "full?\nA. More water needs more energy\nB. The lid is heavier\nC. Steam cools the element\n"
-    "D. It does not\nAnswer: A\n\n"
-    "Which planet has the shortest year?\nA. Mars\nB. Venus\nC. Mercury\nD. Neptune\nAnswer: C\n\n"
-    "Repairing a bicycle: A woman turns the bicycle upside down and removes the rear wheel. She "
-    "pulls the tube out of the tyre, holds it under water and watches for bubbles. Then she";
+// Refuses what only the transformers engine can load, so that no option is silently ignored.
+Status check_load(const Json& message) {
+  if (get_string(message, "device") == "cuda") {
+    return fail(Code::kFailed, std::string("--device cuda needs the transformers engine; ") +
+                                   kInstallTransformersEngine);
+  }
+  for (const ModelOption& option : kModelOptions) {
+    if (option.is_native || !message.contains(option.name)) continue;
+    return fail(Code::kUnsupported, std::string("the native engine has no option ") + option.name);
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -44,21 +47,31 @@ Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
                      std::move(note)};
 }
 
-Digest model_digest(LoadedModel& model) {
+Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message, int64_t kv_cache) {
+  MUSTER_TRY_STATUS(check_load(message));
+  MUSTER_TRY(const auto directory, get_string(message, "model"));
+  MUSTER_TRY(LoadedModel loaded,
+             load_model(directory, kv_cache, get_string(message, "tokenizer").value_or("")));
+  return std::make_unique<LoadedModel>(std::move(loaded));
+}
+
+Result<Digest> LoadedModel::digest() {
   Hasher both;
-  both.add_field(model.decoder.digest().view());
-  both.add_field(model.tokenizer.digest().view());
+  both.add_field(decoder.digest().view());
+  both.add_field(tokenizer.digest().view());
   return both.finish_sha256();
 }
 
-double model_tolerance(LoadedModel& model, std::string_view dtype) {
-  const DecoderSpec& spec = model.decoder.spec();
-  std::vector<TokenId> probe =
-      model.tokenizer.encode(kToleranceProbe, true).value_or(std::vector<TokenId>());
-  std::erase_if(probe, [&](TokenId id) { return id >= spec.vocabulary; });
-  const auto limit = static_cast<size_t>(std::min<int64_t>(spec.max_positions, kMaxProbeTokens));
-  probe.resize(std::max<size_t>(2, std::min(probe.size(), limit)));
-  return model.decoder.tolerance(probe, dtype);
+Result<Json> LoadedModel::describe() const {
+  MUSTER_TRY(const SelfCheck check, run_self_check());
+  return Json{{"engine", "native"},
+              {"device", "cpu"},
+              {"dtype", "float32"},
+              {"numeric_class", check.numeric_class},
+              {"instruction_set", check.instruction_set},
+              {"parameters", decoder.spec().parameters()},
+              {"memory_bytes", memory_bytes},
+              {"note", note}};
 }
 
 }  // namespace muster::engine

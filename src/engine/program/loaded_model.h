@@ -1,18 +1,32 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
-#include <string_view>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/result.h"
 #include "engine/model/decoder.h"
+#include "engine/program/engine_model.h"
 #include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
 
-struct LoadedModel {
+// A model of the native engine.
+struct LoadedModel final : EngineModel {
+  LoadedModel(Decoder decoder, Tokenizer tokenizer, int64_t memory_bytes, std::string note)
+      : decoder(std::move(decoder)),
+        tokenizer(std::move(tokenizer)),
+        memory_bytes(memory_bytes),
+        note(std::move(note)) {}
+
+  Predictor& predictor() override { return decoder; }
+  TextCodec& codec() override { return tokenizer; }
+  Result<Digest> digest() override;
+  [[nodiscard]] Result<Json> describe() const override;
+
   Decoder decoder;
   Tokenizer tokenizer;
   int64_t memory_bytes = 0;  // With a full KV cache.
@@ -25,10 +39,7 @@ struct LoadedModel {
 Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
                                const Path& other_tokenizer = {});
 
-// Covers all that answers depend on: weights, tokenizer and config.json. Reads all weights.
-Digest model_digest(LoadedModel& model);
-
-// Decoder::tolerance on a built-in text.
-double model_tolerance(LoadedModel& model, std::string_view dtype);
+// The same as a ModelLoader (serve.h).
+Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message, int64_t kv_cache);
 
 }  // namespace muster::engine

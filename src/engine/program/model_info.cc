@@ -38,7 +38,7 @@ Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& oth
               {"note", *note}};
 }
 
-Json request_kinds(const Tokenizer& tokenizer) {
+Json request_kinds(const TextCodec& tokenizer) {
   Json kinds = Json::array({"loglikelihood", "rolling"});
   if (tokenizer.can_decode()) kinds.push_back("generate");
   return kinds;

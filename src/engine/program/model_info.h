@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
-#include "engine/tokenizer/tokenizer.h"
+#include "engine/tokenizer/text_codec.h"
 
 namespace muster::engine {
 
@@ -15,6 +15,6 @@ namespace muster::engine {
 Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& other_tokenizer);
 
 // The kinds of request that the engine answers with this tokenizer, as a JSON list.
-Json request_kinds(const Tokenizer& tokenizer);
+Json request_kinds(const TextCodec& tokenizer);
 
 }  // namespace muster::engine

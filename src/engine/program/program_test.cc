@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/source_path_for_test.h"
+#include "engine/program/loaded_model.h"
 #include "engine/program/memory_plan.h"
 #include "engine/program/scheduler.h"
 
@@ -156,7 +157,7 @@ TEST(LoadedModel, TheDigestCoversTheWeights) {
   std::filesystem::copy(kModel, copy);
   const auto digest_of = [](const Path& directory) {
     LoadedModel model = load_model(directory, 0).value();
-    return model_digest(model);
+    return model.digest().value();
   };
   const Digest original = digest_of(kModel);
   EXPECT_EQ(digest_of(copy), original);

@@ -67,21 +67,22 @@ Result<std::vector<Item>> read_generate_requests(const Path& path, const Generat
   return items;
 }
 
-Status answer_requests(LoadedModel& model, std::vector<Item> items, const CommandLine& command) {
+Result<std::string> answer_requests(EngineModel& model, std::vector<Item> items,
+                                    const CommandLine& command) {
   const size_t total = items.size();
   CoreShare share(command.threads);
-  model.decoder.set_threads(share.begin());
+  model.predictor().set_threads(share.begin());
   if (command.what == CommandLine::What::kScore) {
     // All requests are sorted together, so a prefix that the next batch lacks will not come again.
-    model.decoder.limit_cache(2 * model.decoder.efficient_batch_tokens() +
-                              model.decoder.spec().max_positions);
+    model.predictor().limit_cache(2 * model.predictor().efficient_batch_tokens() +
+                                  model.predictor().limits().max_positions);
   }
-  Scheduler scheduler(model, {}, model.decoder.efficient_texts());
+  Scheduler scheduler(model, {}, model.predictor().efficient_texts());
   scheduler.add(std::move(items));
   std::map<int64_t, std::string> lines;
   size_t cut = 0;
   while (scheduler.has_work()) {
-    model.decoder.set_threads(share.begin());
+    model.predictor().set_threads(share.begin());
     for (const Answer& answer : scheduler.step([](int64_t) {})) {
       const auto& responses = answer.responses;
       if (!responses) return fail(at_line(responses.error(), command.requests, answer.item));
@@ -95,12 +96,13 @@ Status answer_requests(LoadedModel& model, std::vector<Item> items, const Comman
                  total);
   }
   if (command.prints_stats) {
-    const Json stats = {{"requests", total}, {"computed_tokens", model.decoder.computed_tokens()}};
+    const Json stats = {{"requests", total},
+                        {"computed_tokens", model.predictor().computed_tokens()}};
     std::fprintf(stderr, "%s\n", stats.dump().c_str());
   }
   std::string output;
   for (const auto& line : lines) output.append(line.second).push_back('\n');
-  return write_output(command.output, output);
+  return output;
 }
 
 }  // namespace muster::engine

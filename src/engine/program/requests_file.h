@@ -5,8 +5,8 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "engine/program/command_line.h"
+#include "engine/program/engine_model.h"
 #include "engine/program/generation_config.h"
-#include "engine/program/loaded_model.h"
 #include "engine/program/scheduler.h"
 
 namespace muster::engine {
@@ -16,8 +16,9 @@ namespace muster::engine {
 Result<std::vector<Item>> read_score_requests(const Path& path);
 Result<std::vector<Item>> read_generate_requests(const Path& path, const GenerationConfig& config);
 
-// Writes one JSON line per item to the command's output, in the same order. A regular file appears
-// whole or not at all. Shows progress on stderr if that is a terminal.
-Status answer_requests(LoadedModel& model, std::vector<Item> items, const CommandLine& command);
+// Returns one JSON line per item, in the same order. Shows progress on stderr if that is a
+// terminal.
+Result<std::string> answer_requests(EngineModel& model, std::vector<Item> items,
+                                    const CommandLine& command);
 
 }  // namespace muster::engine

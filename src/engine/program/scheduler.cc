@@ -53,12 +53,12 @@ Status encode_with_progress(const Request& request, const std::function<Status()
 
 }  // namespace
 
-Scheduler::Scheduler(LoadedModel& model, Precision precision, int64_t max_texts)
+Scheduler::Scheduler(EngineModel& model, Precision precision, int64_t max_texts)
     : model_(&model),
       precision_(std::move(precision)),
-      encoder_(model.tokenizer, model.decoder.spec().max_positions,
-               model.decoder.spec().vocabulary),
-      generator_(model.decoder, max_texts) {}
+      encoder_(model.codec(), model.predictor().limits().max_positions,
+               model.predictor().limits().vocabulary),
+      generator_(model.predictor(), max_texts) {}
 
 void Scheduler::add(std::vector<Item> items) {
   std::stable_sort(items.begin(), items.end(),
@@ -112,7 +112,7 @@ Status Scheduler::enqueue(RequestId id, const RollingRequest& request, OpenItem&
 }
 
 Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem& item) {
-  const DecoderSpec& spec = model_->decoder.spec();
+  const ModelLimits spec = model_->predictor().limits();
   const auto is_known = [&](TokenId token) { return token >= 0 && token < spec.vocabulary; };
   if (!std::all_of(request.prefix.begin(), request.prefix.end(), is_known)) {
     return fail(Code::kDataLoss, "'prefix' must have only tokens of the model's vocabulary");
@@ -121,7 +121,7 @@ Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem
                               ? encoder_.whole_prompt(request.context)
                               : encoder_.prompt(request.context, request.max_new_tokens));
   const int64_t room = spec.max_positions - std::ssize(prompt.tokens);
-  MUSTER_TRY(auto stop_rule, StopRule::create(model_->tokenizer, request, room));
+  MUSTER_TRY(auto stop_rule, StopRule::create(model_->codec(), request, room));
   generator_.add(
       id, Continuation(request, std::move(prompt.tokens), std::move(stop_rule), spec, precision_));
   item.is_cut |= prompt.is_cut;
@@ -132,7 +132,7 @@ Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem
 // The decoder computes a cached token again if it is an output, so windows that share an output,
 // such as the choices of one question, stay in one batch.
 std::vector<Scheduler::Task> Scheduler::next_batch(const Progress& progress) {
-  const auto efficient = static_cast<size_t>(model_->decoder.efficient_batch_tokens());
+  const auto efficient = static_cast<size_t>(model_->predictor().efficient_batch_tokens());
   std::vector<Task> batch;
   size_t new_tokens = 0;
   while (new_tokens < kMaxBatchFactor * efficient && batch.size() < kMaxBatchWindows) {
@@ -157,7 +157,8 @@ void Scheduler::score_batch(const Progress& progress) {
   std::vector<Window> windows;
   windows.reserve(batch.size());
   for (Task& task : batch) windows.push_back(std::move(task.window));
-  auto scores = score_windows(model_->decoder, windows, [&] { progress(batch.front().id.item); });
+  auto scores =
+      score_windows(model_->predictor(), windows, [&] { progress(batch.front().id.item); });
   for (size_t i = 0; i < batch.size(); ++i) record(batch[i].id, std::move(scores[i]));
   last_scored_ = std::move(windows.back().tokens);
 }

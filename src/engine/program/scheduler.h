@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "engine/generation/generator.h"
-#include "engine/program/loaded_model.h"
+#include "engine/program/engine_model.h"
 #include "engine/program/requests.h"
 #include "engine/scoring/encoder.h"
 
@@ -34,7 +34,7 @@ class Scheduler {
 
   // `precision` applies to drafts. At most `max_texts` texts are generated at once. The model must
   // outlive the scheduler.
-  Scheduler(LoadedModel& model, Precision precision, int64_t max_texts);
+  Scheduler(EngineModel& model, Precision precision, int64_t max_texts);
 
   // The items go behind earlier ones. Those that generate keep their order, and the others are
   // sorted to make common prefixes adjacent. Their ids must differ from each other and from those
@@ -69,7 +69,7 @@ class Scheduler {
   void close(Answer answer);
   void drop_work(int64_t item);
 
-  LoadedModel* model_;
+  EngineModel* model_;
   Precision precision_;
   Encoder encoder_;
   Generator generator_;

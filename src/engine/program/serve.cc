@@ -8,13 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/engines.h"
 #include "base/frame.h"
-#include "base/model_options.h"
 #include "base/printable.h"
 #include "engine/cores/core_share.h"
-#include "engine/model/self_check.h"
-#include "engine/program/loaded_model.h"
 #include "engine/program/model_info.h"
 #include "engine/program/scheduler.h"
 
@@ -53,22 +49,9 @@ Result<int64_t> kv_cache_in(const Json& message) {
   return fail(Code::kInvalidArgument, "load: kv_cache_bytes must be a whole number of at least 0");
 }
 
-// Refuses what only the transformers engine can load, so that no option is silently ignored.
-Status check_load(const Json& message) {
-  if (get_string(message, "device") == "cuda") {
-    return fail(Code::kFailed, std::string("--device cuda needs the transformers engine; ") +
-                                   kInstallTransformersEngine);
-  }
-  for (const ModelOption& option : kModelOptions) {
-    if (option.is_native || !message.contains(option.name)) continue;
-    return fail(Code::kUnsupported, std::string("the native engine has no option ") + option.name);
-  }
-  return {};
-}
-
 class Session {
  public:
-  explicit Session(int fd) : fd_(fd) {}
+  Session(int fd, ModelLoader loader) : fd_(fd), loader_(loader) {}
 
   Status take(const Json& message) {
     MUSTER_TRY(const auto type, get_string(message, "type"));
@@ -87,7 +70,7 @@ class Session {
 
   // Computes one batch, and answers the items that it finishes.
   Status step() {
-    model_->decoder.set_threads(share_->begin());
+    model_->predictor().set_threads(share_->begin());
     const auto answers = scheduler_->step([&](int64_t item) { report_progress(item); });
     if (!has_work()) share_->end();
     for (const Answer& answer : answers) MUSTER_TRY_STATUS(send(answer));
@@ -97,46 +80,39 @@ class Session {
  private:
   Status load(const Json& message) {
     MUSTER_TRY(const auto id, get_int(message, "id"));
-    MUSTER_TRY(const auto directory, get_string(message, "model"));
+    MUSTER_TRY_STATUS(get_string(message, "model"));
     MUSTER_TRY(const auto threads, get_int(message, "threads"));
     share_ = std::make_unique<CoreShare>(static_cast<int>(threads));
     scheduler_.reset();
     model_.reset();  // Two models may not fit.
-    const Result<Json> ready = prepare(id, directory, message);
+    const Result<Json> ready = prepare(id, message);
     share_->end();
     return write_frame(fd_, ready ? *ready : failure_message(id, ready.error()));
   }
 
   // Loads the model, and returns the `ready` message.
-  Result<Json> prepare(int64_t id, const Path& directory, const Json& message) {
-    MUSTER_TRY_STATUS(check_load(message));
+  Result<Json> prepare(int64_t id, const Json& message) {
     MUSTER_TRY(const int64_t kv_cache, kv_cache_in(message));
-    MUSTER_TRY(const SelfCheck check, run_self_check());
-    MUSTER_TRY(LoadedModel loaded,
-               load_model(directory, kv_cache, get_string(message, "tokenizer").value_or("")));
-    model_ = std::make_unique<LoadedModel>(std::move(loaded));
-    model_->decoder.set_threads(share_->begin());
-    digest_ = model_digest(*model_).hex();
-    const double tolerance =
-        model_tolerance(*model_, get_string(message, "dtype").value_or("float32"));
-    tokens_at_load_ = model_->decoder.computed_tokens();
-    const int64_t max_texts = model_->decoder.efficient_texts();
+    MUSTER_TRY(model_, loader_(message, kv_cache));
+    MUSTER_TRY(Json ready, model_->describe());
+    MUSTER_TRY(const std::string numeric_class, get_string(ready, "numeric_class"));
+    Predictor& predictor = model_->predictor();
+    predictor.set_threads(share_->begin());
+    MUSTER_TRY(const Digest digest, model_->digest());
+    digest_ = digest.hex();
+    const std::string dtype = get_string(message, "dtype").value_or("float32");
+    MUSTER_TRY(const double tolerance, model_tolerance(*model_, dtype));
+    tokens_at_load_ = predictor.computed_tokens();
+    const int64_t max_texts = predictor.efficient_texts();
     scheduler_ =
-        std::make_unique<Scheduler>(*model_, Precision{tolerance, check.numeric_class}, max_texts);
-    return Json{{"type", "ready"},
-                {"id", id},
-                {"engine", "native"},
-                {"device", "cpu"},
-                {"dtype", "float32"},
-                {"numeric_class", check.numeric_class},
-                {"instruction_set", check.instruction_set},
-                {"kinds", request_kinds(model_->tokenizer)},
-                {"parameters", model_->decoder.spec().parameters()},
-                {"memory_bytes", model_->memory_bytes},
-                {"max_texts", max_texts},
-                {"cache_tokens", model_->decoder.cache_tokens()},
-                {"tolerance", tolerance},
-                {"note", model_->note}};
+        std::make_unique<Scheduler>(*model_, Precision{tolerance, numeric_class}, max_texts);
+    ready.update({{"type", "ready"},
+                  {"id", id},
+                  {"kinds", request_kinds(model_->codec())},
+                  {"max_texts", max_texts},
+                  {"cache_tokens", predictor.cache_tokens()},
+                  {"tolerance", tolerance}});
+    return ready;
   }
 
   Status enqueue(const Json& message) {
@@ -174,8 +150,8 @@ class Session {
              {"id", answer.item},
              {"model_digest", digest_},
              {"results", std::move(results)},
-             {"cut_to", answer.is_cut ? model_->decoder.spec().max_positions : 0},
-             {"computed_tokens", model_->decoder.computed_tokens() - tokens_at_load_}});
+             {"cut_to", answer.is_cut ? model_->predictor().limits().max_positions : 0},
+             {"computed_tokens", model_->predictor().computed_tokens() - tokens_at_load_}});
   }
 
   [[nodiscard]] Json with_load(Json message) const {
@@ -193,8 +169,9 @@ class Session {
   }
 
   int fd_;
+  ModelLoader loader_;
   std::unique_ptr<CoreShare> share_;
-  std::unique_ptr<LoadedModel> model_;
+  std::unique_ptr<EngineModel> model_;
   std::unique_ptr<Scheduler> scheduler_;  // Null unless a model is loaded.
   std::string digest_;                    // The model's, in hex.
   int64_t tokens_at_load_ = 0;            // Computed for the tolerance.
@@ -209,8 +186,8 @@ int events_of(int fd) {
 
 }  // namespace
 
-Status serve(int fd) {
-  Session session(fd);
+Status serve(int fd, ModelLoader loader) {
+  Session session(fd, loader);
   while (true) {
     if (session.has_work() && events_of(fd) == 0) {
       MUSTER_TRY_STATUS(session.step());

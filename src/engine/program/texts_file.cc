@@ -1,7 +1,6 @@
 #include "engine/program/texts_file.h"
 
 #include "base/json.h"
-#include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
 namespace {
@@ -10,9 +9,8 @@ constexpr size_t kMaxTextsBytes = size_t{4} << 30, kMaxTextLineBytes = 64u << 20
 
 }  // namespace
 
-Status encode_file(const Path& model, const Path& texts, const Path& output) {
+Result<std::string> encode_file(TextCodec& tokenizer, const Path& texts) {
   MUSTER_TRY(const auto input, read_input(texts, kMaxTextsBytes));
-  MUSTER_TRY(auto tokenizer, Tokenizer::load(model));
   std::string lines;
   std::string_view rest = input;
   for (size_t number = 1; !rest.empty(); ++number) {
@@ -29,7 +27,7 @@ Status encode_file(const Path& model, const Path& texts, const Path& output) {
       return fail(encoded.error().in(texts.string() + ":" + std::to_string(number)));
     }
   }
-  return write_output(output, lines);
+  return lines;
 }
 
 }  // namespace muster::engine

@@ -2,12 +2,12 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "engine/tokenizer/text_codec.h"
 
 namespace muster::engine {
 
-// Encodes the JSON lines of one file into another: a text each, as a JSON string; out come the
-// lists of its token ids, in the same order, with the special tokens that the tokenizer adds by
-// default. The output appears whole or not at all.
-Status encode_file(const Path& model, const Path& texts, const Path& output);
+// Encodes a file with one JSON string per line. Returns a line with the token ids of each,
+// including the special tokens that the tokenizer adds by default.
+Result<std::string> encode_file(TextCodec& tokenizer, const Path& texts);
 
 }  // namespace muster::engine

@@ -13,7 +13,7 @@ bool are_finite(const std::vector<Prediction>& predictions) {
                      [](const Prediction& one) { return std::isfinite(one.log_sum_exp); });
 }
 
-Predictions predict_alone(Decoder& decoder, std::span<const Sequence> sequences, size_t index,
+Predictions predict_alone(Predictor& decoder, std::span<const Sequence> sequences, size_t index,
                           const Observer& observer) {
   Observer renumbered = observer;
   if (observer.logits) {
@@ -29,7 +29,7 @@ Predictions predict_alone(Decoder& decoder, std::span<const Sequence> sequences,
 
 }  // namespace
 
-std::vector<Predictions> predict_isolating_faults(Decoder& decoder,
+std::vector<Predictions> predict_isolating_faults(Predictor& decoder,
                                                   std::span<const Sequence> sequences,
                                                   const Observer& observer) {
   if (sequences.empty()) return {};

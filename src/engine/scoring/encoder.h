@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "engine/model/prediction.h"
-#include "engine/tokenizer/tokenizer.h"
+#include "engine/tokenizer/text_codec.h"
 
 namespace muster::engine {
 
@@ -24,7 +24,7 @@ struct Window {
 // All ids that it returns are within the model's vocabulary.
 class Encoder {
  public:
-  Encoder(Tokenizer& tokenizer, int64_t max_positions, int64_t vocabulary)
+  Encoder(TextCodec& tokenizer, int64_t max_positions, int64_t vocabulary)
       : tokenizer_(&tokenizer),
         max_positions_(static_cast<size_t>(max_positions)),
         vocabulary_(vocabulary) {}
@@ -48,7 +48,7 @@ class Encoder {
   [[nodiscard]] Result<TokenId> prefix_token() const;
   [[nodiscard]] Status check_ids(std::span<const TokenId> ids) const;
 
-  Tokenizer* tokenizer_;
+  TextCodec* tokenizer_;
   size_t max_positions_;
   int64_t vocabulary_;
   std::string last_context_;  // The choices of an item share their context.

@@ -40,7 +40,7 @@ Score combine(const Score& first, const Score& second) {
   return both;
 }
 
-std::vector<Result<Score>> score_windows(Decoder& decoder, std::span<const Window> windows,
+std::vector<Result<Score>> score_windows(Predictor& decoder, std::span<const Window> windows,
                                          const std::function<void()>& progress) {
   std::vector<Sequence> sequences;
   sequences.reserve(windows.size());

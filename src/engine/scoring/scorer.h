@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "engine/model/decoder.h"
+#include "engine/model/predictor.h"
 #include "engine/scoring/encoder.h"
 
 namespace muster::engine {
@@ -24,7 +24,7 @@ struct Score {
 Score combine(const Score& first, const Score& second);
 
 // Scores the windows in one batch. A score is finite, and depends only on its own window.
-std::vector<Result<Score>> score_windows(Decoder& decoder, std::span<const Window> windows,
+std::vector<Result<Score>> score_windows(Predictor& decoder, std::span<const Window> windows,
                                          const std::function<void()>& progress);
 
 }  // namespace muster::engine

@@ -9,6 +9,7 @@
 #include "engine/scoring/encoder.h"
 #include "engine/scoring/scorer.h"
 #include "engine/scoring/whitespace.h"
+#include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
 namespace {

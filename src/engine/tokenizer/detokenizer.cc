@@ -41,17 +41,6 @@ size_t sequence_length(std::string_view bytes) {
   return length;
 }
 
-// Each incomplete character and each stray byte becomes one U+FFFD.
-std::string repaired_utf8(std::string_view bytes) {
-  std::string out;
-  while (!bytes.empty()) {
-    const std::string_view sequence = bytes.substr(0, sequence_length(bytes));
-    out += is_utf8(sequence) ? sequence : kReplacementCharacter;
-    bytes.remove_prefix(sequence.size());
-  }
-  return out;
-}
-
 std::string joined_texts(const Texts& texts, std::string_view separator) {
   std::string out;
   for (size_t i = 0; i < texts.size(); ++i) out.append(i == 0 ? "" : separator).append(texts[i]);
@@ -121,6 +110,16 @@ Texts strip_texts(const std::string& character, uint64_t count, Texts texts) {
 }
 
 }  // namespace
+
+std::string repaired_utf8(std::string_view bytes) {
+  std::string out;
+  while (!bytes.empty()) {
+    const std::string_view sequence = bytes.substr(0, sequence_length(bytes));
+    out += is_utf8(sequence) ? sequence : kReplacementCharacter;
+    bytes.remove_prefix(sequence.size());
+  }
+  return out;
+}
 
 Result<Detokenizer> Detokenizer::load(const Json& settings) {
   Detokenizer out;

@@ -2,12 +2,16 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
 
 namespace muster::engine {
+
+// Each incomplete character and each stray byte becomes one U+FFFD.
+std::string repaired_utf8(std::string_view bytes);
 
 // The "decoder" of tokenizer.json: joins the texts of tokens into one text. It implements
 // ByteLevel, ByteFallback, Fuse, Metaspace, one Replace, and Strip at the start of a token.

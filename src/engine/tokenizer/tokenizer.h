@@ -16,6 +16,7 @@
 #include "engine/tokenizer/detokenizer.h"
 #include "engine/tokenizer/normalizer.h"
 #include "engine/tokenizer/pre_tokenizer.h"
+#include "engine/tokenizer/text_codec.h"
 #include "engine/tokenizer/tokenizer_files.h"
 
 namespace muster::engine {
@@ -24,7 +25,7 @@ namespace muster::engine {
 // added tokens are cut out, the rest is normalised, split by the pre-tokenizers and merged by BPE.
 // It reads byte-level and SentencePiece BPE. A setting that is not implemented is an error that
 // names it (kUnsupported).
-class Tokenizer {
+class Tokenizer final : public TextCodec {
  public:
   // Reads a model directory's tokenizer.json and the files beside it (tokenizer_files.h).
   // Unless `other` is empty, the tokenizer in that directory replaces the model's.
@@ -33,24 +34,13 @@ class Tokenizer {
   // As TokenizerFiles::note.
   [[nodiscard]] const std::string& note() const { return note_; }
 
-  // The ids of `text` with the special tokens the tokenizer adds by default (a begin token, for
-  // Llama's; none for GPT-2's), or without. Text that begins with the prefix token's own text
-  // gets none added, as lm-eval has it. kDataLoss when `text` is not UTF-8.
-  Result<std::vector<TokenId>> encode(std::string_view text, bool add_special);
-  // Encodes the prompt of a generation. Like encode(text, true), but only the begin token's text
-  // suppresses the special tokens, never the end token's.
-  Result<std::vector<TokenId>> encode_prompt(std::string_view text);
+  Result<std::vector<TokenId>> encode(std::string_view text, bool add_special) override;
+  Result<std::vector<TokenId>> encode_prompt(std::string_view text) override;
+  [[nodiscard]] Status can_decode() const override { return decoding_; }
+  [[nodiscard]] std::string decode(std::span<const TokenId> ids, bool skip_special) const override;
+  [[nodiscard]] TokenId end_token() const override { return end_token_; }
+  [[nodiscard]] TokenId prefix_token() const override { return prefix_token_; }
 
-  // kUnsupported names a decoding setting that is not implemented. Encoding works regardless.
-  [[nodiscard]] Status can_decode() const { return decoding_; }
-  // The text of `ids`, as transformers' decode() returns it. It is always valid UTF-8: other bytes
-  // become U+FFFD. Unknown ids are skipped. Requires can_decode().
-  [[nodiscard]] std::string decode(std::span<const TokenId> ids, bool skip_special) const;
-
-  // The end-of-sequence token; -1 if there is none.
-  [[nodiscard]] TokenId end_token() const { return end_token_; }
-  // Stands in for an empty context: the begin token, else the end token; -1 when neither exists.
-  [[nodiscard]] TokenId prefix_token() const { return prefix_token_; }
   // Of the bytes of the files that it was read from.
   [[nodiscard]] const Digest& digest() const { return digest_; }
 

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string_view>
+
+#include "base/digest.h"
+#include "base/json.h"
+#include "base/result.h"
+#include "engine/model/predictor.h"
+#include "engine/tokenizer/text_codec.h"
+
+namespace muster::engine {
+
+// A model that the native engine or the llama engine has loaded.
+class EngineModel {
+ public:
+  virtual ~EngineModel() = default;
+
+  virtual Predictor& predictor() = 0;
+  virtual TextCodec& codec() = 0;
+  // Covers all that answers depend on: weights, tokenizer and configuration. May read all weights.
+  virtual Result<Digest> digest() = 0;
+  // The fields of the `ready` message that only the engine knows, including `numeric_class`.
+  [[nodiscard]] virtual Result<Json> describe() const = 0;
+};
+
+// Predictor::tolerance on a built-in text.
+Result<double> model_tolerance(EngineModel& model, std::string_view dtype);
+
+}  // namespace muster::engine
