@@ -56,6 +56,15 @@ if(MUSTER_WHOLE)
 
   add_custom_target(programs DEPENDS muster muster-engine muster-parquet)
 
+  if(TARGET muster_engine_llama)
+    add_executable(muster-engine-llama muster_engine_llama.cc)
+    target_link_libraries(muster-engine-llama PRIVATE muster_engine_llama)
+    set_target_properties(muster-engine-llama PROPERTIES INSTALL_RPATH "${beside}")
+    target_link_options(muster-engine-llama PRIVATE -Wl,--disable-new-dtags)
+    add_dependencies(programs muster-engine-llama)
+    install(TARGETS muster-engine-llama COMPONENT worker)
+  endif()
+
   install(TARGETS muster COMPONENT muster)
   install(TARGETS muster-engine COMPONENT worker)
   install(TARGETS muster-parquet COMPONENT parquet)

@@ -1,0 +1,172 @@
+#include "engine/llama/context.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "engine/scoring/encoder.h"
+
+namespace muster::engine::llama {
+
+bool is_recurrent(const llama_model* model) {
+  return LLAMA(llama_model_is_recurrent)(model) || LLAMA(llama_model_is_hybrid)(model);
+}
+
+Result<std::unique_ptr<Context>> Context::create(llama_model* model, const Settings& settings) {
+  auto made = std::make_unique<Context>();
+  llama_context_params wanted = LLAMA(llama_context_default_params)();
+  wanted.n_ctx = settings.tokens;
+  wanted.n_seq_max = settings.slots;
+  wanted.n_batch = wanted.n_ubatch = std::min(settings.batch_tokens, settings.tokens);
+  wanted.n_outputs_max = std::min<int64_t>(settings.batch_outputs, wanted.n_batch);
+  wanted.kv_unified = wanted.swa_full = true;
+  wanted.offload_kqv = settings.has_cache_on_gpu;
+  if (settings.has_float32_cache) {
+    wanted.type_k = wanted.type_v = GGML_TYPE_F32;
+    wanted.flash_attn_type = LLAMA_FLASH_ATTN_TYPE_DISABLED;
+  }
+  // It is called after each operation on the CPU, so a hang inside one ends the reports.
+  wanted.abort_callback = [](void* data) {
+    if (const auto& progress = static_cast<Context*>(data)->progress_) progress();
+    return false;
+  };
+  wanted.abort_callback_data = made.get();
+  take_error();
+  made->context_ = {LLAMA(llama_init_from_model)(model, wanted), {LLAMA(llama_free)}};
+  if (!made->context_) {
+    return fail(Code::kFailed, "cannot make a KV cache of " + std::to_string(settings.tokens) +
+                                   " tokens: " + take_error());
+  }
+  made->memory_ = LLAMA(llama_get_memory)(made->context_.get());
+  if (made->memory_ == nullptr)
+    return fail(Code::kUnsupported, "this is not a causal language model");
+  made->batch_ = {LLAMA(llama_batch_ext_init)(made->context_.get()), {LLAMA(llama_batch_ext_free)}};
+  made->model_ = model;
+  made->settings_ = settings;
+  made->settings_.batch_tokens = wanted.n_batch;
+  made->slots_.resize(settings.slots);
+  return made;
+}
+
+Context::Match Context::find(std::span<const TokenId> tokens) {
+  Match best;
+  for (Slot slot = 0; slot < std::ssize(slots_); ++slot) {
+    const std::vector<TokenId>& held = slots_[slot].tokens;
+    const size_t last = std::max<size_t>(best.usable, 1) - 1;
+    if (last >= std::min(held.size(), tokens.size()) || held[last] != tokens[last]) continue;
+    const size_t common = common_prefix(held, tokens);
+    best.common = std::max(best.common, common);
+    const bool is_better = common > best.usable || (common == best.usable && common == held.size());
+    if (is_better && can_resume(slot, common)) best = {slot, common, best.common};
+  }
+  if (best.slot >= 0) slots_[best.slot].last_use = ++uses_;
+  return best;
+}
+
+Slot Context::acquire(std::span<const TokenId> tokens) {
+  const Match match = find(tokens);
+  if (match.slot < 0) return copy(-1, 0);
+  SlotState& found = slots_[match.slot];
+  if (found.is_busy || found.is_checkpoint || match.usable < found.tokens.size())
+    return copy(match.slot, match.usable);
+  found.is_busy = true;
+  return match.slot;
+}
+
+void Context::save_checkpoint(Slot source) {
+  if (oldest_idle(false) < 0) return;
+  const Slot slot = fork(source);
+  release(slot, true);
+  slots_[slot].is_checkpoint = true;
+}
+
+void Context::release(Slot slot, bool keeps_tokens) {
+  slots_[slot].is_busy = false;
+  slots_[slot].last_use = ++uses_;
+  if (!keeps_tokens) erase(slot);
+}
+
+void Context::clear() {
+  LLAMA(llama_memory_clear)(memory_, true);
+  slots_.assign(slots_.size(), {});
+}
+
+int64_t Context::state_bytes(Slot slot) const {
+  return static_cast<int64_t>(LLAMA(llama_state_seq_get_size)(context_.get(), slot));
+}
+
+Status Context::compute(std::span<const Row> rows, int threads, std::function<void()> progress) {
+  constexpr int32_t kNoRoom = 1;
+  LLAMA(llama_batch_ext_clear)(batch_.get());
+  for (const Row& row : rows) {
+    const auto position = static_cast<llama_pos>(length(row.slot));
+    const int32_t index = LLAMA(llama_batch_ext_add_token)(batch_.get(), row.slot, row.token);
+    if (index < 0)
+      return fail(Code::kFailed, "llama.cpp refused the token " + std::to_string(row.token));
+    LLAMA(llama_batch_ext_set_pos)(batch_.get(), index, &position);
+    LLAMA(llama_batch_ext_set_output_logits)(batch_.get(), index, row.is_output);
+    slots_[row.slot].tokens.push_back(row.token);
+  }
+  LLAMA(llama_set_n_threads)(context_.get(), threads, threads);
+  progress_ = std::move(progress);
+  while (true) {
+    if (progress_) progress_();
+    take_error();
+    const int32_t code =
+        LLAMA(llama_process)(context_.get(), LLAMA_PROCESS_TYPE_DECODE, batch_.get());
+    if (code == 0) return {};
+    if (code != kNoRoom) return fail(Code::kFailed, "llama.cpp failed: " + take_error());
+    const Slot oldest = oldest_idle(true);
+    if (oldest < 0) return fail(Code::kTryLater, "the KV cache is full");
+    erase(oldest);
+  }
+}
+
+const float* Context::logits(size_t row) const {
+  return LLAMA(llama_get_logits_ith)(context_.get(), static_cast<int32_t>(row));
+}
+
+// A layer with a sliding window forgets the tokens that the slot's end no longer sees.
+bool Context::can_resume(Slot slot, size_t tokens) const {
+  if (tokens == length(slot)) return true;
+  if (is_recurrent(model_)) return false;
+  const int64_t first = LLAMA(llama_memory_seq_pos_min)(memory_, slot);
+  const int64_t window = LLAMA(llama_model_n_swa)(model_);
+  return first == 0 || (first > 0 && window > 0 && first + window <= static_cast<int64_t>(tokens));
+}
+
+Slot Context::oldest_idle(bool with_tokens) const {
+  Slot oldest = -1;
+  for (Slot slot = 0; slot < std::ssize(slots_); ++slot) {
+    const SlotState& state = slots_[slot];
+    if (state.is_busy || (with_tokens && state.tokens.empty())) continue;
+    if (oldest < 0 || state.last_use < slots_[oldest].last_use) oldest = slot;
+  }
+  return oldest;
+}
+
+// Some kinds of memory copy only whole sequences, and may refuse to cut them.
+Slot Context::copy(Slot source, size_t tokens) {
+  const Slot slot = oldest_idle(false);
+  MUSTER_CHECK(slot >= 0);
+  if (slot != source) erase(slot);
+  if (slot != source && source >= 0) {
+    LLAMA(llama_memory_seq_cp)(memory_, source, slot, -1, -1);
+    slots_[slot].tokens = slots_[source].tokens;
+  }
+  if (tokens < length(slot)) {
+    slots_[slot].tokens.resize(tokens);
+    if (!LLAMA(llama_memory_seq_rm)(memory_, slot, static_cast<llama_pos>(tokens), -1)) erase(slot);
+  }
+  slots_[slot].is_busy = true;
+  slots_[slot].is_checkpoint = false;
+  return slot;
+}
+
+void Context::erase(Slot slot) {
+  if (length(slot) > 0) LLAMA(llama_memory_seq_rm)(memory_, slot, -1, -1);
+  slots_[slot] = {};
+}
+
+}  // namespace muster::engine::llama

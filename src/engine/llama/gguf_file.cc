@@ -1,0 +1,173 @@
+#include "engine/llama/gguf_file.h"
+
+#include <gguf.h>
+#include <cstdio>
+#include <cstdlib>
+#include <string_view>
+#include <utility>
+
+#include "base/disk/digest_cache.h"
+
+namespace muster::engine::llama {
+namespace {
+
+// -1 unless the key exists with this type. ggml aborts if a value is read as another type.
+int64_t find_typed(const gguf_context* header, const std::string& key, gguf_type type) {
+  const int64_t index = LLAMA(gguf_find_key)(header, key.c_str());
+  return index >= 0 && LLAMA(gguf_get_kv_type)(header, index) == type ? index : -1;
+}
+
+std::string header_text(const gguf_context* header, const std::string& key) {
+  const int64_t index = find_typed(header, key, GGUF_TYPE_STRING);
+  return index < 0 ? "" : LLAMA(gguf_get_val_str)(header, index);
+}
+
+int64_t header_number(const gguf_context* header, const std::string& key, int64_t otherwise = 0) {
+  const int64_t index = find_typed(header, key, GGUF_TYPE_UINT32);
+  return index < 0 ? otherwise : LLAMA(gguf_get_val_u32)(header, index);
+}
+
+Status read_facts(const gguf_context* header, GgufFile& file) {
+  const std::string& name = file.architecture = header_text(header, "general.architecture");
+  const std::string type = header_text(header, "general.type");
+  if (name == "clip" || type == "mmproj") {
+    return fail(Code::kUnsupported, "this is a vision projector; name the language model's file");
+  }
+  if (type == "adapter" || type == "imatrix") {
+    return fail(Code::kUnsupported, "this is an " + type + "; name the language model's file");
+  }
+  const int64_t causal = find_typed(header, name + ".attention.causal", GGUF_TYPE_BOOL);
+  if (header_number(header, name + ".pooling_type") > 0 ||
+      (causal >= 0 && !LLAMA(gguf_get_val_bool)(header, causal))) {
+    return fail(Code::kUnsupported,
+                "this is an embedding model, which does not predict the next token");
+  }
+  file.layers = header_number(header, name + ".block_count");
+  file.long_rope_after = header_number(header, name + ".rope.scaling.original_context_length");
+  // SentencePiece's defaults are right. For other tokenizers, llama.cpp assumes an ordinary token.
+  const std::string tokenizer = header_text(header, "tokenizer.ggml.model");
+  const int64_t absent = tokenizer == "llama" ? 0 : -1;
+  file.names_begin_token = header_number(header, "tokenizer.ggml.bos_token_id", absent) >= 0;
+  file.names_end_token = header_number(header, "tokenizer.ggml.eos_token_id", absent) >= 0;
+  if (tokenizer == "gpt2" && header_text(header, "tokenizer.ggml.pre").empty()) {
+    file.note =
+        "the GGUF file names no pre-tokenizer, so the scores may be too low; convert the model "
+        "again";
+  }
+  return {};
+}
+
+Result<Owned<llama_model>> load_parts(const GgufFile& file, const std::vector<Card>& cards,
+                                      llama_model_params settings) {
+  std::vector<ggml_backend_dev_t> devices;
+  for (const Card& card : cards) devices.push_back(card.device);
+  devices.push_back(nullptr);
+  settings.devices = devices.data();
+  // The CPU backend rearranges most weights, so a mapped file would be resident twice.
+  settings.load_mode = LLAMA_LOAD_MODE_NONE;
+  settings.use_extra_bufts = std::getenv("MUSTER_LLAMA_NO_REPACK") == nullptr;
+  std::vector<const char*> paths;
+  for (const Path& part : file.parts) paths.push_back(part.c_str());
+  take_error();
+  Owned<llama_model> model(
+      LLAMA(llama_model_load_from_splits)(paths.data(), paths.size(), settings),
+      {LLAMA(llama_model_free)});
+  const std::string where = file.parts.front().string() + ": ";
+  if (!model)
+    return fail(settings.no_alloc ? Code::kUnsupported : Code::kFailed, where + take_error());
+  if (LLAMA(llama_model_has_encoder)(model.get()) || LLAMA(llama_model_is_diffusion)(model.get())) {
+    return fail(Code::kUnsupported, where + file.architecture + " is not a causal language model");
+  }
+  return model;
+}
+
+Result<Digest> part_digest(const Path& part) {
+  if (const auto version = FileVersion::of(part)) {
+    const RangeDigests known = DigestCache::of_user().find(*version);
+    if (const auto whole = known.find({0, version->bytes}); whole != known.end())
+      return whole->second;
+  }
+  Hasher hasher;
+  MUSTER_TRY_STATUS(read_pieces(part, [&](std::string_view piece) {
+    hasher.add(piece);
+    return Status();
+  }));
+  return hasher.finish_sha256();
+}
+
+}  // namespace
+
+Result<std::vector<Path>> find_parts(const Path& file) {
+  constexpr std::string_view kFirst = "-00001-of-", kRest = "00000.gguf";
+  const std::string name = file.string();
+  std::vector<Path> parts = {file};
+  if (const size_t at = name.rfind(kFirst);
+      at != std::string::npos && name.size() - at == kFirst.size() + kRest.size()) {
+    const std::string rest = name.substr(at + kFirst.size());
+    for (long number = 2; number <= std::strtol(rest.substr(0, 5).c_str(), nullptr, 10); ++number) {
+      parts.emplace_back(name.substr(0, at + 1) + std::to_string(100'000 + number).substr(1) +
+                         "-of-" + rest);
+    }
+  }
+  for (const Path& part : parts) {
+    if (std::error_code error; std::filesystem::is_regular_file(part, error)) continue;
+    return fail(Code::kNotFound,
+                part.string() + (part == file ? ": there is no such GGUF file"
+                                              : ": this part of the model is missing"));
+  }
+  return parts;
+}
+
+Result<GgufFile> GgufFile::read(std::vector<Path> parts) {
+  GgufFile file{.parts = std::move(parts)};
+  bool has_long_rope = false;
+  for (const Path& part : file.parts) {
+    take_error();
+    const Owned<gguf_context> owned(LLAMA(gguf_init_from_file)(part.c_str(), {true, nullptr}),
+                                    {LLAMA(gguf_free)});
+    const gguf_context* header = owned.get();
+    if (header == nullptr)
+      return fail(Code::kDataLoss, part.string() + ": not a valid GGUF file: " + take_error());
+    const uintmax_t bytes = std::filesystem::file_size(part);
+    const int64_t last = LLAMA(gguf_get_n_tensors)(header) - 1;
+    if (last >= 0 && bytes < LLAMA(gguf_get_data_offset)(header) +
+                                 LLAMA(gguf_get_tensor_offset)(header, last) +
+                                 LLAMA(gguf_get_tensor_size)(header, last)) {
+      return fail(Code::kDataLoss,
+                  part.string() + ": the file is truncated; download or copy it again");
+    }
+    file.bytes += static_cast<int64_t>(bytes);
+    has_long_rope |= LLAMA(gguf_find_tensor)(header, "rope_factors_long.weight") >= 0;
+    if (part != file.parts.front()) continue;
+    if (const Status read = read_facts(header, file); !read)
+      return fail(read.error().in(part.string()));
+  }
+  if (!has_long_rope) file.long_rope_after = 0;
+  return file;
+}
+
+Result<Owned<llama_model>> GgufFile::load_without_weights() const {
+  llama_model_params settings = LLAMA(llama_model_default_params)();
+  settings.no_alloc = true;
+  return load_parts(*this, {}, settings);
+}
+
+Result<Owned<llama_model>> GgufFile::load(const std::vector<Card>& cards,
+                                          int64_t gpu_layers) const {
+  llama_model_params settings = LLAMA(llama_model_default_params)();
+  settings.n_gpu_layers = static_cast<int32_t>(gpu_layers);
+  return load_parts(*this, cards, settings);
+}
+
+Result<Digest> GgufFile::digest() const {
+  Hasher weights, both;
+  for (const Path& part : parts) {
+    MUSTER_TRY(const Digest digest, part_digest(part));
+    weights.add_field(digest.view());
+  }
+  both.add_field(weights.finish_sha256().view());
+  both.add_field(sha256("").view());
+  return both.finish_sha256();
+}
+
+}  // namespace muster::engine::llama
