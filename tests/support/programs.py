@@ -15,7 +15,8 @@ SMOL, NEOX = (os.path.join(MODELS, name) for name in ("SmolLM2-135M-Instruct", "
 # Tests use the native engine alone, whatever is installed, unless they give a process this environment.
 WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-engine-transformers")}
 WITH_LM_EVAL = {"MUSTER_LM_EVAL": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-lm-eval")}
-os.environ["MUSTER_LM_EVAL"] = ""
+WITH_LLAMA = {"MUSTER_LLAMA_LIBRARY": os.path.join(os.path.dirname(MODELS), "deps/llama")}
+os.environ["MUSTER_LM_EVAL"] = os.environ["MUSTER_LLAMA_LIBRARY"] = ""
 os.environ["MUSTER_TRANSFORMERS_ENGINE"] = os.environ["MUSTER_VLLM_ENGINE"] = ""
 # Stand-ins start with `env python3`. A version manager's wrapper would take ten times as long as Python's own start.
 if Path(shutil.which("python3") or "").parent.name == "shims":

@@ -35,7 +35,8 @@ Result<std::vector<EngineSpec>> chosen_engines(const std::string& engine,
     if (device == "cpu" && spec.is_for_generation) continue;
     if (spec.is_installed()) engines.push_back(spec);
   }
-  if (engines.empty()) engines.push_back(kNativeEngine);  // It gets no card, and so no job.
+  if (std::ranges::all_of(engines, &EngineSpec::runs_packed))
+    engines.push_back(kNativeEngine);  // It gets no card, and so no job.
   return engines;
 }
 
@@ -43,11 +44,12 @@ void add_phrase(const std::string& phrase, std::string& text) {
   if (!phrase.empty()) text.append(text.empty() ? "" : "; ").append(phrase);
 }
 
-// Engines that are present in a version that muster does not support.
+// Engines on PyTorch that are present in a version that muster does not support.
 std::string version_conflicts() {
   std::string text;
   for (const EngineSpec& spec : kEngines) {
-    if (spec.is_installed() || spec.local_advice() == spec.install_advice) continue;
+    if (spec.runs_packed || spec.is_installed() || spec.local_advice() == spec.install_advice)
+      continue;
     add_phrase(std::string("the ") + spec.name + " engine is not used: " + spec.local_advice(),
                text);
   }
@@ -68,6 +70,7 @@ std::string describe_cards(const io::CardList& list, uint64_t free_bytes) {
 
 pb::Engine gpu_offer(pb::Engine offer, const io::CardList& list) {
   offer.set_on_gpu(true);
+  offer.set_host_memory_bytes(offer.memory_bytes());
   offer.clear_memory_bytes();
   for (const io::Card& card : list.cards) {
     offer.add_card_free_bytes(card.free_bytes);
@@ -91,19 +94,29 @@ Result<AbilityProbe> AbilityProbe::create(const WorkerOptions& options) {
   for (const EngineSpec& spec : engines) {
     pb::Engine offer = wire::offer_of(spec);
     offer.set_memory_bytes(probe.base_.memory_bytes());
-    if (!spec.is_native()) {
+    if (spec.runs_packed) {
+      // A pool prefers this engine as soon as one worker offers it, so its library must load.
+      const io::CardList list = io::list_cards(spec.find_program());
+      if (list.backends.empty()) {
+        probe.broken_engine_ = "the llama engine does not run: " + list.problem;
+        if (probe.is_engine_named_) return fail(Code::kUnsupported, probe.broken_engine_);
+        continue;
+      }
+    } else if (!spec.is_native()) {
       const auto packages =
           client::installed_packages(spec.find_program(), wire::quantization_packages());
       offer.mutable_packages()->Assign(packages.begin(), packages.end());
     }
-    probe.engines_.push_back({spec, std::move(offer)});
+    probe.engines_.push_back(
+        {.spec = spec,
+         .offer = std::move(offer),
+         .can_use_gpus = spec.runs_packed ? !llama_gpu_backends().empty() : spec.uses_gpus});
   }
   return probe;
 }
 
 bool AbilityProbe::may_change() const {
-  return device_ != "cpu" &&
-         std::ranges::any_of(engines_, [](const Installed& one) { return one.spec.uses_gpus; });
+  return device_ != "cpu" && std::ranges::any_of(engines_, &Installed::can_use_gpus);
 }
 
 std::string AbilityProbe::update_card_lists(const std::stop_token& stop) {
@@ -112,20 +125,25 @@ std::string AbilityProbe::update_card_lists(const std::stop_token& stop) {
   const bool is_required = device_ == "cuda";
   const auto gpus = engine::find_gpus();
   if (!may_change() && (gpus || is_required)) {
-    return (gpus ? gpus->name : "--device cuda") + " needs the " + kFallbackEngine.name +
-           " engine; " + kFallbackEngine.local_advice();
+    const std::string subject = gpus ? gpus->name : "--device cuda";
+    if (is_engine_named_) return subject + " needs a GPU backend of llama.cpp; see 'muster doctor'";
+    return subject + " needs the " + kFallbackEngine.name + " engine; " +
+           kFallbackEngine.local_advice();
   }
   const bool asks_engines = gpus || engine::has_amd_driver();
   const auto now = std::chrono::steady_clock::now();
   bool sees_cards = false;
   for (Installed& one : engines_) {
-    if (!one.spec.uses_gpus || now < one.list_again_at) continue;
-    one.list = asks_engines ? io::list_cards(one.spec.find_program(), stop) : io::CardList();
+    if (!one.can_use_gpus || now < one.list_again_at) continue;
+    // Vulkan needs neither of those drivers.
+    const bool has_own_backends = one.spec.runs_packed;
+    one.list = asks_engines || has_own_backends ? io::list_cards(one.spec.find_program(), stop)
+                                                : io::CardList();
     sees_cards |= !one.list.cards.empty();
     if (one.list.cards.empty() && !one.list.runtime.empty())
       one.list_again_at = now + kRetryWithoutCards;
     // AMD's driver also serves the graphics of ordinary processors.
-    if (!gpus && !is_required) one.list.problem.clear();
+    if (!gpus && !is_required && !has_own_backends) one.list.problem.clear();
   }
   if (gpus || sees_cards) return is_engine_named_ ? "" : version_conflicts();
   const bool is_fault = is_required || gpus.error().code != Code::kNotFound;
@@ -157,6 +175,7 @@ AbilityProbe::Report AbilityProbe::run(const std::stop_token& stop) {
   pb::Abilities& abilities = report.abilities;
   std::string notice = device_ == "cpu" ? "" : update_card_lists(stop);
   add_phrase(card_problems(), notice);
+  add_phrase(broken_engine_, notice);
   abilities.set_notice(wire::fit_text(notice, wire::kMaxTextBytes));
   for (const Installed& one : engines_) {
     if (!one.list.runtime.empty())
@@ -164,8 +183,8 @@ AbilityProbe::Report AbilityProbe::run(const std::stop_token& stop) {
     const pb::Engine on_cards = gpu_offer(one.offer, one.list);
     const bool uses_cpu = device_ != "cuda" && (!one.spec.is_for_generation || is_engine_named_);
     const bool uses_cards = device_ == "cuda" || on_cards.memory_bytes() > 0;
-    if (uses_cpu) *abilities.add_offers() = one.offer;
-    if (uses_cards) *abilities.add_offers() = on_cards;
+    if (uses_cpu) wire::add_offer(one.spec, abilities) = one.offer;
+    if (uses_cards) wire::add_offer(one.spec, abilities) = on_cards;
     if (uses_cpu || uses_cards) abilities.add_engines(one.spec.name);
     if (on_cards.memory_bytes() <= abilities.gpu_memory_bytes()) continue;
     abilities.set_gpu_memory_bytes(on_cards.memory_bytes());

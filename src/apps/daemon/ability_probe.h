@@ -38,6 +38,7 @@ class AbilityProbe {
     pb::Engine offer;
     io::CardList list{};
     std::chrono::steady_clock::time_point list_again_at{};
+    bool can_use_gpus = false;
   };
 
   // Returns why the machine's GPUs cannot be used at all, if that is worth a notice.
@@ -46,6 +47,7 @@ class AbilityProbe {
 
   pb::Abilities base_;
   std::string device_;
+  std::string broken_engine_;  // Why an installed engine is not offered.
   bool is_engine_named_ = false;
   std::vector<Installed> engines_;
 };

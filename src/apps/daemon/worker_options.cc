@@ -99,7 +99,8 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
       ->capture_default_str();
   command
       .add_option("--engine", options.engine,
-                  "Engine to use; auto takes vllm to generate on GPUs, native on the CPU, and "
+                  "Engine to use; auto takes llama for GGUF files, vllm to generate on GPUs, "
+                  "native on the CPU, and "
                   "transformers for the rest")
       ->check(CLI::IsMember(engine_choices()))
       ->capture_default_str();

@@ -146,6 +146,9 @@ Status benchmark_in(const Path& folder, const WorkerOptions& options,
 }  // namespace
 
 Status run_benchmark(const WorkerOptions& options, bool as_json) {
+  if (options.engine == kLlamaEngine.name)
+    return fail(Code::kUnsupported,
+                "--benchmark does not measure the llama engine; remove --engine");
   MUSTER_TRY(AbilityProbe probe, AbilityProbe::create(options));
   const AbilityProbe::Report report = probe.run();
   std::error_code error;

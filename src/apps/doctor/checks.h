@@ -21,7 +21,10 @@ using enum Check::Outcome;
 // "address", "token" and "clock", in this order. Takes at most 30 seconds.
 std::vector<Check> check_connection(const WorkerOptions& options, const Path& state_dir);
 
-// "disk", "memory", "engines", "gpu" and "files", in this order.
+// "disk", "memory", "engines", "gpu", "files" and "gguf", in this order.
 std::vector<Check> check_machine(const WorkerOptions& options, const Path& state_dir);
+
+// The llama engine's backends, devices and confinement.
+Check check_llama_engine(const WorkerOptions& options);
 
 }  // namespace muster::apps::doctor

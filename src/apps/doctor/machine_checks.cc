@@ -137,9 +137,11 @@ Check engines_check(const WorkerOptions& options) {
             "install muster again; muster-engine must be in the same directory"};
   }
   if (options.engine == kNativeEngine.name) return {"engines", kOk, "native"};
+  if (options.engine == kLlamaEngine.name)
+    return {"engines", kSkipped, "only the llama engine is used"};
   std::string found = "native";
   for (const EngineSpec& engine : kEngines) {
-    if (engine.is_native() || !engine.is_installed()) continue;
+    if (engine.is_native() || engine.runs_packed || !engine.is_installed()) continue;
     // It is optional and slow to start; --benchmark tries it.
     if (engine.is_for_generation && options.engine != engine.name) continue;
     if (const Status runs = engine_answers(engine.name); !runs) {
@@ -152,7 +154,8 @@ Check engines_check(const WorkerOptions& options) {
   const EngineSpec* named = find_engine(options.engine);
   const EngineSpec& wanted = named != nullptr ? *named : kFallbackEngine;
   if (wanted.is_installed()) return {"engines", kOk, found};
-  return {"engines", named != nullptr || options.device == "cuda" ? kFailed : kOk, found + " only",
+  const bool lacks_gpu_engine = options.device == "cuda" && llama_gpu_backends().empty();
+  return {"engines", named != nullptr || lacks_gpu_engine ? kFailed : kOk, found + " only",
           std::string("GPUs and other model families need the ") + wanted.name + " engine; " +
               wanted.local_advice()};
 }
@@ -175,8 +178,9 @@ Check gpu_check(const WorkerOptions& options) {
 }  // namespace
 
 std::vector<Check> check_machine(const WorkerOptions& options, const Path& state_dir) {
-  return {disk_check(options, state_dir), memory_check(options), engines_check(options),
-          gpu_check(options), file_system_check(state_dir)};
+  return {disk_check(options, state_dir), memory_check(options),
+          engines_check(options),         gpu_check(options),
+          file_system_check(state_dir),   check_llama_engine(options)};
 }
 
 }  // namespace muster::apps::doctor

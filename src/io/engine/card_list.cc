@@ -7,6 +7,7 @@
 #include <chrono>
 #include <thread>
 
+#include <cstdlib>
 #include "base/byte_size.h"
 #include "base/child_process.h"
 #include "base/json.h"
@@ -59,16 +60,40 @@ Card read_card(const Json& entry) {
   return card;
 }
 
+std::vector<std::string> card_list_names(const Json& listed, const char* key) {
+  std::vector<std::string> names;
+  for (const Json& name : get_or_null(listed, key)) {
+    if (name.is_string()) names.push_back(printable(name.get<std::string>(), 40));
+  }
+  return names;
+}
+
+// Whether the user has withheld cards in a way that the engine's backend does not see.
+bool ignores_card_choice(const CardList& list) {
+  const auto is_set = [](const char* name) { return std::getenv(name) != nullptr; };
+  return std::count(list.backends.begin(), list.backends.end(), "Vulkan") > 0 &&
+         (is_set("CUDA_VISIBLE_DEVICES") || is_set("HIP_VISIBLE_DEVICES")) &&
+         !is_set("GGML_VK_VISIBLE_DEVICES");
+}
+
 }  // namespace
 
 CardList read_card_list(const Json& listed) {
-  CardList list{.runtime = card_text(listed, "runtime")};
+  CardList list{.runtime = card_text(listed, "runtime"),
+                .backends = card_list_names(listed, "backends"),
+                .confinement = card_list_names(listed, "confinement")};
+  if (ignores_card_choice(list)) {
+    list.problem =
+        "Vulkan ignores --device cuda:N and CUDA_VISIBLE_DEVICES; also set GGML_VK_VISIBLE_DEVICES";
+    return list;
+  }
   for (const Json& entry : get_or_null(listed, "cards")) {
     if (list.cards.size() < wire::kMaxCards) list.cards.push_back(read_card(entry));
   }
   if (!list.cards.empty()) return list;
   list.problem = card_text(listed, "problem");
-  if (list.problem.empty()) list.problem = "PyTorch finds no GPU";
+  if (list.problem.empty())
+    list.problem = list.backends.empty() ? "PyTorch finds no GPU" : "llama.cpp finds no GPU";
   return list;
 }
 

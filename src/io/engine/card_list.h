@@ -16,11 +16,13 @@ struct Card {
   std::string problem;      // Why the engine cannot use it.
 };
 
-// The GPUs as one engine's PyTorch sees them.
+// The GPUs as one engine sees them.
 struct CardList {
   std::string runtime{};  // "torch 2.14.0, CUDA 12.8"
   std::string problem{};  // Why there are no cards.
   std::vector<Card> cards{};
+  // Of the llama engine, such as "Vulkan" and "seccomp". Without backends, it cannot run at all.
+  std::vector<std::string> backends{}, confinement{};
 };
 
 // Reads the output of an engine's `cards` command. A list without cards always has a problem.

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/cause.h"
+#include "base/engines.h"
 #include "base/printable.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
@@ -17,8 +18,6 @@ namespace muster::io {
 namespace {
 
 constexpr std::chrono::milliseconds kWatchInterval{1000};
-// Compiling kernels reads almost nothing and can take many minutes.
-constexpr std::chrono::minutes kMaxLoadStall{30};
 constexpr std::chrono::seconds kLoadProbeInterval{10};
 constexpr std::chrono::minutes kWaitForSlowCopies{1};  // After the first copy has loaded.
 constexpr size_t kMaxPausedTexts = 4096;
@@ -47,6 +46,23 @@ uint64_t advance(uint64_t& total, uint64_t reported) {
   return reported > total ? reported - std::exchange(total, reported) : 0;
 }
 
+const EngineSpec& spec_or_fallback(const std::string& engine) {
+  const EngineSpec* spec = find_engine(engine);
+  return spec != nullptr ? *spec : kFallbackEngine;
+}
+
+// llama.cpp numbers the cards of all its backends in one list, which no variable of CUDA selects
+// from.
+CardVariables variables_for_cards(const std::string& engine, const std::vector<int>& cards) {
+  if (cards.empty()) return {};
+  if (engine != kLlamaEngine.name) return card_variables(cards);
+  CardVariables variables;
+  std::string& numbers = variables["MUSTER_LLAMA_CARDS"];
+  for (const int card : cards)
+    numbers.append(numbers.empty() ? "" : ",").append(std::to_string(card));
+  return variables;
+}
+
 }  // namespace
 
 bool EngineGroup::Item::generates() const {
@@ -62,6 +78,9 @@ EngineGroup::EngineGroup(Settings settings, Model model, const wire::Placement& 
       copies_(placement.copies.size()) {
   for (size_t i = 0; i < size(); ++i) copies_[i].cards = placement.copies[i];
   settings_.limits.memory_bytes /= size();
+  if (settings_.max_load_stall.count() == 0)
+    settings_.max_load_stall =
+        std::chrono::minutes(spec_or_fallback(engine_).max_load_stall_minutes);
   if (settings_.threads > 0)
     settings_.threads = std::max(1, settings_.threads / static_cast<int>(size()));
 }
@@ -225,9 +244,8 @@ void EngineGroup::assign_paused_texts(Items& lease) {
 Status EngineGroup::start(Copy& copy) {
   copy.must_start = false;
   MUSTER_TRY_STATUS(model_.check_files());
-  MUSTER_TRY(copy.child,
-             EngineChild::start(settings_.program, engine_, settings_.limits,
-                                on_gpu_ ? card_variables(copy.cards) : CardVariables()));
+  MUSTER_TRY(copy.child, EngineChild::start(settings_.program, engine_, settings_.limits,
+                                            variables_for_cards(engine_, copy.cards)));
   Json message = load_message(model_.pin, model_.folders);
   message["device"] = on_gpu_ ? "cuda" : "cpu";
   message["threads"] = settings_.threads;
@@ -235,7 +253,7 @@ Status EngineGroup::start(Copy& copy) {
   if (settings_.safetensors_only) message["safetensors_only"] = true;
   copy.child->send(message);
   copy.load_probed_at = Clock::now();
-  copy.load_deadline = copy.load_probed_at + kMaxLoadStall;
+  copy.load_deadline = copy.load_probed_at + settings_.max_load_stall;
   return {};
 }
 
@@ -298,7 +316,10 @@ void EngineGroup::receive(Copy& copy) {
 
 Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
   const auto type = get_string(reply, "type");
-  if (type == "progress") return {};
+  if (type == "progress") {
+    copy.load_deadline = Clock::now() + settings_.max_load_stall;
+    return {};
+  }
   if (type != "ready") return fail(read_failure(reply, model_.folders));
   if (model_.must_generate && cannot_generate(reply)) {
     return fail(Code::kUnsupported,
@@ -391,10 +412,13 @@ Status EngineGroup::watch(Copy& copy, Clock::duration elapsed) {
   }
   if (!copy.is_ready && watched_at_ - copy.load_probed_at >= kLoadProbeInterval) {
     copy.load_probed_at = watched_at_;
-    if (copy.child->has_load_advanced()) copy.load_deadline = watched_at_ + kMaxLoadStall;
+    if (copy.child->has_load_advanced())
+      copy.load_deadline = watched_at_ + settings_.max_load_stall;
   }
   if (!copy.is_ready && watched_at_ > copy.load_deadline) {
-    return fail(Code::kFailed, "the engine made no progress loading the model for 30 minutes");
+    return fail(Code::kFailed, "the engine made no progress loading the model for " +
+                                   std::to_string(settings_.max_load_stall.count() / 60) +
+                                   " minutes");
   }
   if (!std::exchange(copy.has_worked, false) && !starves && copy.is_ready && is_loaded_) return {};
   std::set<uint64_t> leases;

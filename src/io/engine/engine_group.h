@@ -32,7 +32,8 @@ class EngineGroup {
     bool safetensors_only = false;
     // Shorter than a lease lasts without progress, so that the lease's withdrawal ends the child.
     std::chrono::milliseconds hung_after = std::chrono::seconds(8);
-    EngineChild::Limits limits{};  // For all children together.
+    EngineChild::Limits limits{};           // For all children together.
+    std::chrono::seconds max_load_stall{};  // 0: as in the engine's EngineSpec.
   };
   struct Model {
     pb::ModelPin pin;

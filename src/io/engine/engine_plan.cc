@@ -73,7 +73,9 @@ EnginePlan::EnginePlan(const pb::Abilities& abilities, const pb::ModelPin& model
   choose_cards();
   if (current().on_gpu()) return;
   why_no_gpu_ = abilities.notice();
-  for (const pb::Engine& engine : abilities.offers()) {
+  if (wire::is_packed(model) && abilities.gpu_memory_bytes() > 0 && why_no_gpu_.empty())
+    why_no_gpu_ = "its llama.cpp finds no GPU; see 'muster doctor'";
+  for (const pb::Engine& engine : wire::offers_for(abilities, model)) {
     const Status able = wire::can_run(engine, model);
     if (engine.on_gpu() && !able) why_no_gpu_ = "it " + able.error().message;
   }
@@ -84,9 +86,10 @@ bool EnginePlan::depends_on_generation() const {
 }
 
 const pb::Engine& EnginePlan::gpu_offer() const {
-  return *std::find_if(
-      abilities_.offers().begin(), abilities_.offers().end(),
-      [&](const pb::Engine& offer) { return offer.on_gpu() && offer.name() == current_.engine; });
+  const auto& offers = wire::offers_for(abilities_, model_);
+  return *std::find_if(offers.begin(), offers.end(), [&](const pb::Engine& offer) {
+    return offer.on_gpu() && offer.name() == current_.engine;
+  });
 }
 
 void EnginePlan::choose_cards() {
@@ -150,7 +153,8 @@ Status EnginePlan::advance(const Faults& faults) {
     return {};
   }
   if (!faults_.empty()) error = faults_.back().error;
-  if (error.code == Code::kUnsupported && wire::family_count(abilities_) != INT_MAX) {
+  if (error.code == Code::kUnsupported && !wire::is_packed(model_) &&
+      wire::family_count(abilities_) != INT_MAX) {
     error.message += std::string("; the ") + kFallbackEngine.name +
                      " engine may run this model: " + kFallbackEngine.local_advice();
   }

@@ -239,7 +239,7 @@ class Doctor(ClocksTest, Lender, PoolTest):
         report = json.loads(done.stdout)
         self.assertEqual(
             [check["name"] for check in report["checks"]],
-            ["address", "token", "clock", "disk", "memory", "engines", "gpu", "files"],
+            ["address", "token", "clock", "disk", "memory", "engines", "gpu", "files", "gguf"],
         )
         found = {check["name"]: check for check in report["checks"] if check["status"] in ("warning", "failed")}
         self.assertTrue(all(check["fix"] for check in found.values()))
