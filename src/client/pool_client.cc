@@ -445,18 +445,22 @@ Result<pb::PoolStatus> PoolClient::status(bool all) {
   });
 }
 
+Result<pb::PoolStatus> PoolClient::brief_status() {
+  pb::GetStatus request;
+  request.set_after("g");  // After every machine id, so that none is listed.
+  const auto send = [&](auto& stub, auto* context, auto* out) {
+    return stub.Status(context, request, out);
+  };
+  return call<pb::PoolStatus>(send, kTries);
+}
+
 Status PoolClient::require_feature(pb::Feature feature, const std::string& action) {
   // A worker may not ask for the status, and a server of release 1 refuses its other calls too.
   if (const auto& login = line_->access.login) {
     const auto own = identity::read_certificate(login->certificate);
     if (own && own->holder.role() == pb::POOL_ROLE_WORKER) return {};
   }
-  pb::GetStatus request;
-  request.set_after("g");  // After every machine id, so that none is listed.
-  const auto send = [&](auto& stub, auto* context, auto* out) {
-    return stub.Status(context, request, out);
-  };
-  MUSTER_TRY(const auto pool, call<pb::PoolStatus>(send, kTries));
+  MUSTER_TRY(const auto pool, brief_status());
   if (wire::supports(compat::upgraded(pool).capabilities(), wire::needs_of(feature))) return {};
   return fail(Code::kUnsupported, "the server runs an older release of muster, which cannot " +
                                       action + "; upgrade it");

@@ -73,6 +73,8 @@ class PoolClient {
   // With all machines that are there, however many questions that takes; `all`: with those, too,
   // that were there within a week, or are let in or lent no more.
   Result<pb::PoolStatus> status(bool all = false);
+  // The status without machines and jobs.
+  Result<pb::PoolStatus> brief_status();
   // A worker's certificate may ask this too. Release 3.
   Result<pb::Demand> demand(bool has_queued_workers = false);
   Result<pb::CancelReply> cancel(const pb::CancelJob& asked);

@@ -23,7 +23,7 @@ export const kDefinitions = {
   agreed: ['Agreed', 'Items on which the machine’s vote matched the accepted answer. An item is counted when it is settled.'],
   trusted: ['Trusted', 'A machine becomes trusted after agreeing with others on 200 items in a row, and stays trusted until it is outvoted. In jobs with `--redundancy auto`, it may answer without a cross-check.'],
   strikes: ['Strikes', 'The number of times a machine was outvoted without agreeing on 200 items in between. After 3 strikes it is quarantined and receives no work until an operator pardons it.'],
-  dtype: ['Dtype', 'The floating-point format in which the model ran: float32, bfloat16 or float16.'],
+  dtype: ['Dtype', 'The floating-point format in which the model ran: float32, bfloat16 or float16. “packed” means that llama.cpp computed with a GGUF file’s weights as they are stored.'],
   commit: ['Commit', 'Identifies the exact weights: a commit on the Hugging Face Hub, or the digest of a local directory.'],
   model: ['Model', 'The model’s name on the Hugging Face Hub, or the name of a local directory. The leaderboard has one row for each commit and dtype.'],
   parameters: ['Parameters', 'The number of weights in the model. M means million and B means billion.'],

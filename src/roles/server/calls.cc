@@ -233,6 +233,7 @@ void Calls::on_get_status(Instant now, const pb::Envelope& call, Effects& effect
   *status.mutable_capabilities() = own_capabilities();
   status.set_pool(parts_.coordinators.row().pool());
   status.set_copies_wanted(options_.storage_nodes);
+  status.set_runs_packed(can_run_packed_jobs(pool_));
   status.set_disk_used(disk_used_);
   effects.send.push_back({std::move(reply)});
 }

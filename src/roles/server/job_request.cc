@@ -135,6 +135,12 @@ Status check_options(const pb::ModelOptions& options) {
   return options.has_adapter() ? check_part(options.adapter()) : Status();
 }
 
+Status check_pinned_dtype(const pb::ModelPin& pin) {
+  if (wire::is_packed(pin)) return wire::check_can_pack(pin.options());
+  if (wire::is_dtype(pin.dtype())) return {};
+  return refuse("dtype must be float32, bfloat16, float16 or packed");
+}
+
 // The options as they were requested: without what the pool adds to a Hub repository.
 std::string requested_digest(pb::ModelOptions options) {
   if (is_hub_part(options.tokenizer())) options.mutable_tokenizer()->clear_commit();
@@ -159,6 +165,7 @@ pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) features.insert(pb::FEATURE_GENERATION);
   if (wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) features.insert(pb::FEATURE_ROLLING);
   if (wire::needs_long_generation(request)) features.insert(pb::FEATURE_LONG_GENERATION);
+  if (wire::is_packed(pin)) features.insert(pb::FEATURE_PACKED);  // Older nodes then refuse it.
   features.insert(request.features().begin(), request.features().end());
   features.erase(pb::FEATURE_MANIFEST_SECTIONS);  // Engines do not read pages.
   features.erase(pb::FEATURE_NO_TARGETS);
@@ -182,9 +189,13 @@ Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin
     return fail(Code::kUnsupported,
                 "the job needs a feature that the server lacks; upgrade the server");
   }
-  const std::string& dtype = request.options().dtype();
+  pb::ModelOptions requested = request.options();
+  // The look-up finds the file of a quantization such as ":Q4_K_M".
+  if (requested.gguf_file().starts_with(':') && !pin.options().gguf_file().empty())
+    requested.set_gguf_file(pin.options().gguf_file());
+  const std::string& dtype = requested.dtype();
   if ((dtype.empty() || dtype == pin.dtype()) &&
-      requested_digest(request.options()) == requested_digest(pin.options())) {
+      requested_digest(requested) == requested_digest(pin.options())) {
     return {};
   }
   return fail(Code::kUnsupported,
@@ -225,7 +236,7 @@ Status check_pin(const pb::ModelPin& pin) {
   if (!is_path || !is_text(pin.path(), 4096)) {
     return refuse("a model's path must be absolute and printable");
   }
-  if (!wire::is_dtype(pin.dtype())) return refuse("dtype must be float32, bfloat16 or float16");
+  MUSTER_TRY_STATUS(check_pinned_dtype(pin));
   if (!pin.revision().empty() && !eval::is_revision(pin.revision())) {
     return refuse("the model's revision is not a valid branch or tag name");
   }

@@ -201,5 +201,28 @@ TEST(JobRequest, SectionsOfAManifestAreRequiredOfTheCoordinatorButNotOfEngines) 
   EXPECT_FALSE(wire::needs_of(row.model()).features.test(pb::FEATURE_MANIFEST_SECTIONS));
 }
 
+TEST(JobRequest, OnlyAPlainGgufFileMayBePacked) {
+  pb::ModelPin pin = good_pin();
+  pin.set_dtype("packed");
+  EXPECT_FALSE(check_pin(pin));
+  pin.mutable_options()->set_gguf_file("m.Q4_0.gguf");
+  pin.mutable_options()->set_max_length(64);
+  EXPECT_TRUE(check_pin(pin));
+  pin.mutable_options()->mutable_tokenizer()->set_name("ORG/NAME");
+  EXPECT_EQ(check_pin(pin).error().message,
+            "dtype=packed does not support tokenizer=; remove one of them");
+}
+
+TEST(JobRequest, TheLookUpMayReplaceAQuantizationButNoFileName) {
+  pb::JobRequest request = good_request();
+  request.mutable_options()->set_gguf_file(":Q4_0");
+  pb::ModelPin pin = good_pin();
+  EXPECT_FALSE(check_options_kept(request, pin));
+  pin.mutable_options()->set_gguf_file("m.Q4_0.gguf");
+  EXPECT_TRUE(check_options_kept(request, pin));
+  request.mutable_options()->set_gguf_file("other.gguf");
+  EXPECT_FALSE(check_options_kept(request, pin));
+}
+
 }  // namespace
 }  // namespace muster::roles::server

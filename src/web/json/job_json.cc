@@ -289,7 +289,9 @@ std::string model_flags(const pb::JobRow& row) {
   if (!shared.empty()) model = pin.revision().empty() ? shared : shared + "@" + pin.revision();
   const std::string options = options_as_arguments(pin);
   std::string dtype = row.request().options().dtype();
-  if (dtype.empty() && pin.dtype() != "float32") dtype = pin.dtype();
+  // The default for a GGUF file depends on the workers.
+  if (dtype.empty() && (pin.dtype() != "float32" || !pin.options().gguf_file().empty()))
+    dtype = pin.dtype();
   const std::string thinking = thinking_arguments(row.request());
   if (options.empty() && dtype.empty() && thinking.empty())
     return "--llm_name " + shell_word(model);

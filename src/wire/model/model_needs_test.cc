@@ -195,5 +195,66 @@ TEST(ModelNeeds, AnEngineOfALaterReleaseIsMatchedByWhatItReports) {
   EXPECT_FALSE(can_run(worker, pin)) << "an unknown need is never met";
 }
 
+pb::ModelPin gguf_pin(uint64_t bytes, const std::string& dtype = kPackedDtype) {
+  pb::ModelPin pin = pin_of(2 * bytes, dtype);
+  pin.set_bytes(bytes);
+  pin.set_native_obstacle("its weights are in GGUF format");
+  pin.mutable_options()->set_gguf_file("m.gguf");
+  return pin;
+}
+
+pb::Abilities with_every_engine(uint64_t ram_gigabytes, uint64_t gpu_gigabytes = 0) {
+  pb::Abilities worker;
+  worker.set_memory_bytes(ram_gigabytes * kGigabyte);
+  worker.set_gpu_memory_bytes(gpu_gigabytes * kGigabyte);
+  for (const EngineSpec& engine : kEngines) add_engine(engine, worker);
+  return worker;
+}
+
+TEST(ModelNeeds, PackedAndExpandedJobsShareNoEngineAndNoAnswers) {
+  const pb::Abilities worker = with_every_engine(64);
+  const pb::ModelPin packed = gguf_pin(kGigabyte), expanded = gguf_pin(kGigabyte, "float32");
+  ASSERT_EQ(placements(worker, packed).size(), 1U);
+  EXPECT_EQ(placements(worker, packed).front().engine, "llama");
+  ASSERT_EQ(placements(worker, expanded).size(), 1U);
+  EXPECT_EQ(placements(worker, expanded).front().engine, "transformers");
+  for (const pb::Engine& offer : worker.offers())
+    EXPECT_FALSE(can_run(offer, packed)) << offer.name();
+  EXPECT_NE(model_key(packed), model_key(expanded));
+  EXPECT_EQ(resolve_dtype("", 2 * kGigabyte, kPackedDtype), "bfloat16") << "from config.json";
+}
+
+TEST(ModelNeeds, APackedFileNeedsItsSizeAndWorkingMemory) {
+  EXPECT_TRUE(can_run(with_every_engine(8), gguf_pin(6'500'000'000)));
+  EXPECT_EQ(can_run(with_every_engine(8), gguf_pin(7 * kGigabyte)).error().message,
+            "needs 8.5 GB of memory and has 8.0 GB");
+  EXPECT_FALSE(can_run(with_every_engine(8, 8), gguf_pin(UINT64_MAX))) << "no overflow";
+}
+
+TEST(ModelNeeds, PackedLayersThatExceedTheCardsStayInRam) {
+  using Cards = std::vector<std::vector<int>>;
+  pb::Abilities worker = with_every_engine(16, 12);
+  pb::Engine& offer = *worker.mutable_packed_offers(0);
+  offer.add_card_free_bytes(0);
+  offer.add_card_free_bytes(8 * kGigabyte);
+  offer.set_memory_bytes(20 * kGigabyte);
+  const auto copies = [&](uint64_t gigabytes) {
+    const auto found = placements(worker, gguf_pin(gigabytes * kGigabyte));
+    return found.empty() ? Cards() : found.front().copies;
+  };
+  EXPECT_EQ(copies(5), (Cards{{0}, {2}}));
+  EXPECT_EQ(copies(15), (Cards{{0, 2}}));
+  EXPECT_EQ(copies(31), (Cards{{0, 2}}));
+  EXPECT_EQ(can_run(worker, gguf_pin(32 * kGigabyte)).error().message,
+            "needs 36.5 GB of GPU memory and RAM together and has 36.0 GB");
+}
+
+TEST(ModelNeeds, ExpandingAGgufFileNeedsRamEvenWithAGpu) {
+  const pb::ModelPin pin = gguf_pin(4 * kGigabyte, "bfloat16");
+  EXPECT_FALSE(can_run(with_every_engine(20), pin)) << "only the loaded model would fit";
+  EXPECT_FALSE(can_run(with_every_engine(20, 80), pin));
+  EXPECT_TRUE(can_run(with_every_engine(64, 24), pin));
+}
+
 }  // namespace
 }  // namespace muster::wire

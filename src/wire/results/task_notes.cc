@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "wire/model/model_needs.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
@@ -140,6 +141,15 @@ std::string float32_line(const pb::JobResult& result) {
          "--engine transformers.";
 }
 
+// Empty unless the model is a GGUF file.
+std::string gguf_arithmetic_line(const pb::ModelPin& model) {
+  if (is_packed(model))
+    return "llama.cpp computed with the GGUF file's packed weights (dtype=packed).";
+  if (model.options().gguf_file().empty()) return "";
+  return "The GGUF file's weights were expanded to " + model.dtype() +
+         ", so llama.cpp's scores can differ.";
+}
+
 std::string tolerance_line(const pb::TaskResult& task) {
   char tolerance[32];
   std::snprintf(tolerance, sizeof tolerance, "%.2g", task.tolerance());
@@ -251,6 +261,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
   }
   lines.push_back(reported_line(result));
   lines.push_back(float32_line(result));
+  lines.push_back(gguf_arithmetic_line(result.model()));
   add_scorer_notes(result, lines);
   return printable_lines(std::move(lines));
 }

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/check.h"
+#include "base/engines.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/results/sampling.h"
@@ -38,9 +39,12 @@ std::string note_on_ties(const pb::TaskResult& task, const std::string& dtype) {
   });
   if (dtype.empty() || dtype == "float32" || in_float32 || 10 * task.ties() < task.items())
     return "";
-  return "in " + std::to_string(task.ties()) + " of " + std::to_string(task.items()) +
-         " items the two best choices are within the rounding noise of " + dtype +
-         "; use dtype=float32 for a stable score";
+  const std::string ties = "in " + std::to_string(task.ties()) + " of " +
+                           std::to_string(task.items()) + " items the two best choices are within ";
+  if (dtype == kPackedDtype)
+    return ties +
+           "the tolerance for llama.cpp, so a machine that swapped them would not be charged";
+  return ties + "the rounding noise of " + dtype + "; use dtype=float32 for a stable score";
 }
 
 void add_note(const std::string& note, pb::TaskResult& out) {

@@ -182,7 +182,12 @@ double assumed_speed(const pb::Hello& hello, const pb::ModelPin& model) {
   constexpr double kCoreFlops = 50e9, kGpuFlops = 2e12, kBytesPerToken = 4;
   constexpr uint32_t kMaxCores = 8;
   if (model.parameters() == 0) return 0;
-  const double flops = hello.abilities().gpu_memory_bytes() > 0
+  // The llama engine and PyTorch may see different cards.
+  const auto& offers = offers_for(hello.abilities(), model);
+  const bool has_gpu_engine =
+      hello.abilities().packed_offers().empty() ||
+      std::any_of(offers.begin(), offers.end(), [](const pb::Engine& one) { return one.on_gpu(); });
+  const double flops = has_gpu_engine && hello.abilities().gpu_memory_bytes() > 0
                            ? kGpuFlops
                            : kCoreFlops * std::min(hello.hardware().cores(), kMaxCores);
   return kBytesPerToken * flops / (2 * static_cast<double>(model.parameters()));
@@ -337,8 +342,9 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   }
   lend.set_compares_engines(true);
   for (pb::Loan& loan : *lend.mutable_loans()) {
-    loan.set_has_abler_peer(family_count(pool.nodes.find(loan.machine())->hello.abilities()) <
-                            best);
+    loan.set_has_abler_peer(!is_packed(job.model()) &&
+                            family_count(pool.nodes.find(loan.machine())->hello.abilities()) <
+                                best);
   }
   lend.set_many_owners(owners.size() > 1);
   lend.set_elsewhere(elsewhere);

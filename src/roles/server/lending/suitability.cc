@@ -4,7 +4,9 @@
 #include <tuple>
 
 #include "base/name_key.h"
+#include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/lending.h"
+#include "roles/server/state/leaving.h"
 #include "wire/model/model_needs.h"
 #include "wire/short_id.h"
 
@@ -24,8 +26,10 @@ bool may_receive_weights(const Nodes::Node& worker, const pb::SharedWeights& sha
 // The greater, the closer a worker is to running a demanding model.
 auto closeness(const Nodes::Node& worker, const pb::ModelPin& model) {
   const pb::Abilities& abilities = worker.hello.abilities();
-  return std::tuple(may_receive_weights(worker, model.shared()), family_count(abilities),
-                    abilities.offers().empty() ? 0 : abilities.offers().rbegin()->memory_bytes());
+  const auto& offers = offers_for(abilities, model);
+  return std::tuple(may_receive_weights(worker, model.shared()),
+                    is_packed(model) ? 0 : family_count(abilities),
+                    offers.empty() ? 0 : offers.rbegin()->memory_bytes());
 }
 
 }  // namespace
@@ -49,6 +53,20 @@ std::string why_nobody_can(const Situation& pool, const pb::ModelPin& model) {
   if (closest == nullptr) return "";
   return "no machine in the pool can run this model; the best candidate, " +
          short_id(closest->first) + ", " + can_serve(closest->second, model).error().message;
+}
+
+bool can_run_packed_jobs(const Situation& pool) {
+  pb::ModelPin smallest;
+  smallest.set_dtype(kPackedDtype);
+  if (!pool.nodes.coordinators().empty() &&
+      least_busy(pool.nodes, pool.standings, pool.jobs, needs_of(smallest)).empty())
+    return false;
+  for (const auto& [machine, node] : pool.nodes.all()) {
+    if (!node.hello.abilities().packed_offers().empty() && may_compute(pool, machine, node) &&
+        can_serve(node, smallest) && !takes_no_work(pool.nodes, pool.standings, machine))
+      return true;
+  }
+  return false;
 }
 
 }  // namespace muster::roles::server

@@ -16,4 +16,7 @@ namespace muster::roles::server {
 // can, or if none is connected.
 [[nodiscard]] std::string why_nobody_can(const Situation& pool, const pb::ModelPin& model);
 
+// Whether a worker that takes work has the llama engine, and a coordinator could lead its jobs.
+[[nodiscard]] bool can_run_packed_jobs(const Situation& pool);
+
 }  // namespace muster::roles::server

@@ -217,5 +217,24 @@ TEST_F(SuitabilityTest, AJobOfRelease1KeepsItsId) {
   EXPECT_EQ(*job_id(request, model), "805da0d336081911");
 }
 
+TEST_F(SuitabilityTest, APackedJobNeedsTheLlamaEngineAndANewCoordinator) {
+  join_one_of_each();
+  model.set_dtype(kPackedDtype);
+  model.mutable_options()->set_gguf_file("m.gguf");
+  EXPECT_FALSE(can_run_packed_jobs(pool.situation()));
+  EXPECT_THAT(why_nobody_can(pool.situation(), model), HasSubstr("needs the llama engine"));
+  pb::Abilities abilities;
+  wire::add_engine(kLlamaEngine, abilities);
+  pool.nodes.set_abilities("small", abilities);
+  EXPECT_TRUE(can_run_packed_jobs(pool.situation()));
+  EXPECT_THAT(lent(), ElementsAre("small"));
+  pool.release = 2;
+  pool.join("coord", pb::ROLE_FLAG_COORDINATOR);
+  EXPECT_FALSE(can_run_packed_jobs(pool.situation()));
+  pool.release = 5;
+  pool.join("new", pb::ROLE_FLAG_COORDINATOR);
+  EXPECT_TRUE(can_run_packed_jobs(pool.situation()));
+}
+
 }  // namespace
 }  // namespace muster::roles::server
