@@ -45,7 +45,7 @@ Result<Json> load_options(const CommandLine& command) {
     Json& value = options[option.name] = given->second;
     const bool is_number = option.type == Type::kNumber;
     if (!is_number && option.type != Type::kBool) continue;
-    value = parse_json(lower_case(given->second), 100).value_or(Json());
+    value = parse_json(lower(given->second), 100).value_or(Json());
     if (is_number ? value.is_number_unsigned() && value <= INT32_MAX : value.is_boolean()) continue;
     return fail(Code::kInvalidArgument,
                 "--" + given->first + ": " + (is_number ? option.advice : "give true or false"));
