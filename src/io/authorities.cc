@@ -13,6 +13,12 @@ std::string first_readable(const Path& root, std::initializer_list<const char*> 
   return "";
 }
 
+Authorities with_system_defaults(const Authorities& named) {
+  const Authorities system = system_authorities();
+  return {named.file.empty() ? system.file : named.file,
+          named.directory.empty() ? system.directory : named.directory};
+}
+
 }  // namespace
 
 Authorities system_authorities(const Path& root) {
@@ -28,15 +34,21 @@ Authorities system_authorities(const Path& root) {
 }
 
 void trust_authorities(const Authorities& named, void* curl) {
-  const Authorities system = system_authorities();
-  const std::string& file = named.file.empty() ? system.file : named.file;
-  const std::string& directory = named.directory.empty() ? system.directory : named.directory;
+  const auto [file, directory] = with_system_defaults(named);
   for (const CURLoption option : {CURLOPT_CAINFO, CURLOPT_PROXY_CAINFO}) {
     curl_easy_setopt(curl, option, file.empty() ? nullptr : file.c_str());
   }
   for (const CURLoption option : {CURLOPT_CAPATH, CURLOPT_PROXY_CAPATH}) {
     curl_easy_setopt(curl, option, directory.empty() ? nullptr : directory.c_str());
   }
+}
+
+bool trust_only_directory(const Authorities& named, void* curl) {
+  const Authorities all = with_system_defaults(named);
+  if (all.directory.empty() || Path(all.file).parent_path() != all.directory) return false;
+  trust_authorities(all, curl);
+  curl_easy_setopt(curl, CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+  return true;
 }
 
 }  // namespace muster::io

@@ -19,4 +19,9 @@ Authorities system_authorities(const Path& root = "/");
 // `curl` is an easy handle.
 void trust_authorities(const Authorities& named, void* curl);
 
+// The same without the bundle, if that is a file of the directory, as on Debian. Otherwise it does
+// nothing and returns false. OpenSSL parses a whole bundle for each connection, but only the needed
+// file of a directory. If the server is not trusted, retry after trust_authorities().
+bool trust_only_directory(const Authorities& named, void* curl);
+
 }  // namespace muster::io

@@ -1,10 +1,12 @@
 #include "io/http.h"
 
 #include <curl/curl.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <charconv>
 #include <memory>
+#include <utility>
 
 #include "base/lower_case.h"
 #include "base/url.h"
@@ -68,57 +70,95 @@ Error not_got(const HttpGet& request, CURLcode outcome, CURL* curl) {
                           : describe_curl_error(outcome))};
 }
 
-}  // namespace
+// A child process must not inherit an open connection.
+curl_socket_t open_private_socket(void*, curlsocktype, curl_sockaddr* address) {
+  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
 
-Result<int> http_get(const HttpGet& request) {
-  static const bool ready = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-  std::unique_ptr<CURL, void (*)(CURL*)> curl(ready ? curl_easy_init() : nullptr,
-                                              curl_easy_cleanup);
-  if (!curl) return fail(Code::kFailed, "cannot initialize libcurl");
+CURLcode perform_verified(const Authorities& authorities, CURL* curl,
+                          std::atomic<bool>& needs_bundle) {
+  if (!needs_bundle && trust_only_directory(authorities, curl)) {
+    const CURLcode outcome = curl_easy_perform(curl);
+    if (outcome != CURLE_PEER_FAILED_VERIFICATION) return outcome;
+    needs_bundle = true;
+  }
+  trust_authorities(authorities, curl);
+  return curl_easy_perform(curl);
+}
+
+Result<int> get_with_handle(const HttpGet& request, CURL* curl, std::atomic<bool>& needs_bundle) {
   curl_slist* list = nullptr;
   for (const std::string& header : request.headers) list = curl_slist_append(list, header.c_str());
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(list, curl_slist_free_all);
 
-  curl_easy_setopt(curl.get(), CURLOPT_URL, request.url.c_str());
-  curl_easy_setopt(curl.get(), CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(curl.get(), CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
-  curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(curl.get(), CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(curl.get(), CURLOPT_FOLLOWLOCATION, 1L);
-  curl_easy_setopt(curl.get(), CURLOPT_MAXREDIRS, 5L);
-  curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, 15L);
-  curl_easy_setopt(curl.get(), CURLOPT_LOW_SPEED_LIMIT, 1000L);
-  curl_easy_setopt(curl.get(), CURLOPT_LOW_SPEED_TIME, 60L);
+  curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
+  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
+  curl_easy_setopt(curl, CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
+  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt(curl, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
+  curl_easy_setopt(curl, CURLOPT_MAXREDIRS, 5L);
+  curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, 15L);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1000L);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, 60L);
   if (!request.proxy.empty()) {
     const bool is_none = request.proxy == dial::kNoProxy;
-    curl_easy_setopt(curl.get(), CURLOPT_PROXY, is_none ? "" : request.proxy.c_str());
+    curl_easy_setopt(curl, CURLOPT_PROXY, is_none ? "" : request.proxy.c_str());
   }
-  curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, never_proxied().c_str());
+  curl_easy_setopt(curl, CURLOPT_NOPROXY, never_proxied().c_str());
   if (request.deadline) {
-    curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(request.deadline->count()));
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, static_cast<long>(request.deadline->count()));
   }
-  trust_authorities(request.authorities, curl.get());
+  // A firewall may silently drop a connection that has been idle for longer.
+  curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, 20L);
+  curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
   if (request.head != nullptr) {
-    curl_easy_setopt(curl.get(), CURLOPT_HEADERFUNCTION, note_header);
-    curl_easy_setopt(curl.get(), CURLOPT_HEADERDATA, request.head);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, note_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, request.head);
   }
-  curl_easy_setopt(curl.get(), CURLOPT_NOPROGRESS, 0L);
-  curl_easy_setopt(curl.get(), CURLOPT_XFERINFOFUNCTION, ask_whether_stopped);
-  curl_easy_setopt(curl.get(), CURLOPT_XFERINFODATA, &request.stopped);
-  curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, pass_on);
-  curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &request.sink);
-  const CURLcode outcome = curl_easy_perform(curl.get());
+  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, ask_whether_stopped);
+  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &request.stopped);
+  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, pass_on);
+  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &request.sink);
+  const CURLcode outcome = perform_verified(request.authorities, curl, needs_bundle);
   if (outcome == CURLE_ABORTED_BY_CALLBACK) {
     return fail(Code::kInterrupted,
                 without_credentials(request.url) + ": the request was cancelled");
   }
   if (outcome == CURLE_WRITE_ERROR)
     return fail(Code::kDisk, without_credentials(request.url) + ": the transfer was stopped");
-  if (outcome != CURLE_OK) return fail(not_got(request, outcome, curl.get()));
+  if (outcome != CURLE_OK) return fail(not_got(request, outcome, curl));
   long status = 0;
-  curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
+  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
   return static_cast<int>(status);
+}
+
+}  // namespace
+
+Result<int> http_get(const HttpGet& request) { return HttpSession().get(request); }
+
+Result<int> HttpSession::get(const HttpGet& request) {
+  Handle handle = take_handle();
+  if (!handle) return fail(Code::kFailed, "cannot initialize libcurl");
+  Result<int> status = get_with_handle(request, handle.get(), needs_bundle_);
+  curl_easy_reset(handle.get());  // The options point into the request.
+  // After a timeout, libcurl would use a stalled HTTP/2 connection again.
+  if (status || status.error().code == Code::kDisk) {
+    const std::scoped_lock lock(mutex_);
+    idle_.push_back(std::move(handle));
+  }
+  return status;
+}
+
+HttpSession::Handle HttpSession::take_handle() {
+  static const bool ready = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+  const std::scoped_lock lock(mutex_);
+  if (idle_.empty()) return {ready ? curl_easy_init() : nullptr, curl_easy_cleanup};
+  Handle handle = std::move(idle_.back());
+  idle_.pop_back();
+  return handle;
 }
 
 }  // namespace muster::io

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,5 +47,20 @@ struct HttpGet {
 // the host cannot be reached, gives less than 1 kB/s for 60 s, does not end by the deadline, or
 // cuts the connection short.
 Result<int> http_get(const HttpGet& request);
+
+// Makes requests as http_get() does, and keeps their connections open for the next ones. A new TLS
+// connection costs more than a small request. Thread-safe; concurrent requests share no connection.
+class HttpSession {
+ public:
+  Result<int> get(const HttpGet& request);
+
+ private:
+  using Handle = std::unique_ptr<void, void (*)(void*)>;  // Of libcurl; it owns its connections.
+  Handle take_handle();
+
+  std::atomic<bool> needs_bundle_ = false;  // See trust_only_directory().
+  std::mutex mutex_;
+  std::vector<Handle> idle_;  // Guarded by `mutex_`. The most recently used is last.
+};
 
 }  // namespace muster::io

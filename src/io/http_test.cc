@@ -85,5 +85,32 @@ TEST_F(HttpTest, AProxyThatRefusesIsNamed) {
             "https_proxy");
 }
 
+TEST(HttpSessions, RequestsShareAConnectionButNoHeadersAndSurviveItsEnd) {
+  std::vector<std::vector<std::string>> connections;
+  {
+    const Listener server([&](int socket) {
+      auto& requests = connections.emplace_back();
+      while (requests.size() < 2) {
+        const std::string request = Listener::read_to(socket, "\r\n\r\n");
+        if (request.empty()) return;
+        requests.push_back(request);
+        Listener::say(socket, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+      }
+    });
+    HttpSession session;
+    HttpGet request{.url = "http://127.0.0.1:" + std::to_string(server.port),
+                    .headers = {"Authorization: Bearer secret"},
+                    .sink = [](std::string_view) { return true; },
+                    .deadline = std::chrono::seconds(60)};
+    for (int i = 0; i < 3; ++i) {
+      EXPECT_EQ(session.get(request), 200);
+      request.headers.clear();
+    }
+  }
+  ASSERT_EQ(connections.size(), 2u);
+  EXPECT_THAT(connections[0],
+              testing::ElementsAre(HasSubstr("secret"), testing::Not(HasSubstr("secret"))));
+}
+
 }  // namespace
 }  // namespace muster::io

@@ -50,7 +50,7 @@ Result<HttpHead> HubClient::send(const Request& request, const std::string& toke
     was_ended = !has_content(head) || !request.sink(head, piece);
     return !was_ended;
   };
-  if (const auto status = http_get(http); !status && !was_ended) return fail(status.error());
+  if (const auto status = session_->get(http); !status && !was_ended) return fail(status.error());
   return head;
 }
 
@@ -153,8 +153,9 @@ Result<std::string> HubClient::read_start(const HubCommit& at, const std::string
   std::string start;
   const auto keep = [&](const HttpHead& head, std::string_view piece) {
     if (body_offset(head) != uint64_t{0}) return false;
-    start += piece.substr(0, bytes - start.size());
-    return start.size() < bytes;
+    const uint64_t missing = bytes - start.size();
+    start += piece.substr(0, missing);
+    return piece.size() <= missing;  // Ending a transfer early can close its connection.
   };
   const Request request{.url = file_url(at, path),
                         .what = at.name,

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -75,6 +76,7 @@ class HubClient {
 
   HubSettings settings_;
   RepositoryType type_;
+  std::shared_ptr<HttpSession> session_ = std::make_shared<HttpSession>();
 };
 
 }  // namespace muster::io
