@@ -77,14 +77,14 @@ wire::PageReader page_reader(PoolClient& pool, const pb::JobRow& row) {
 
 Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
                                        const std::vector<eval::TaskData>& tasks,
-                                       std::optional<ShareOptions> share) {
+                                       std::optional<ShareOptions> share, bool checks_job_first) {
   MUSTER_TRY(const wire::PackedJob job, attach_tasks(tasks, request));
   if (!tasks.empty()) MUSTER_TRY_STATUS(pool.check_capabilities(request));
   // The weights go first, because they can take longer than the server keeps unused pages.
   if (share) {
     share->say = pool.on_news;
     MUSTER_TRY(request, share_weights(pool, std::move(request), *share));
-  } else if (!tasks.empty()) {
+  } else if (!tasks.empty() && checks_job_first) {
     MUSTER_TRY_STATUS(pool.check_job(request));
   }
   MUSTER_TRY_STATUS(wire::upload_pages(

@@ -15,10 +15,12 @@ namespace muster::client {
 // Uploads the shared weights and the caller's own tasks, if there are any, and returns the request
 // to submit. The tasks' limits and the server's release are checked before anything is sent. Only
 // pages that the server lacks are sent. It waits for a server that restarts meanwhile.
+// With `checks_job_first`, the pool also looks the model up before it gets the tasks.
 // kUnsupported: a limit or the quota is exceeded, or the server is too old.
 Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
                                        const std::vector<eval::TaskData>& tasks,
-                                       std::optional<ShareOptions> share);
+                                       std::optional<ShareOptions> share,
+                                       bool checks_job_first = true);
 
 // The tasks of a run that has pages (wire::manifest_of() is not empty). With `only`, the other
 // tasks have no items. kPermission: it is another researcher's upload. kNotFound: the run has no

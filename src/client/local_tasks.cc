@@ -2,10 +2,10 @@
 
 #include <cstdlib>
 
-#include "base/disk/digest_cache.h"
 #include "client/score_report.h"
 #include "eval/model_name.h"
 #include "host/lm_eval/lm_eval.h"
+#include "host/lm_eval/reply_cache.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
@@ -46,13 +46,15 @@ void copy_hub_commits(const pb::ModelPin& pinned, pb::ModelPin& model) {
 Status render_file_prompts(const LocalLmEval& options, const pb::JobRequest& request,
                            std::vector<eval::TaskData>& files) {
   pb::JobRow job = unsubmitted_job(request);
-  if (options.pin) {  // If this fails, the child or the coordinator reports why.
-    if (const auto pinned = options.pin(request, options.proxy))
-      copy_hub_commits(*pinned, *job.mutable_model());
-  }
   host::LmEvalSettings settings = local_settings(options);
-  const Path cache = DigestCache::of_user().directory.parent_path();
-  if (options.caches_prompts && !cache.empty()) settings.render_cache = cache / "prompts";
+  if (options.caches_prompts) settings.reply_cache = host::user_reply_cache();
+  if (options.pin) {  // If this fails, the child or the coordinator reports why.
+    if (const auto pinned = options.pin(request, options.proxy)) {
+      copy_hub_commits(*pinned, *job.mutable_model());
+      if (options.before_rendering)
+        settings.on_cache_miss = std::bind_front(options.before_rendering, *pinned);
+    }
+  }
   return host::apply_chat_template(settings, job, files);
 }
 

@@ -24,9 +24,11 @@ struct LocalLmEval {
   bool confirm_run_unsafe_code = false;
   std::string proxy;
   std::string data_dir;  // Empty: MUSTER_DATA_DIR.
-  // These two are for complete_files(). Prompts of a Hub model are cached only if it is pinned.
+  // The rest is for complete_files(). Prompts of a Hub model are cached only if it is pinned.
   HubPin pin;
   bool caches_prompts = false;
+  std::function<void(pb::ModelPin)>
+      before_rendering;  // Gets the result of `pin` if Python must run.
 };
 
 // kUnsupported, with `reason` and the command that installs it, if lm-eval is not installed.

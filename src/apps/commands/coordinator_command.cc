@@ -8,6 +8,7 @@
 #include "cli/flags/server_address.h"
 #include "eval/bundle.h"
 #include "host/lm_eval/lm_eval.h"
+#include "host/lm_eval/reply_cache.h"
 #include "io/mesh/pages_client.h"
 #include "io/tasks/freezer.h"
 #include "io/tasks/model_lookup.h"
@@ -21,6 +22,7 @@ struct CoordinatorOptions {
   cli::ServerAddress server;
   DrainFlag drain;
   cli::DataFlags data;
+  bool caches_replies = false;
 };
 
 std::vector<pb::Feature> missing_coordinator_features(const host::LmEvalSettings& lm_eval) {
@@ -43,11 +45,13 @@ Status coordinate(const CoordinatorOptions& options) {
     if (const auto file = data.irt_file(); !file) return fail(file.error().in("--irt_file"));
   }
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
-  const host::LmEvalSettings lm_eval{.program = host::find_lm_eval(),
-                                     .data_dir = expanded(options.data.data_dir),
-                                     .proxy = options.server.proxy,
-                                     .stock_only = true,
-                                     .is_stopped = [&data] { return data.is_stopped(); }};
+  const host::LmEvalSettings lm_eval{
+      .program = host::find_lm_eval(),
+      .data_dir = expanded(options.data.data_dir),
+      .proxy = options.server.proxy,
+      .stock_only = true,
+      .is_stopped = [&data] { return data.is_stopped(); },
+      .reply_cache = options.caches_replies ? host::user_reply_cache() : Path()};
   io::PagesClient pages(server, node->credentials());
   io::Freezer freezer(node->loop(), pages, data, lm_eval);
   const io::StopSignal::Ending ending_freezer(node->signal(), "a job's requests to be built");
@@ -80,6 +84,7 @@ void add_coordinator_command(CLI::App& app, cli::Commands& commands) {
   cli::add_data_dir_flag(*command, options->data);
   cli::add_irt_file_flag(*command, options->data);
   add_daemon_flags(*command, options->daemon);
+  command->add_flag("--cache_replies", options->caches_replies)->group("");
   command->footer("Example:\n  muster coordinator --ip 127.0.0.1 --port 30000");
   commands["coordinator"] = [options] {
     return told_in_log(options->daemon, "coordinator", coordinate(*options));

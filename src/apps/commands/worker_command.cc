@@ -14,6 +14,7 @@
 #include "base/gpu/visible_cards.h"
 #include "base/printable.h"
 #include "cli/flags/lending_hours.h"
+#include "cli/local/daemon_process.h"
 #include "host/engine_program.h"
 #include "io/engine/engine_process.h"
 #include "io/hub/disk_budget.h"
@@ -141,6 +142,9 @@ Status work(WorkerOptions options) {
   }
   io::EngineProcess engine(std::move(engine_settings),
                            budget ? static_cast<io::ModelSource&>(*budget) : models, node->loop());
+  const cli::HintReceiver expected_model([&engine](const std::string& hint) {
+    if (pb::ModelPin model; model.ParseFromString(hint)) engine.preload(model);
+  });
   io::Models next_models(expanded(options.model_dir), hub);
   io::ModelPrefetcher prefetcher(next_models, [](const std::string& name) {
     spdlog::info("fetched {} for the next job", printable(name));

@@ -49,6 +49,9 @@ Status run_job(const RunCommandOptions& options) {
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const auto plans, plan_run(options));
+  // A single job is prepared while the nodes start. Several jobs are checked by the pool first.
+  if (plans.size() > 1 || plans.front().models.size() > 1)
+    MUSTER_TRY_STATUS(wait_for_local_coordinator());
   client::PoolClient pool(server);
   Status done = options.detach ? submit_and_detach(pool, plans, options.json)
                                : run_sweep(pool, plans, output_of(options, plans.front()));

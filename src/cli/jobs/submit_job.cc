@@ -75,18 +75,32 @@ Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan, pb::J
   return submit(*fallback);
 }
 
+// An upload to this machine usually costs less than a further look-up on the Hub.
+Result<pb::JobRequest> upload_own_tasks(client::PoolClient& pool, const RunPlan& plan,
+                                        const pb::JobRequest& request,
+                                        const std::vector<eval::TaskData>& tasks) {
+  return client::upload_job_data(pool, request, tasks, plan.share, !runs_locally());
+}
+
 Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::JobRequest& pinned,
                     const SubmitRequest& submit) {
   // A large file is copied only if its items change.
   if (!wire::route_of(pinned).uses_lm_eval && pinned.repeats() == 0 &&
       pinned.think_end_token().empty()) {
-    return client::upload_job_data(pool, pinned, plan.files, plan.share).and_then(submit);
+    return upload_own_tasks(pool, plan, pinned, plan.files).and_then(submit);
   }
   client::LocalLmEval local = plan.chat.local;
   if (!runs_locally()) local.pin = nullptr;  // This machine may lack the coordinator's Hub access.
   local.caches_prompts = runs_locally() && runs_are_kept();
+  local.before_rendering = [&plan](pb::ModelPin model) {
+    const auto generates = [](const eval::TaskData& file) {
+      return file.scoring.output == eval::Output::kGenerate;
+    };
+    if (std::ranges::any_of(plan.files, generates)) model.add_features(pb::FEATURE_GENERATION);
+    preload_local_model(model);
+  };
   MUSTER_TRY(const auto files, client::complete_files(local, pinned, plan.files));
-  return client::upload_job_data(pool, pinned, files, plan.share).and_then(submit);
+  return upload_own_tasks(pool, plan, pinned, files).and_then(submit);
 }
 
 Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
@@ -127,7 +141,7 @@ Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobR
   if (!runs_locally())
     pool.on_news("lm-eval builds and scores the tasks on this machine, so the run is not ranked: " +
                  reason);
-  return client::upload_job_data(pool, request, tasks, plan.share).and_then(submit);
+  return upload_own_tasks(pool, plan, request, tasks).and_then(submit);
 }
 
 Status submit_job(client::PoolClient& pool, const RunPlan& plan, const pb::JobRequest& pinned,

@@ -1,8 +1,11 @@
 #include "cli/local/daemon_process.h"
 
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -11,6 +14,7 @@ namespace muster::cli {
 namespace {
 
 constexpr const char* kRunningImage = "/proc/self/exe";
+constexpr size_t kMaxHintBytes = size_t{64} << 10;
 
 int parent_notice_fd = -1;
 
@@ -24,7 +28,7 @@ void add_notice_flag(CLI::App& command) {
   command
       .add_option_function<int>("--notice_fd",
                                 [](int fd) {
-                                  // The pipe must close with this process, not with its children.
+                                  // It must close with this process, not with its children.
                                   if (::fcntl(fd, F_SETFD, FD_CLOEXEC) == 0) parent_notice_fd = fd;
                                 })
       ->group("");
@@ -44,6 +48,21 @@ Error send_error_to_parent(Error error) {
   return error;
 }
 
+HintReceiver::HintReceiver(std::function<void(const std::string&)> take) {
+  if (!has_supervisor()) return;
+  thread_ = std::thread([take = std::move(take)] {
+    std::string hint(kMaxHintBytes, '\0');
+    const ssize_t size = ::recv(parent_notice_fd, hint.data(), hint.size(), MSG_WAITALL);
+    if (size > 0) take(hint.substr(0, static_cast<size_t>(size)));
+  });
+}
+
+HintReceiver::~HintReceiver() {
+  if (!thread_.joinable()) return;
+  ::shutdown(parent_notice_fd, SHUT_RD);
+  thread_.join();
+}
+
 const Path& own_program() {
   static const Path program = [] {
     std::error_code error;
@@ -57,7 +76,8 @@ Result<std::unique_ptr<DaemonProcess>> DaemonProcess::start(
     std::vector<std::string> arguments, const std::map<std::string, std::string>& variables) {
   const std::string name = arguments.front();
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return fail(cannot_start(name, std::strerror(errno)));
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    return fail(cannot_start(name, std::strerror(errno)));
   Descriptor reader(ends[0]);
   const Descriptor writer(ends[1]);
   // An upgrade may have removed the program's file.
@@ -95,6 +115,18 @@ bool DaemonProcess::wait_for(DaemonNotice wanted) const {
     const DaemonNotice notice = next_notice();
     if (notice == wanted || notice == DaemonNotice::kExited) return notice == wanted;
   }
+}
+
+bool DaemonProcess::has_sent(DaemonNotice wanted) const {
+  std::array<DaemonNotice, 16> unread{};
+  return ::recv(notices_.fd, unread.data(), unread.size(), MSG_PEEK | MSG_DONTWAIT) > 0 &&
+         std::ranges::count(unread, wanted) > 0;
+}
+
+void DaemonProcess::send_hint(const std::string& hint) const {
+  if (hint.size() <= kMaxHintBytes)
+    ::send(notices_.fd, hint.data(), hint.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  ::shutdown(notices_.fd, SHUT_WR);
 }
 
 Error exit_error(const std::string& name, const ChildExit& exit) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -14,16 +16,16 @@
 // Daemons as child processes, for `muster up` and `muster run --local`.
 namespace muster::cli {
 
-// What a daemon reports to the process that started it, as one byte on a pipe.
+// What a daemon reports to the process that started it, as one byte on a socket.
 enum class DaemonNotice : char {
-  kExited = 0,       // The pipe has closed.
+  kExited = 0,       // The socket has closed.
   kRunning = 'r',    // Startup has succeeded. A server or website now accepts connections.
   kConnected = 'c',  // The server has admitted this node. Sent again after each reconnection.
   kReplaced = 'x',   // Another server has taken over the pool.
-  kFailed = 'f',     // The rest of the pipe is an error message, which the parent prints.
+  kFailed = 'f',     // The rest of the socket is an error message, which the parent prints.
 };
 
-// The child's side: declares the hidden flag that names the pipe.
+// The child's side: declares the hidden flag that names the socket.
 void add_notice_flag(CLI::App& command);
 // Does nothing without that flag. Safe from any thread.
 void notify_parent(DaemonNotice notice);
@@ -31,6 +33,16 @@ void notify_parent(DaemonNotice notice);
 Error send_error_to_parent(Error error);
 // Whether that flag was given.
 bool has_supervisor();
+
+// Waits on its own thread for the parent's DaemonProcess::send_hint(), and passes it to `take`.
+class HintReceiver {
+ public:
+  explicit HintReceiver(std::function<void(const std::string&)> take);
+  ~HintReceiver();
+
+ private:
+  std::thread thread_;
+};
 
 // The path of this program when the function was first called.
 const Path& own_program();
@@ -52,6 +64,11 @@ class DaemonProcess {
   [[nodiscard]] std::string read_error_message() const;
   // Blocks until this notice arrives. False if the child exits first.
   [[nodiscard]] bool wait_for(DaemonNotice wanted) const;
+  // Whether it is among the notices that have arrived and are unread.
+  [[nodiscard]] bool has_sent(DaemonNotice wanted) const;
+
+  // Never blocks. Only the first hint is delivered, and only if it has at most 64 KiB.
+  void send_hint(const std::string& hint) const;
 
   void send_signal(int signal) const { child_.send_signal(signal); }
   ChildExit wait() { return child_.wait(); }

@@ -57,12 +57,31 @@ ServerAddress LocalPool::address() const {
           .port = port_};
 }
 
+Status LocalPool::wait_for_coordinator() {
+  for (size_t i = 2; i < parts_.size(); ++i) MUSTER_TRY_STATUS(wait_for_node(parts_[i]));
+  return {};
+}
+
 Status LocalPool::wait_for_worker() {
-  if (has_waited_for_worker_) return {};
-  DaemonProcess& worker = *parts_.at(1).process;
-  if (!worker.wait_for(DaemonNotice::kConnected)) return fail(exit_error("worker", worker.wait()));
+  MUSTER_TRY_STATUS(wait_for_coordinator());
+  return wait_for_node(parts_.at(1));
+}
+
+bool LocalPool::is_worker_connected() const {
+  const Part& worker = parts_.at(1);
+  return worker.is_watched || worker.process->has_sent(DaemonNotice::kConnected);
+}
+
+void LocalPool::preload(const pb::ModelPin& model) const {
+  if (!options_.uses_slurm) parts_.at(1).process->send_hint(model.SerializeAsString());
+}
+
+Status LocalPool::wait_for_node(Part& node) {
+  if (node.is_watched) return {};
+  if (!node.process->wait_for(DaemonNotice::kConnected))
+    return fail(exit_error(node.name, node.process->wait()));
   stop_watcher();
-  has_waited_for_worker_ = true;
+  node.is_watched = true;
   return start_watcher();
 }
 
@@ -73,7 +92,7 @@ Status LocalPool::start_part(const std::string& name, std::vector<std::string> a
   arguments.insert(arguments.end(), {"--ip=" + listen.text(), "--status_port=0",
                                      "--state_dir=" + (options_.folder / name).string()});
   MUSTER_TRY(auto process, DaemonProcess::start(std::move(arguments), variables));
-  parts_.push_back({name, std::move(process)});
+  parts_.push_back({name, std::move(process), name == "server"});
   return {};
 }
 
@@ -99,16 +118,12 @@ Status LocalPool::start_nodes() {
       "worker", "--role=compute", options_.uses_slurm ? "--log_level=info" : "--log_level=warning"};
   worker.insert(worker.end(), options_.worker_flags.begin(), options_.worker_flags.end());
   MUSTER_TRY_STATUS(start_node("worker", std::move(worker)));
-  MUSTER_TRY_STATUS(start_node("coordinator", {"coordinator", "--log_level=error"}));
+  std::vector<std::string> coordinator = options_.coordinator_flags;
+  coordinator.insert(coordinator.begin(), {"coordinator", "--log_level=error"});
+  MUSTER_TRY_STATUS(start_node("coordinator", std::move(coordinator)));
   // With an engine named, it does not start Python to look for the others.
-  MUSTER_TRY_STATUS(start_node("storage", {"worker", "--role=storage", "--device=cpu",
-                                           "--engine=native", "--log_level=error"}));
-  for (size_t i = 2; i < parts_.size(); ++i) {
-    const Part& node = parts_[i];
-    if (node.process->wait_for(DaemonNotice::kConnected)) continue;
-    return fail(exit_error(node.name, node.process->wait()));
-  }
-  return {};
+  return start_node("storage", {"worker", "--role=storage", "--device=cpu", "--engine=native",
+                                "--log_level=error"});
 }
 
 Status LocalPool::start_watcher() {
@@ -135,8 +150,7 @@ void LocalPool::stop_watcher() {
 void LocalPool::exit_if_a_part_dies() const {
   std::vector<pollfd> waits;
   for (const Part& part : parts_) {
-    const bool is_watched = part.name != "worker" || has_waited_for_worker_;
-    waits.push_back({is_watched ? part.process->notice_fd() : -1, POLLIN, 0});
+    waits.push_back({part.is_watched ? part.process->notice_fd() : -1, POLLIN, 0});
   }
   waits.push_back({stop_watching_->fd, POLLIN, 0});
   while (true) {

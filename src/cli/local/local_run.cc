@@ -96,7 +96,10 @@ Status submit_to_own_pool(LocalPool::Options options,
                           const std::function<Status()>& submit) {
   const std::string proxy = target.server.proxy;
   if (!proxy.empty()) options.node_flags = {"--proxy=" + proxy};
-  if (!keeps_nothing()) options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
+  if (!keeps_nothing()) {
+    options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
+    options.coordinator_flags.emplace_back("--cache_replies");
+  }
   const bool uses_slurm = options.uses_slurm;
   // It starts Python to find the engines, which takes as long as the pool's start.
   const auto setup = std::async(std::launch::async, [&] {
@@ -273,10 +276,18 @@ std::vector<std::string> flags_for_own_pool() {
 }
 
 Status prepare_local_job(client::PoolClient& pool, const pb::JobRequest& request) {
-  if (own_pool.running == nullptr || own_pool.running->has_waited_for_worker() ||
-      is_answered_by_kept_run(pool, request))
-    return {};
+  if (own_pool.running == nullptr) return {};
+  MUSTER_TRY_STATUS(own_pool.running->wait_for_coordinator());
+  if (!own_pool.running->is_worker_connected() && is_answered_by_kept_run(pool, request)) return {};
   return own_pool.running->wait_for_worker();
+}
+
+Status wait_for_local_coordinator() {
+  return own_pool.running == nullptr ? Status() : own_pool.running->wait_for_coordinator();
+}
+
+void preload_local_model(const pb::ModelPin& model) {
+  if (own_pool.running != nullptr) own_pool.running->preload(model);
 }
 
 bool runs_are_kept() {

@@ -24,7 +24,7 @@ struct LocalRunTarget {
   client::RunOptions& run;
   LmEvalFlags& lm_eval;  // Its --device goes to the worker.
   bool& share_weights;
-  // `submit` starts before the worker has connected, and calls prepare_local_job() for each job.
+  // `submit` starts before the nodes have connected, and calls prepare_local_job() for each job.
   bool prepares_each_job = false;
   size_t served_models = 0;  // Of `muster serve`. They take turns, and their runs have no scores.
 };
@@ -60,6 +60,10 @@ std::vector<std::string> flags_for_own_pool();
 
 // Waits for the worker of this process's own pool, unless a kept run answers the request.
 Status prepare_local_job(client::PoolClient& pool, const pb::JobRequest& request);
+// Waits until that pool can check a request.
+Status wait_for_local_coordinator();
+// Lets that pool's worker load the command's first model while its prompts are built.
+void preload_local_model(const pb::ModelPin& model);
 
 // False if the runs that this process submits are deleted when it exits.
 bool runs_are_kept();

@@ -108,12 +108,16 @@ std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem>
   return tasks;
 }
 
-Result<Json> run_render_step(const LmEvalSettings& settings, const Json& request) {
-  const CachedReply cached(settings.render_cache, settings.program, request);
+// The steps' requests differ, since only that of `render` has conversations.
+Result<Json> run_cached_step(const LmEvalSettings& settings, const std::string& step,
+                             const Json& request,
+                             std::chrono::seconds timeout = TaskProcess::kDefaultTimeout) {
+  const CachedReply cached(settings.reply_cache, settings.program, request);
   if (auto found = cached.find()) return std::move(*found);
+  if (settings.on_cache_miss) settings.on_cache_miss();
   const auto began = std::chrono::system_clock::now();
   MUSTER_TRY(const auto process, TaskProcess::prepare());
-  Result<Json> reply = process.run(settings, "render", request);
+  Result<Json> reply = process.run(settings, step, request, timeout);
   if (reply) cached.store(*reply, began);
   return reply;
 }
@@ -123,7 +127,7 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
                             std::span<const UnrenderedItem> items, int64_t& context_length) {
   const std::vector<eval::TaskData*> tasks = fill_render_request(items, request);
   const size_t count = request["conversations"].size();
-  MUSTER_TRY(const Json reply, run_render_step(settings, request));
+  MUSTER_TRY(const Json reply, run_cached_step(settings, "render", request));
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
@@ -166,8 +170,7 @@ Result<Json> list_lm_eval_tasks(const LmEvalSettings& settings) {
 Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
                                                 const pb::JobRow& job) {
   MUSTER_TRY(const Json request, step_request(settings, job));
-  MUSTER_TRY(const auto process, TaskProcess::prepare());
-  MUSTER_TRY(const Json reply, process.run(settings, "resolve", request, kResolveTimeout));
+  MUSTER_TRY(const Json reply, run_cached_step(settings, "resolve", request, kResolveTimeout));
   pb::ResolvedTasks resolved;
   MUSTER_TRY(*resolved.mutable_version(), get_string(reply, "version"));
   for (const std::string& name : strings_in_reply(reply, "tasks")) resolved.add_tasks(name);

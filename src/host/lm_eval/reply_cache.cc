@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/disk/digest_cache.h"
 #include "base/python_program.h"
 #include "wire/records/secret_box.h"
 
@@ -48,6 +49,11 @@ void drop_oldest_replies(const Path& folder, uint64_t max_bytes) {
 }
 
 }  // namespace
+
+Path user_reply_cache() {
+  const Path cache = DigestCache::of_user().directory.parent_path();
+  return cache.empty() ? cache : cache / "prompts";
+}
 
 CachedReply::CachedReply(const Path& folder, const Path& program, const Json& request) {
   if (folder.empty()) return;

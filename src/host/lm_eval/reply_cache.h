@@ -10,6 +10,9 @@
 
 namespace muster::host {
 
+// The cache folder of local runs. Empty if the user has no cache.
+Path user_reply_cache();
+
 // The place of one reply of muster-lm-eval in a cache folder. A reply is valid while the program,
 // the request, Python's and the Hub's variables, and the files in its `depends_on` are unchanged.
 //

@@ -19,13 +19,16 @@ struct LmEvalSettings {
   // For a coordinator, which runs other people's requests: only lm-eval's own tasks, limited
   // memory, and only the environment variables that downloads need.
   bool stock_only = false;
-  std::function<bool()> is_stopped;  // Polled while a step runs. May be empty.
-  Path render_cache;  // The folder for replies of `render` (reply_cache.h). Empty: none.
+  std::function<bool()> is_stopped;     // Polled while a step runs. May be empty.
+  Path reply_cache;                     // For `render` and `resolve` (reply_cache.h). Empty: none.
+  std::function<void()> on_cache_miss;  // Called before one of those steps runs. May be empty.
 };
 
 // One run of the child, in a temporary folder that is deleted with the object.
 class TaskProcess {
  public:
+  static constexpr std::chrono::hours kDefaultTimeout{2};
+
   static Result<TaskProcess> prepare();
   TaskProcess(TaskProcess&& other) noexcept;
   TaskProcess& operator=(TaskProcess&&) = delete;
@@ -38,7 +41,7 @@ class TaskProcess {
   // crashed or hung. kInterrupted: it was stopped. No process of its group outlives the call.
   [[nodiscard]] Result<Json> run(const LmEvalSettings& settings, const std::string& step,
                                  const Json& request,
-                                 std::chrono::seconds timeout = std::chrono::hours(2)) const;
+                                 std::chrono::seconds timeout = kDefaultTimeout) const;
 
  private:
   explicit TaskProcess(Path folder) : folder_(std::move(folder)) {}

@@ -4,12 +4,14 @@
 #include <sys/eventfd.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/guarded.h"
 #include "base/printable.h"
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/placement.h"
 #include "wire/model/shared_weights.h"
 #include "wire/yielding.h"
 
@@ -33,6 +35,21 @@ uint64_t resident_bytes(const pb::Abilities& abilities, const pb::ModelPin& pin,
       return wire::memory_needed(pin, offer) + kCacheBytes;
   }
   return abilities.memory_bytes();
+}
+
+// Whether both pins lead to the same files, engines and cards.
+bool loads_alike(const pb::Abilities& abilities, const pb::ModelPin& one,
+                 const pb::ModelPin& other) {
+  const auto traits = [](const pb::ModelPin& pin) {
+    return std::tuple(pin.name(), pin.path(), wire::model_key(pin), wire::shared_files_id(pin),
+                      wire::generates(pin));
+  };
+  const auto is_same = [](const wire::Placement& a, const wire::Placement& b) {
+    return a.engine == b.engine && a.copies == b.copies;
+  };
+  return traits(one) == traits(other) &&
+         std::ranges::equal(wire::placements(abilities, one), wire::placements(abilities, other),
+                            is_same);
 }
 
 }  // namespace
@@ -76,8 +93,15 @@ void EngineProcess::load(pb::Role owner, const roles::LoadModel& load) {
   owner_ = owner;
   next_model_ = load.model;
   shared_files_ = wire::shared_files_id(load.model);
-  is_lent_ = true;
+  is_lent_ = has_had_load_ = true;
   drop_items();
+  wake();
+}
+
+void EngineProcess::preload(const pb::ModelPin& model) {
+  const std::lock_guard lock(mutex_);
+  if (has_had_load_) return;
+  next_model_ = model;
   wake();
 }
 
@@ -141,14 +165,16 @@ bool EngineProcess::take_model_change() {
   std::unique_lock lock(mutex_);
   const bool unload = std::exchange(must_unload_, false);
   const auto next = std::exchange(next_model_, std::nullopt);
+  const bool is_preload = !has_had_load_;
   lock.unlock();
+  if (next && !unload && !is_preload && adopt_preloaded(*next)) return true;
   if (next && !unload) park_model();
   if (unload || next) {
     group_.reset();
     model_.reset();
   }
   release_files();
-  if (next && !resume_parked(*next)) do_load(*next);
+  if (next && !resume_parked(*next)) do_load(*next, is_preload);
   return unload || next;
 }
 
@@ -163,7 +189,7 @@ bool EngineProcess::is_cancelled() {
 // A GPU engine sizes its cache by the free memory, and shared weights are deleted with their run.
 void EngineProcess::park_model() {
   if (options_.max_models < 2 || !group_ || group_->on_gpu() || model_->pin.has_shared() ||
-      !group_->has_ready_copy() || group_->has_items())
+      model_->is_preloaded || !group_->has_ready_copy() || group_->has_items())
     return;
   parked_.push_back({std::move(*model_), std::move(*group_), busy_at_});
 }
@@ -214,9 +240,20 @@ void EngineProcess::release_files() {
   for (const pb::ModelPin& model : released) models_.release(model);
 }
 
+bool EngineProcess::adopt_preloaded(const pb::ModelPin& pin) {
+  if (!group_ || !model_->is_preloaded || !loads_alike(abilities_.current(), model_->pin, pin))
+    return false;
+  model_->pin = pin;
+  model_->key = wire::load_key(pin);
+  model_->is_preloaded = false;
+  inbox_.post(owner_, roles::ModelLoading{model_->key, "loading into memory"});
+  if (group_->is_loaded()) report_loaded();
+  return true;
+}
+
 // Each model gets new processes, which is the only sure way to free a GPU's memory.
-void EngineProcess::do_load(const pb::ModelPin& pin) {
-  model_ = Model{.pin = pin, .key = wire::load_key(pin)};
+void EngineProcess::do_load(const pb::ModelPin& pin, bool is_preload) {
+  model_ = Model{.pin = pin, .key = wire::load_key(pin), .is_preloaded = is_preload};
   const auto check_abilities = [&]() -> Status {
     while (!abilities_.refresh()) {
       clear_event(wake_.fd);
@@ -291,7 +328,7 @@ void EngineProcess::fall_back() {
 // Only a new load starts a child after this.
 void EngineProcess::give_up(const Error& error) {
   group_.reset();
-  if (is_cancelled()) return;
+  if (is_cancelled() || model_->is_preloaded) return;
   Result<std::string> outcome = fail(error);
   // The model has loaded before, so the job is not at fault.
   if (model_->reported && error.cause != Cause::kYielding && !model_->change) {
@@ -325,7 +362,7 @@ void EngineProcess::serve() {
   deliver(std::move(events));
   if (group_->has_failed()) return fall_back();
   report_waiting();
-  if (group_->is_loaded()) report_loaded();
+  if (group_->is_loaded() && !model_->is_preloaded) report_loaded();
 }
 
 void EngineProcess::take_items() {
@@ -350,6 +387,7 @@ void EngineProcess::take_items() {
 void EngineProcess::free_memory_if_due() {
   if (const Status available = options_.check_available(); !available)
     return give_up(available.error());
+  if (model_->is_preloaded) return;
   const auto idle = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - busy_at_);
   if (idle < options_.unload_after || std::exchange(is_unloaded_, true)) return;
   group_->end_children();

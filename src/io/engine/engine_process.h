@@ -66,6 +66,10 @@ class EngineProcess final : public host::Engine {
   void stop_scoring(const roles::StopScoring& stop) override;
   std::shared_ptr<const pb::Abilities> changed_abilities() override { return abilities_.changed(); }
 
+  // Begins to load a model that the first load() is expected to name, and reports no outcome. That
+  // load takes over the children if it would start the same ones. Does nothing after a load().
+  void preload(const pb::ModelPin& model);
+
   // The sum of what all children have reported.
   [[nodiscard]] uint64_t computed_tokens() const { return computed_tokens_; }
 
@@ -79,6 +83,7 @@ class EngineProcess final : public host::Engine {
     std::optional<roles::ModelLoaded> reported;
     std::optional<Error> change{};  // Set once check_files() has failed.
     bool is_slow = false, has_reported_reload = false;
+    bool is_preloaded = false;  // No load() has asked for it yet.
   };
   struct ParkedModel {
     Model model;
@@ -98,7 +103,8 @@ class EngineProcess final : public host::Engine {
   void make_room();
   void end_idle_parked();
 
-  void do_load(const pb::ModelPin& pin);
+  bool adopt_preloaded(const pb::ModelPin& pin);
+  void do_load(const pb::ModelPin& pin, bool is_preload);
   Status obtain_files();
   void start_group();
   void fall_back();
@@ -135,6 +141,7 @@ class EngineProcess final : public host::Engine {
   std::string shared_files_;            // The shared_files_id() of the latest load.
   std::vector<pb::ModelPin> released_;  // Their files are still to be deleted.
   bool must_unload_ = false, stopped_ = false, is_lent_ = false;
+  bool has_had_load_ = false;  // Until then, `next_model_` is from preload().
   std::set<uint64_t> pending_;
   // The group has not seen these yet.
   std::vector<roles::ScoreItems> arrived_;

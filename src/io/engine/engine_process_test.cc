@@ -138,6 +138,40 @@ TEST_F(EngineProcessTest, ModelsStayLoadedWhileMemoryAllows) {
   EXPECT_EQ(starts_after({"d", "e", "d"}), 7u);
 }
 
+TEST_F(EngineProcessTest, OnlyALoadOfTheSameModelTakesOverAPreload) {
+  for (const std::string wanted : {"first", "second"}) {
+    restart();
+    std::filesystem::remove(folder / "starts");
+    hold("load");
+    pin.set_commit("first");
+    engine->preload(pin);
+    const int loading = wait_for("load");
+    std::filesystem::remove(folder / "load");
+    let_go(loading);
+    load(wanted);
+    EXPECT_EQ(wait<roles::ModelLoaded>().commit, wanted);
+    pin.set_commit("late");
+    engine->preload(pin);
+    score(1);
+    EXPECT_TRUE(wait<roles::ItemScored>().scores);
+    EXPECT_EQ(starts(), wanted == "first" ? 1u : 2u);
+  }
+}
+
+TEST_F(EngineProcessTest, AFailedPreloadIsNotReported) {
+  std::atomic<int> polls = 0;
+  options.check_available = [&] {
+    ++polls;
+    return Status();
+  };
+  restart();
+  pin.set_commit("odd");
+  engine->preload(pin);
+  for (const int seen = polls; polls < seen + 6; std::this_thread::yield()) withdraw(0);
+  load_first();
+  engine.reset();
+}
+
 TEST_F(EngineProcessTest, AfterACrashTheModelIsLoadedAgainAndWhoeverWaitsHearsSo) {
   load_first();
   hold("load");
