@@ -98,7 +98,7 @@ function(muster_library name)
   endif()
   # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.
   if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR MUSTER_ALL_TESTS OR
-      name MATCHES "^(engine_(model|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
+      name MATCHES "^(engine_(llama|model|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
     add_executable(${name}_test)
     muster_sources(${name}_test ${tests} TESTS)
     target_link_options(${name}_test PRIVATE ${MUSTER_TEST_LINKER})

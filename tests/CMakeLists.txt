@@ -161,6 +161,14 @@ if(MUSTER_WHOLE)
   add_serve_test(faults harnesses pool Faults)
   add_serve_test(inspect harnesses harnesses Harnesses.test_inspect_twice)
   add_serve_test(lm_eval harnesses harnesses Harnesses.test_lm_evals_local_chat_completions)
+  # GGUF files on the llama engine.
+  file(GLOB files CONFIGURE_DEPENDS llama/*_test.py)
+  foreach(file ${files})
+    string(REGEX REPLACE ".*/(.*)_test.py" "llama.\\1" name "${file}")
+    add_python_test(${name} "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" "${file}" --verbose)
+    set_tests_properties(${name} PROPERTIES LABELS "builds.environment;builds.llama;builds.programs"
+      ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+  endforeach()
   # The native tokenizer against transformers.
   add_executable(engine_tokenizer_probe tokenizer/probe.cc)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)

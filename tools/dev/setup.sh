@@ -18,7 +18,7 @@ setup_ci() {
   wait $pages
   {
     debian "${TEST_PACKAGES[@]}" "${BROWSER[@]}" "${SANITIZE_PACKAGES[@]}" clang-format shellcheck
-    tools "${TEST_TOOLS[@]}" clang-tidy ruff mypy; setup_tests; setup_transformers_tests
+    tools "${TEST_TOOLS[@]}" clang-tidy ruff mypy; setup_tests; setup_transformers_tests; setup_llama_tests
   } &
   local downloads=$! status=0
   build release || status=$?

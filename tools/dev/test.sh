@@ -15,6 +15,8 @@
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, and its values against transformers; --sanitize has its fuzz corpora
 #: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
+#: test llama          GGUF files on the llama engine: values, bad files, confinement, pools
+#: test vulkan         the llama engine on Mesa's software GPU (compiles llama.cpp's Vulkan backend)
 #: test vllm           the vLLM engine on a CPU, against the native engine and in a pool (installs 1.6 GB)
 #: test install        install the wheel, the .deb, the tarball and the source outside the checkout, and run a job with each, also on glibc 2.28
 #: test versions       the Python code with the oldest and the newest supported packages; needs micromamba
@@ -113,6 +115,15 @@ test_vllm() {  # [PYTEST ARGUMENT...]
   PYTHONPATH=python:python/tests run $DEPS/transformers/bin/python -m pytest -p no:cacheprovider tests/vllm_engine "$@"
 }
 
+test_vulkan() {
+  needs_debian "test vulkan"
+  build_programs
+  setup_transformers
+  setup_llama
+  setup_llama vulkan llama-vulkan
+  run $DEPS/transformers/bin/python -m tests.llama.vulkan --verbose
+}
+
 test_reference() {  # [statistics]
   tools numpy pandas scipy statsmodels
   run $DEPS/tools/bin/python tools/models/make_statistics.py tests/data/statistics.json
@@ -142,6 +153,7 @@ test_with_sanitizers() {  # WORD
 test_everything() {  # PATTERN
   setup_tests
   setup_transformers_tests
+  setup_llama_tests
   build release
   # conda's toolchain has no sanitizers, so its release build has the unit tests too.
   if [ "$TOOLCHAIN" = conda ]; then ctest_preset release "$1"; else test_with_sanitizers "$1"; fi
@@ -162,6 +174,7 @@ test_selected() {  # PATTERN PRESET...
   for need in $needs; do
     case $need in
       environment) setup_tests; setup_transformers_tests; continue ;;
+      llama) setup_llama_tests; continue ;;
       engine_*) setup_models ;;
       programs | muster | web_test) setup_pages ;;
     esac
@@ -188,6 +201,7 @@ cmd_test() {
     versions) test_versions; return ;;
     arm) test_arm "${@:2}"; return ;;
     clients) test_clients "${@:2}"; return ;;
+    vulkan) test_vulkan; return ;;
     vllm) test_vllm "${@:2}"; return ;;
     all) names=. ;;
     # These parts also have tests with other names.

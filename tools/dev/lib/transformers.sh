@@ -31,3 +31,16 @@ setup_transformers_tests() {
     hub_model $DEPS/transformers-models "$model" config.json tokenizer.json tokenizer_config.json model.safetensors
   done
 }
+
+convert_to_gguf() {  # FOLDER MODEL TYPE [QUANTIZATION...]
+  local name
+  say "converting $2 to GGUF"
+  run $DEPS/transformers/bin/python $DEPS/llama-source/convert_hf_to_gguf.py "$2" --outtype "${3,,}" --outfile "$1/$3.gguf" 2>&1 | tail -n 3 >&2
+  for name in "${@:4}"; do run $DEPS/llama-tools/llama-quantize "$1/$3.gguf" "$1/$name.gguf" "$name" 2>&1 | tail -n 3 >&2; done
+}
+
+# Needs the test models and the transformers engine.
+setup_llama_tests() {
+  setup_llama
+  cached_files $DEPS/smol-gguf "$LLAMA_CPP" convert_to_gguf build/models/SmolLM2-135M-Instruct F32
+}
