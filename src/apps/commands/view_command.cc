@@ -8,6 +8,7 @@
 #include <future>
 #include <iostream>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -134,6 +135,8 @@ void announce_view(const std::string& link, int port) {
 
 Status serve_view(const ViewOptions& options) {
   std::promise<void> stop;
+  std::mutex browser_mutex;
+  std::optional<BrowserLaunch> browser;
   io::StopSignal signal;
   MUSTER_TRY_STATUS(check_view_port(options.port));
   MUSTER_TRY(const auto source, open_kept_runs());
@@ -143,10 +146,17 @@ Status serve_view(const ViewOptions& options) {
   const std::string link =
       "http://" + Address{kViewHost, website->port()}.text() + "/" + key + "/" + page;
   announce_view(link, website->port());
-  std::optional<BrowserLaunch> browser;
-  if (!options.no_browser && has_desktop()) browser.emplace(link);
   const auto stopped = stop.get_future();
-  signal.on_stop([&stop] { stop.set_value(); });
+  // A shutdown that times out runs no destructors, so the file with the link is deleted first.
+  signal.on_stop([&] {
+    const std::lock_guard lock(browser_mutex);
+    browser.reset();
+    stop.set_value();
+  });
+  if (!options.no_browser && has_desktop()) {
+    const std::lock_guard lock(browser_mutex);
+    browser.emplace(link);
+  }
   // Any listing makes the server refresh its snapshots of unfinished runs.
   while (stopped.wait_for(std::chrono::seconds(3)) != std::future_status::ready) {
     if (source) std::ignore = client::PoolClient(source->access()).list("0000000000000000");
