@@ -8,9 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "io/database/connection/databases_for_test.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 #include "web/http/visitor_for_test.h"
 #include "web/website.h"
 
@@ -30,12 +29,11 @@ struct Browser {
 };
 
 // A website on a database of its own, with a pool of two machines, before which people sign in.
-class AccountsStage : public io::DatabaseTest {
+class AccountsStage : public io::MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     writer_ = open_connection(address());
-    ASSERT_TRUE(io::bring_up_to_date(*writer_));
     auto website = Website::open(
         {.address = {"127.0.0.1", 0},
          .database = address(),

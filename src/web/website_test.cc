@@ -16,11 +16,10 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "eval/tasks/task.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/schema/message_text.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 #include "web/api/api.h"
 #include "web/http/visitor_for_test.h"
 #include "web/pages/pages.h"
@@ -36,12 +35,11 @@ using testing::StartsWith;
 
 constexpr const char* kJob = "0123456789abcdef";
 
-class WebsiteTest : public io::DatabaseTest {
+class WebsiteTest : public io::MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     writer_ = open_connection(address());
-    ASSERT_TRUE(io::bring_up_to_date(*writer_));
     pb::PoolRow pool;
     pool.set_pool("9be1");
     io::write_row(writer_->session(), pool);

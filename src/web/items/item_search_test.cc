@@ -8,11 +8,10 @@
 
 #include "base/lower_case.h"
 #include "base/rng.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/connection/dialect.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/packed_chunk.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 #include "wire/pages/pages.h"
 #include "wire/results/item_marks.h"
 
@@ -27,12 +26,11 @@ struct SearchedSample {
   std::optional<pb::Miss> miss;  // None: its chunk is not stored.
 };
 
-class ItemSearchTest : public io::DatabaseTest {
+class ItemSearchTest : public io::MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     const auto writer = open_connection(address());
-    ASSERT_TRUE(io::bring_up_to_date(*writer));
     io::Transaction transaction(*writer);
     run_.set_job("aa00000000000000");
     run_.set_run(1);

@@ -8,8 +8,7 @@
 #include "io/database/accounts/mail_rows.h"
 #include "io/database/accounts/people.h"
 #include "io/database/accounts/preferences.h"
-#include "io/database/connection/databases_for_test.h"
-#include "io/database/schema/schema.h"
+#include "io/database/schema/migrated_database_for_test.h"
 
 namespace muster::io {
 namespace {
@@ -21,18 +20,17 @@ using testing::StartsWith;
 
 constexpr int64_t kNow = 1'795'600'000'000, kLease = 60'000;
 
-class MailQueueTest : public DatabaseTest {
+class MailQueueTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
-    ASSERT_TRUE(bring_up_to_date(*open_connection(address())));
+    MigratedDatabaseTest::SetUp();
     connection = std::make_unique<SharedConnection>(address());
     queue = std::make_unique<MailQueue>(*connection, inbox);
   }
   void TearDown() override {
     queue.reset();
     connection.reset();
-    DatabaseTest::TearDown();
+    MigratedDatabaseTest::TearDown();
   }
   void post(const std::string& id, const std::string& audience, int64_t due_ms = kNow,
             const std::string& together = "") const {

@@ -14,10 +14,9 @@
 #include "io/database/accounts/drawn_words.h"
 #include "io/database/accounts/preferences.h"
 #include "io/database/accounts/sessions.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/machines/token_archive.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 #include "wire/pool_role.h"
 
 namespace muster::io {
@@ -30,12 +29,11 @@ using testing::IsEmpty;
 constexpr int64_t kNow = 1'800'000'000'000, kDay = 86'400'000;
 constexpr int kMany = 8;
 
-class PeopleTest : public DatabaseTest {
+class PeopleTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     writer_ = open_connection(address());
-    ASSERT_TRUE(bring_up_to_date(*writer_));
     connection_ = std::make_unique<SharedConnection>(address());
     people_ = std::make_unique<People>(*connection_);
     sessions_ = std::make_unique<Sessions>(*connection_);

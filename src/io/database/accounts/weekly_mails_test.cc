@@ -5,10 +5,9 @@
 #include "base/json.h"
 #include "io/database/accounts/people.h"
 #include "io/database/accounts/preferences.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 
 namespace muster::io {
 namespace {
@@ -16,12 +15,11 @@ namespace {
 constexpr int64_t kHour = 3'600'000, kDay = 24 * kHour;
 constexpr int64_t kMonday = 1'795'420'800'000;  // 2026-11-23, 08:00 UTC.
 
-class WeeklyMailsTest : public DatabaseTest {
+class WeeklyMailsTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     connection = open_connection(address());
-    ASSERT_TRUE(bring_up_to_date(*connection));
     SharedConnection shared(address());
     People people(shared);
     for (const std::string name : {"Ada", "Bob", "Eve"}) {

@@ -37,12 +37,12 @@ class PostgresForTest {
   [[nodiscard]] DatabaseAddress database(const std::string& name) const {
     return *DatabaseAddress::parse("postgresql://muster@/" + name + "?host=" + folder_);
   }
-  // An empty one.
-  [[nodiscard]] DatabaseAddress new_database() const {
+  // `options` are those of CREATE DATABASE. Without any, the database is empty.
+  [[nodiscard]] DatabaseAddress new_database(const std::string& options = "") const {
     const std::string name = "test" + std::to_string(count_++);
     const auto maintenance = Connection::to(database("postgres"));
     EXPECT_TRUE(maintenance->open());
-    maintenance->session() << "CREATE DATABASE " + name;
+    maintenance->session() << "CREATE DATABASE " + name + " " + options;
     return database(name);
   }
 
@@ -64,9 +64,13 @@ class DatabaseTest : public ::testing::TestWithParam<Kind> {
     folder = Path(::testing::TempDir()) / ("server-" + std::to_string(::getpid()));
     std::filesystem::remove_all(folder);
     std::filesystem::create_directories(folder);
-    if (is_postgres()) address_ = PostgresForTest::get().new_database();
+    if (is_postgres()) address_ = new_postgres_database();
   }
   void TearDown() override { std::filesystem::remove_all(folder); }
+
+  [[nodiscard]] virtual DatabaseAddress new_postgres_database() const {
+    return PostgresForTest::get().new_database();
+  }
 
   static std::unique_ptr<Connection> open_connection(const DatabaseAddress& address) {
     auto connection = Connection::to(address);

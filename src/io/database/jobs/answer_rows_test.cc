@@ -4,9 +4,8 @@
 
 #include "base/digest.h"
 #include "io/database/connection/connection.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/item_rows.h"
-#include "io/database/schema/schema.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::io {
@@ -26,13 +25,12 @@ std::string digest_of_question(int number) {
   return std::string(sha256(std::to_string(number)).view());
 }
 
-class AnswerRowsTest : public DatabaseTest {
+class AnswerRowsTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     connection_ = Connection::to(address());
     ASSERT_TRUE(connection_->open());
-    ASSERT_TRUE(migrate(*connection_, kSchema));
   }
   // Commits a chunk with one item per entry of `agreeing`, which is its number of agreeing votes.
   void settle(const pb::JobRow& row, const std::vector<int>& agreeing, double answer = -1,

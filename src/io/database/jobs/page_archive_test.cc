@@ -6,11 +6,10 @@
 
 #include "base/cause.h"
 #include "base/digest.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/page_rows.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 #include "wire/model/reuse_scope.h"
 #include "wire/pages/compression.h"
 #include "wire/pages/page_upload.h"
@@ -31,12 +30,11 @@ wire::PackedJob job_asking(const std::string& text) {
   return wire::pack_pages({task}).value();
 }
 
-class PageArchiveTest : public DatabaseTest {
+class PageArchiveTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     connection = open_connection(address());
-    ASSERT_TRUE(bring_up_to_date(*connection));
     open({.retain = std::chrono::days(2)});
   }
   void open(PageArchive::Options options) {

@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "base/digest.h"
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/answer_rows.h"
 #include "io/database/jobs/archive.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
 #include "wire/results/item_marks.h"
@@ -14,12 +14,11 @@
 namespace muster::io {
 namespace {
 
-class RecountTest : public DatabaseTest {
+class RecountTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     connection_ = open_connection(address());
-    ASSERT_TRUE(bring_up_to_date(*connection_));
   }
   soci::session& sql() { return connection_->session(); }
   static std::string question(int number) {

@@ -6,23 +6,21 @@
 #include <string>
 #include <tuple>
 
-#include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/machines/sighting_rows.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 
 namespace muster::io {
 namespace {
 
 constexpr int64_t kDay = 86'400'000;
 
-class MachineArchiveTest : public DatabaseTest {
+class MachineArchiveTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     writer = open_connection(address());
-    ASSERT_TRUE(bring_up_to_date(*writer));
     connection = std::make_unique<SharedConnection>(address());
   }
   // A chunk of items, each answered by `one`, who agrees, and by `other`, who does not.

@@ -3,9 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "identity/token.h"
-#include "io/database/connection/databases_for_test.h"
+#include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/rows.h"
-#include "io/database/schema/schema.h"
 #include "io/database/tables.h"
 
 namespace muster::io {
@@ -13,12 +12,11 @@ namespace {
 
 constexpr int64_t kNow = 1'795'600'000'000;
 
-class TokenArchiveTest : public DatabaseTest {
+class TokenArchiveTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
-    DatabaseTest::SetUp();
+    MigratedDatabaseTest::SetUp();
     writer = open_connection(address());
-    ASSERT_TRUE(bring_up_to_date(*writer));
     connection = std::make_unique<SharedConnection>(address());
   }
   static pb::TokenRow row_of(const identity::Token& token) {
