@@ -15,6 +15,7 @@
 #include "cli/flags/benchmark_flags.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
+#include "cli/flags/verdict_flags.h"
 #include "cli/jobs/chosen_scorer.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/named_runs.h"
@@ -246,6 +247,7 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
       "--json", options->json,
       "Print a JSON line for each text instead of the summary, with the keys correct, "
       "answer and reason");
+  add_verbose_flag(*command)->description("Also print how a judge's verdicts were computed");
   add_response_flags(*command, options->format);
   add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster score answers.csv --scorer number --show no_answer");

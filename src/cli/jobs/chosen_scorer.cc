@@ -8,6 +8,7 @@
 #include "base/printable.h"
 #include "cli/jobs/sweep.h"
 #include "cli/local/local_run.h"
+#include "cli/output/invocation.h"
 #include "cli/output/progress.h"
 #include "client/gradings.h"
 #include "client/job_pages.h"
@@ -88,8 +89,8 @@ Result<pb::JobRow> run_judge_job(client::PoolClient& pool, const ChosenScorer& s
     cache->say = pool.on_news;
     MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
   }
-  MUSTER_TRY(const auto request,
-             client::upload_job_data(pool, pinned, {std::move(task)}, scorer.share));
+  MUSTER_TRY(const auto request, client::upload_job_data(pool, pinned, {std::move(task)},
+                                                         scorer.share, !runs_locally()));
   MUSTER_TRY_STATUS(prepare_local_job(pool, request));
   MUSTER_TRY(const auto accepted,
              client::through_outage(pool, [&] { return pool.submit(request); }));
@@ -145,6 +146,7 @@ Status with_chosen_scorer(const ScorerFlags& flags, ServerAddress& server, bool 
     return work(scorer);
   };
   if (flags.judge().empty() || !is_local) return start();
+  invocation().is_local = true;  // A file is judged here even without --local.
   lm_eval.others["--device"] = flags.device;
   return submit_to_local_pool({server, run, lm_eval, share_weights, true}, "", start);
 }
