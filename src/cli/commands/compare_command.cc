@@ -11,6 +11,7 @@
 #include "cli/flags/server_address.h"
 #include "cli/flags/verdict_flags.h"
 #include "cli/jobs/named_runs.h"
+#include "cli/jobs/pool_comparison.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "cli/output/answer_pair_text.h"
@@ -19,7 +20,7 @@
 #include "client/job_pages.h"
 #include "client/pool_client.h"
 #include "results/answer_pairs.h"
-#include "results/item_scores.h"
+#include "results/finished_tasks.h"
 #include "results/results_file.h"
 #include "results/run_comparison.h"
 #include "wire/job_state.h"
@@ -52,18 +53,28 @@ std::string name_of(const RunItems& run) {
   return run.row.job() + "." + std::to_string(run.row.run());
 }
 
-Result<RunItems> finished_run(pb::ItemsReply reply) {
+bool is_incomplete(const RunItems& run) { return run.row.state() != pb::JOB_STATE_DONE; }
+
+Result<RunItems> stored_run(pb::ItemsReply reply) {
   RunItems run{.row = std::move(*reply.mutable_row()), .tasks = {}};
-  if (run.row.state() != pb::JOB_STATE_DONE) {
-    return fail(Code::kFailed, "run " + name_of(run) + " has no results to compare; its state is " +
-                                   std::string(wire::state_word(run.row)) +
-                                   (wire::is_snapshot(run.row) ? ": " + run.row.reason() : ""));
-  }
   run.tasks = {reply.tasks().begin(), reply.tasks().end()};
-  if (!run.tasks.empty()) return run;
+  results::keep_finished_tasks(run);
+  if (!run.tasks.empty() || is_incomplete(run)) return run;
   return fail(Code::kNotFound, "run " + name_of(run) +
                                    " has no per-item results, because an earlier release of muster "
                                    "ran it; repeat it with 'muster run --force'");
+}
+
+// Programs take the exit code 0 for a comparison of two whole runs.
+Status check_is_complete(const RunItems& run) {
+  if (!is_incomplete(run)) return {};
+  const std::string& reason = run.row.reason();
+  return fail(Code::kFailed, "run " + name_of(run) +
+                                 (run.row.result().tasks().empty()
+                                      ? " has no finished task to compare"
+                                      : " can be compared only on its finished tasks") +
+                                 "; its state is " + std::string(wire::state_word(run.row)) +
+                                 (reason.empty() ? "" : ": " + reason));
 }
 
 // What one argument stands for: a run, or the finished runs of a model.
@@ -81,7 +92,7 @@ Result<ComparedSide> find_side(client::PoolClient& pool, const std::string& text
     auto reply = parse_run_name(job).and_then(
         [&](const RunName& name) { return pool.items(name.job, name.run); });
     if (reply) {
-      MUSTER_TRY(const RunItems run, finished_run(std::move(*reply)));
+      MUSTER_TRY(const RunItems run, stored_run(std::move(*reply)));
       return ComparedSide{text, run, {run.row}};
     }
     as_job = reply.error();
@@ -108,31 +119,7 @@ Result<RunItems> fetch(client::PoolClient& pool, const ComparedSide& side, const
   std::fprintf(stderr, "muster: for '%s', using job %s, %s\n",
                printable(side.text, kMostModelBytes).c_str(), printable(row.job()).c_str(),
                why.c_str());
-  return pool.items(row.job(), row.run()).and_then(finished_run);
-}
-
-// `failure` receives the first error of the server, which compare_runs() would only describe.
-results::CompareSources pool_sources(client::PoolClient& pool, const std::string& metric,
-                                     wire::Lead lead, Status& failure) {
-  return {.metric = metric,
-          .values =
-              [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
-                const auto read = [&](uint32_t item) {
-                  return client::graded_answers(pool, run.row, task, item);
-                };
-                auto values = results::read_document_values(read, task, index, count);
-                if (!values && failure) failure = fail(values.error());
-                return values;
-              },
-          .first_documents =
-              [&](const RunItems& run, const pb::TaskResult& task, size_t count) {
-                auto data = client::read_run_task(pool, run.row, task);
-                if (!data || data->items.size() < count) return std::string();
-                data->items = data->items.slice(0, count);
-                return std::string(results::first_documents_digest(task, data->items).view());
-              },
-          .with_groups = true,
-          .lead = lead};
+  return pool.items(row.job(), row.run()).and_then(stored_run);
 }
 
 bool has_metric(const RunItems& run, const std::string& metric) {
@@ -154,13 +141,15 @@ Status check_metric(const RunItems& run, const std::string& metric) {
 }
 
 Json side_json(const RunItems& run) {
-  return {
+  Json json{
       {"job", run.row.job()},
       {"run", run.row.run()},
       {"model", run.row.model().name()},
       {"typed_name", wire::public_model_name(run.row.model())},
       {"revision", run.row.model().path().empty() ? results::typed_names(run.row).revision : ""},
       {"commit", run.row.model().commit()}};
+  if (is_incomplete(run)) json["incomplete"] = true;
+  return json;
 }
 
 Json result_json(const TaskComparison& one) {
@@ -192,9 +181,14 @@ Json result_json(const TaskComparison& one) {
 }
 
 void print_side(const char* letter, const RunItems& run) {
-  std::printf("%s: %s, job %s run %u\n", letter,
+  std::printf("%s: %s, job %s run %u", letter,
               printable(wire::model_label(run.row.model()), kMostModelBytes).c_str(),
               printable(run.row.job()).c_str(), run.row.run());
+  if (is_incomplete(run)) {
+    std::printf(" (incomplete: %d of %d tasks finished)", run.row.result().tasks_size(),
+                run.row.request().tasks_size());
+  }
+  std::printf("\n");
 }
 
 void print_result(const TaskComparison& one, bool are_many, const char* label = "") {
@@ -271,9 +265,8 @@ class ComparisonReport {
   using TakePair = std::function<void(const results::AnswerPair&)>;
 
   Result<TestFamily> compare_by(const std::string& metric, wire::Lead lead) {
-    Status failure;
-    TestFamily family{results::compare_runs(a_, b_, pool_sources(pool_, metric, lead, failure))};
-    MUSTER_TRY_STATUS(failure);
+    TestFamily family;
+    MUSTER_TRY(family.tasks, compare_in_pool(pool_, a_, b_, metric, lead));
     family.are_many = family.tasks.size() > 1;
     std::erase_if(family.tasks, [&](const TaskComparison& one) {
       return !options_.task.empty() && one.task != options_.task;
@@ -373,8 +366,14 @@ Status compare(const CompareOptions& options) {
     MUSTER_TRY_STATUS(client::show_grading(pool, a.row, options.grading));
     MUSTER_TRY_STATUS(client::show_grading(pool, b.row, options.grading));
   }
-  MUSTER_TRY_STATUS(check_metric(a, options.metric));
-  return ComparisonReport(pool, options, a, b).print();
+  Status compared = check_metric(a, options.metric);
+  if (compared) compared = ComparisonReport(pool, options, a, b).print();
+  std::fflush(stdout);
+  const RunItems& run = is_incomplete(a) ? a : b;
+  Status complete = check_is_complete(run);
+  if (complete) return compared;
+  if (!compared && !run.row.result().tasks().empty()) pool.on_news(compared.error().message);
+  return complete;
 }
 
 }  // namespace
