@@ -99,4 +99,14 @@ std::vector<MainScore> scorer_scores(const pb::JobRow& run) {
                    [](const pb::TaskResult& task) { return wire::scorer_metric(task.metrics()); });
 }
 
+std::vector<MainScore> leading_scores(const pb::JobRow& run, wire::Lead lead) {
+  std::vector<MainScore> scores = main_scores(run);
+  if (lead != wire::Lead::kScorer) return scores;
+  for (MainScore& own : scorer_scores(run)) {
+    std::erase_if(scores, [&](const auto& main) { return main.task.task() == own.task.task(); });
+    scores.push_back(std::move(own));
+  }
+  return scores;
+}
+
 }  // namespace muster::results

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "wire/pb.h"
+#include "wire/results/leading_metric.h"
 
 namespace muster::results {
 
@@ -22,5 +23,8 @@ std::vector<MainScore> main_scores(const pb::JobRow& run);
 
 // The same tasks and groups under muster_acc, as far as they have it.
 std::vector<MainScore> scorer_scores(const pb::JobRow& run);
+
+// Each of these once, under the metric that `lead` selects.
+std::vector<MainScore> leading_scores(const pb::JobRow& run, wire::Lead lead);
 
 }  // namespace muster::results

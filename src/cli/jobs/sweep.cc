@@ -10,9 +10,11 @@
 #include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
+#include "cli/jobs/quantized_sweep.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/plot_link.h"
+#include "cli/output/quantization_report.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "cli/output/table.h"
@@ -229,6 +231,7 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
   if (const Status possible = check_can_run_locally(job.row); !possible) {
     return on_error(job, possible.error());
   }
+  if (!job.has_run && wire::route_of(job.row).needs_lm_eval()) preload_local_model(job.row.model());
   job.has_run = true;
   if (!interrupt_) interrupt_.emplace(pool_);
   if (has_changed) print_event(job, progress_line(job.row));
@@ -495,22 +498,29 @@ void Sweep::print_model_results() {
 
 Status Sweep::print_summary() {
   const results::Summary summary = summary_of_jobs(jobs_);
+  const auto cost = read_quantization_cost(pool_, jobs_, output_.lead);
+  Json json = summary.json();
+  if (cost) json["quantization"] = cost->json();
   // Write the files before the table, because stdout may be a closed pipe.
   Status written;
   if (!output_.output_path.empty()) {
-    written = write_summary_files(expanded(output_.output_path), summary).map([&](const Path& csv) {
-      view_.say("summary written to " + csv.string());
-    });
+    const std::string plot = cost && !cost->tasks.empty() ? quantization_svg(*cost) : "";
+    written =
+        write_summary_files(expanded(output_.output_path), summary, json, plot).map([&](Path csv) {
+          view_.say("summary written to " + csv.string());
+          if (!plot.empty()) view_.say("plot written to " + csv.replace_extension(".svg").string());
+        });
   }
   if (output_.json) {
     Json line{{"type", "summary"}};
-    line.update(summary.json());
+    line.update(json);
     print_json_line(line);
   } else {
     std::printf("%s", summary_text(summary.rows()).c_str());
     if (const SweepJob* job = job_with_example(jobs_))
       std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
     std::printf("%s", grouped_summary_text(summary.rows()).c_str());
+    if (cost) std::printf("%s", quantization_text(*cost).c_str());
     std::fflush(stdout);
     if (const std::string advice = how_to_compare_answers(jobs_); !advice.empty()) {
       view_.say(advice);
@@ -521,6 +531,9 @@ Status Sweep::print_summary() {
     const std::string link =
         linked == jobs_.end() ? "" : plot_link(linked->page, ended_runs(jobs_), output_.lead);
     if (!link.empty()) view_.say("plot of the scores over the steps: " + link);
+  }
+  if (cost) {
+    for (const std::string& warning : cost->warnings) view_.say("muster: warning: " + warning);
   }
   return written;
 }

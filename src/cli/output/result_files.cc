@@ -56,15 +56,18 @@ std::string hidden_folder_note(const Path& output_path, const std::string& model
          shell_word(output_path.string());
 }
 
-Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary) {
+Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary,
+                                 const Json& json, const std::string& plot) {
   MUSTER_TRY(const Path folder,
              create_output_folder(names_results_file(output_path) ? output_path.parent_path()
                                                                   : output_path));
   const std::string stem = "summary_" + time_stamp();
   Path csv = folder / (stem + ".csv");
   MUSTER_TRY_STATUS(write_file_atomically(csv, summary.csv(), FileAccess::kUmask));
-  MUSTER_TRY_STATUS(write_file_atomically(folder / (stem + ".json"), summary.json().dump(2) + "\n",
-                                          FileAccess::kUmask));
+  MUSTER_TRY_STATUS(
+      write_file_atomically(folder / (stem + ".json"), json.dump(2) + "\n", FileAccess::kUmask));
+  if (!plot.empty())
+    MUSTER_TRY_STATUS(write_file_atomically(folder / (stem + ".svg"), plot, FileAccess::kUmask));
   return csv;
 }
 

@@ -39,6 +39,8 @@ class ResultFiles {
 std::string hidden_folder_note(const Path& output_path, const std::string& model);
 
 // Writes summary_TIME.csv and summary_TIME.json into DIR, and returns the path of the first.
-Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary);
+// `plot` goes to summary_TIME.svg, unless it is empty.
+Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary,
+                                 const Json& json, const std::string& plot);
 
 }  // namespace muster::cli

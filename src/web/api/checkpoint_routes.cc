@@ -27,13 +27,7 @@ constexpr size_t kMaxCheckpointRuns = 1000, kMaxCheckpointColumns = 64;
 // One score for each of the run's outermost tasks and groups. A task whose answers nothing has
 // graded gets a metric without a name.
 std::vector<results::MainScore> checkpoint_scores(const pb::JobRow& run, wire::Lead lead) {
-  std::vector<results::MainScore> scores = results::main_scores(run);
-  if (lead == wire::Lead::kScorer) {
-    for (results::MainScore& own : results::scorer_scores(run)) {
-      std::erase_if(scores, [&](const auto& main) { return main.task.task() == own.task.task(); });
-      scores.push_back(std::move(own));
-    }
-  }
+  std::vector<results::MainScore> scores = results::leading_scores(run, lead);
   for (const pb::TaskResult& task : run.result().tasks()) {
     if (!wire::is_ungraded(task)) continue;
     const Json settings = results::score_settings(run, task);

@@ -1,0 +1,90 @@
+#include "results/setup_differences.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "results/run_settings.h"
+
+namespace muster::results {
+namespace {
+
+// Empty if it is not known.
+std::string added_bos_text(const pb::ModelPin& model) {
+  const pb::TokenizerTraits& traits = model.tokenizer_traits();
+  const bool is_forced = model.options().has_add_bos_token();
+  if (!is_forced && !traits.has_adds_bos()) return "";
+  return (is_forced ? model.options().add_bos_token() : traits.adds_bos()) ? "added" : "not added";
+}
+
+std::string bos_id_text(const pb::ModelPin& model) {
+  const pb::TokenizerTraits& traits = model.tokenizer_traits();
+  return traits.has_bos_token() ? std::to_string(traits.bos_token()) : "";
+}
+
+std::string end_tokens_text(const pb::ModelPin& model) {
+  const auto& tokens = model.tokenizer_traits().end_tokens();
+  std::string text;
+  for (const uint32_t token : std::set<uint32_t>(tokens.begin(), tokens.end()))
+    text.append(text.empty() ? "" : ", ").append(std::to_string(token));
+  return text;
+}
+
+bool has_other_template(const pb::ModelPin& a, const pb::ModelPin& b) {
+  const std::string &of_a = a.tokenizer_traits().template_digest(),
+                    &of_b = b.tokenizer_traits().template_digest();
+  return a.has_chat_template() != b.has_chat_template() ||
+         (!of_a.empty() && !of_b.empty() && of_a != of_b);
+}
+
+// The defaults of generation_config.json apply to the original, but a GGUF file lacks that file.
+bool generates_alike(const pb::Generation& a, const pb::Generation& b) {
+  const auto always = [](const pb::Generation& one) {
+    return std::tuple(one.do_sample(), one.max_tokens(),
+                      one.has_repetition_penalty() ? one.repetition_penalty() : 1.0);
+  };
+  const auto sampling = [](const pb::Generation& one) {
+    return std::tuple(one.temperature(), one.top_k(), one.top_p(), one.min_p());
+  };
+  return always(a) == always(b) && (!a.do_sample() || sampling(a) == sampling(b));
+}
+
+std::set<std::string> task_setup_differences(const pb::JobRow& baseline, const pb::JobRow& run) {
+  std::set<std::string> found;
+  for (const pb::TaskResult& a : baseline.result().tasks()) {
+    const auto b = std::ranges::find(run.result().tasks(), a.task(), &pb::TaskResult::task);
+    if (b == run.result().tasks().end()) continue;
+    if (a.num_fewshot() != b->num_fewshot() ||
+        !describe_difference(score_settings(baseline, a), score_settings(run, *b)).empty())
+      found.insert("the settings of the run");
+    if (a.has_generation() && b->has_generation() &&
+        !generates_alike(a.generation(), b->generation()))
+      found.insert("the generation settings (set them with --gen_kwargs)");
+    if (a.cut_to() != b->cut_to()) found.insert("the context length (set it with max_length=)");
+  }
+  return found;
+}
+
+}  // namespace
+
+std::string setup_differences(const pb::JobRow& baseline, const pb::JobRow& run) {
+  std::vector<std::string> found;
+  if (has_other_template(baseline.model(), run.model())) found.emplace_back("the chat template");
+  const auto compare = [&](const std::string& what, std::string (*text_of)(const pb::ModelPin&)) {
+    const std::string expected = text_of(baseline.model()), actual = text_of(run.model());
+    if (!expected.empty() && !actual.empty() && expected != actual)
+      found.push_back(what + " (" + actual + " instead of " + expected + ")");
+  };
+  compare("the BOS token", added_bos_text);
+  compare("the BOS token's id", bos_id_text);
+  compare("the end tokens", end_tokens_text);
+  for (const std::string& one : task_setup_differences(baseline, run)) found.push_back(one);
+  std::string text;
+  for (size_t i = 0; i < found.size(); ++i)
+    text.append(i == 0 ? "" : i + 1 == found.size() ? " and " : ", ").append(found[i]);
+  return text;
+}
+
+}  // namespace muster::results
