@@ -10,7 +10,8 @@
 namespace muster::apps {
 namespace {
 
-constexpr const char* kArchivedParts[] = {"bin/muster", "bin/muster-engine", "lib/muster",
+constexpr const char* kArchivedParts[] = {"bin/muster", "bin/muster-engine",
+                                          "bin/muster-engine-llama", "lib/muster",
                                           "share/licenses/muster"};
 
 // Throws std::filesystem::filesystem_error.
@@ -31,8 +32,8 @@ Status pack_programs(const Path& prefix, const Path& archive) {
   const bool is_packed =
       run_tool({"tar", "--create", "--gzip", "--dereference", "--owner=0", "--group=0",
                 "--mode=u+w,go-w,a+rX", "--exclude=muster/lib/muster/arrow",
-                "--exclude=muster/lib/muster/transformers", "--file", partial.string(),
-                "--directory", stage.string(), "muster"},
+                "--exclude=muster/lib/muster/llama", "--exclude=muster/lib/muster/transformers",
+                "--file", partial.string(), "--directory", stage.string(), "muster"},
                true);
   if (is_packed) {
     std::filesystem::last_write_time(partial, installed);
