@@ -2,7 +2,7 @@
 
 Reports the measured tolerance, the largest difference between honest answers, and who was charged. Exits with 1
 if an honest worker was charged, or if the swapper was not charged where the gap exceeds the tolerance.
-Then does the same for long generated texts (text_agreement.py)."""
+Then does the same for long generated texts (text_agreement.py), and for a GGUF file (gguf_agreement.py)."""
 import argparse
 import json
 import os
@@ -106,10 +106,16 @@ def run_texts(options: argparse.Namespace) -> bool:
     return text_agreement.run(model, options.dtype or "bfloat16", options.texts, options.tokens, options.generators)
 
 
+def run_gguf(options: argparse.Namespace) -> bool:
+    from bench import gguf_agreement
+
+    return gguf_agreement.run(options.items, options.texts)
+
+
 def main() -> int:
-    parts = {"choices": run_choices, "texts": run_texts}
+    parts = {"choices": run_choices, "texts": run_texts, "gguf": run_gguf}
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("part", nargs="?", choices=parts, help="default: both")
+    parser.add_argument("part", nargs="?", choices=parts, help="default: all")
     parser.add_argument("--model", help="a folder in build/models; default: pythia-14m, and SmolLM2 for texts")
     parser.add_argument("--dtype", help="default: float32, and bfloat16 for texts")
     parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag", help="multiple-choice tasks, run with 0 shots")

@@ -2,7 +2,8 @@
 
 The native engine and llama.cpp are timed as whole processes, and the pool as one `muster run`. lm-eval's hf backend and
 the transformers engine are timed from the first request to the last answer, tokenizing included.
-The cases texts-N and context-N time only generation steps, beside their limit and llama.cpp in Q8_0.
+The cases texts-N and context-N time only generation steps, beside their limit and llama.cpp in BF16.
+The cases gguf-* compare the llama engine with llama.cpp's own programs, on SmolLM2-1.7B-Instruct in Q4_K_M.
 The cases MODEL-generate time the transformers engine beside lm-eval.
 Exits with 1 if the answers differ.
 """
@@ -15,7 +16,7 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from pathlib import Path
 
-from bench.contenders.cases import CASES, DEFAULT_CASES, GENERATION_CASES, STEP_CASES
+from bench.contenders.cases import CASES, DEFAULT_CASES, GENERATION_CASES, GGUF_CASES, STEP_CASES
 
 CONTENDERS = ("native", "pool", "llama.cpp", "transformers", "lm-eval")
 
@@ -42,7 +43,7 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("bin", type=Path, help="Directory of muster and muster-engine")
     add("models", type=Path, help="Directory of the models")
-    cases = [*STEP_CASES, *GENERATION_CASES, *CASES]
+    cases = [*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES]
     add("--cases", type=names_from(cases), default=DEFAULT_CASES, help=f"{','.join(cases)} [all but the last]")
     add(
         "--contenders",
@@ -71,7 +72,7 @@ def main() -> int:
     arguments = parse_arguments()
     os.environ.update(OMP_NUM_THREADS=str(arguments.threads), HF_HUB_OFFLINE="1", HF_HUB_DISABLE_PROGRESS_BARS="1")
     # PyTorch and NumPy read OMP_NUM_THREADS when they are imported.
-    from bench.contenders import transformers_generation
+    from bench.contenders import llama_engine, transformers_generation
     from bench.contenders.cases import make_work
     from bench.contenders.comparison import Comparison, show
     from bench.contenders.step_comparison import compare_steps
@@ -80,6 +81,8 @@ def main() -> int:
     passed = []
     if names := [name for name in arguments.cases if name in STEP_CASES]:
         compare_steps(names, arguments.contenders or CONTENDERS, arguments.bin.resolve(), arguments.threads)
+    for name in filter(GGUF_CASES.__contains__, arguments.cases):
+        llama_engine.run(name, arguments.bin.resolve(), arguments.threads, arguments.items or 10)
     if "transformers" in (arguments.contenders or CONTENDERS):
         for name in filter(GENERATION_CASES.__contains__, arguments.cases):
             passed.append(transformers_generation.run(name, arguments.bin, arguments.models, arguments.threads))

@@ -49,7 +49,8 @@ STEP_CASES = {
     "context-8192": StepCase(1, 8192),
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
-DEFAULT_CASES = [name for name in (*STEP_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]
+GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-mmlu")  # Of the llama engine.
+DEFAULT_CASES = [name for name in (*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]
 
 
 @dataclass(frozen=True)

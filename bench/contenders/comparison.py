@@ -59,10 +59,7 @@ class Comparison:
         if "pool" in contenders:
             self.record("pool", engines.time_pool(self.work))
         if "llama.cpp" in contenders and self.case.with_llama_cpp:
-            if program := llama_cpp.find_program("llama-perplexity"):
-                self.record("llama.cpp", llama_cpp.time_llama_cpp(program, self.work))
-            else:
-                show("  llama.cpp is not installed")
+            self.record("llama.cpp", llama_cpp.time_llama_cpp(self.work))
         if "transformers" in contenders:
             self.record("transformers", engines.time_transformers(self.work))
         if "lm-eval" in contenders:

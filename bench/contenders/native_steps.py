@@ -1,4 +1,4 @@
-"""Times the native engine's generation steps through the engine protocol, with the prompts already in its cache."""
+"""Times a C++ engine's generation steps through the engine protocol, with the prompts already in its cache."""
 
 import socket
 import string
@@ -48,9 +48,10 @@ def distinct_prompts(texts: int, tokens: int) -> list[str]:
 def native_steps(bin_directory: Path, model: Path, threads: int, end_token: int) -> Iterator[Steps]:
     ours, theirs = socket.socketpair()
     command = [str(bin_directory / "muster-engine"), "serve", "--fd", str(theirs.fileno())]
+    command += ["--engine", "native" if model.is_dir() else "llama"]
     process = subprocess.Popen(command, pass_fds=[theirs.fileno()])
     theirs.close()
     with process, ours, ours.makefile("rb") as stream:
-        send(ours, type="load", id=0, model=str(model), device="cpu", dtype="float32", threads=threads)
+        send(ours, type="load", id=0, model=str(model), device="cpu", threads=threads)
         receive(stream)
         yield Steps(ours, stream, end_token)

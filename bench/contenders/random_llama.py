@@ -26,6 +26,7 @@ class Llama:
     vocab_size: int = 49152
     max_position_embeddings: int = 32768
     model_type: str = "llama"
+    architectures: tuple[str] = ("LlamaForCausalLM",)
     dtype: str = "bfloat16"
     rms_norm_eps: float = 1e-6
     rope_theta: float = 10000.0

@@ -1,4 +1,4 @@
-"""Compares the native engine's generation steps with their limit and with llama.cpp in Q8_0."""
+"""Compares the native engine's generation steps with their limit and with llama.cpp on the same weights."""
 
 import statistics
 import tempfile
@@ -25,8 +25,8 @@ ROUNDS = 5
 STEPS = 8  # Per round.
 
 
-def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase) -> float:
-    """Shows the speed beside its limit, and returns the median of the tokens per second.
+def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase, peer: Path | None, threads: int) -> None:
+    """Shows the speed beside its limit, and beside llama.cpp's on the file `peer`.
 
     The limit is the lower of two: reading the weights and the KV cache once per step, and the arithmetic.
     """
@@ -36,10 +36,12 @@ def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase) -> float:
     # A weight has two bytes and takes two operations per token.
     operations = MODEL.weight_bytes() + 4 * MODEL.hidden_size * MODEL.num_hidden_layers * case.context
     before = limit.matrix_product_rate()
-    rates, times = [bandwidth.measure()], []
+    rates, times, others = [bandwidth.measure()], [], []
     for _ in range(ROUNDS):
         times.append(engine.seconds_per_step(prompts, STEPS))
         rates.append(bandwidth.measure())
+        if peer:
+            others.append(llama_cpp.generation_speed(peer, threads, case, STEPS))
     byte_rate, operation_rate = statistics.median(rates), (before + limit.matrix_product_rate()) / 2
     limits = {"memory": case.texts * byte_rate / step_bytes, "arithmetic": operation_rate / operations}
     speeds = [case.texts / seconds for seconds in times]
@@ -50,26 +52,22 @@ def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase) -> float:
     show(f"  {'arithmetic limit':18}{limits['arithmetic']:7.1f} tokens/s  at {operation_rate / 1e9:.0f} GFLOP/s")
     lower = min(limits, key=limits.__getitem__)
     show(f"  native has {speed / limits[lower]:.0%} of the limit ({lower})")
-    return speed
+    if others:
+        other = statistics.median(others)
+        show(f"  {'llama.cpp, BF16':18}{other:7.1f} tokens/s  rounds: {min(others):.1f} to {max(others):.1f}")
+        show(f"  native has {speed / other:.2f} times the speed of llama.cpp")
 
 
 def compare_steps(names: list[str], contenders: Collection[str], bin_directory: Path, threads: int) -> None:
-    program = llama_cpp.find_program("llama-batched-bench") if "llama.cpp" in contenders else None
-    if "llama.cpp" in contenders and not program:
-        show("llama.cpp is not installed")
     with tempfile.TemporaryDirectory(prefix="muster-bench-") as folder:
-        model, quantized = Path(folder, "model"), Path(folder, "model.gguf")
+        model, peer = Path(folder, "model"), Path(folder, "model.gguf") if "llama.cpp" in contenders else None
         model.mkdir()
         write_model(MODEL, model)
-        if program:
-            llama_cpp.write_q8_0(program, model, quantized)
+        if peer:
+            llama_cpp.write_gguf(model, peer, "bf16")
         bandwidth = Bandwidth(model / "model.safetensors", threads)
         with native_steps(bin_directory, model, threads, MODEL.eos_token_id) as engine:
             for name in names:
                 case = STEP_CASES[name]
                 show(f"{name}: {MODEL.weight_bytes() / 2e9:.2f} B bfloat16 weights, prompts of {case.context} tokens")
-                speed = time_native(engine, bandwidth, case)
-                if program:
-                    other = llama_cpp.generation_speed(program, quantized, threads, case, ROUNDS * STEPS)
-                    show(f"  {'llama.cpp, Q8_0':18}{other:7.1f} tokens/s")
-                    show(f"  native has {speed / other:.2f} times the speed of llama.cpp")
+                time_native(engine, bandwidth, case, peer, threads)

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 #: bench parity        muster-engine against transformers on the reference items of two tiny tasks; --device cuda
-#: bench engine        both engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
+#: bench engine        the engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
 #: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
-#: bench agreement     honest engines that compute differently, and cheats: [choices | texts] --model NAME --dtype D --items N --texts N
+#: bench agreement     honest engines that compute differently, and cheats: [choices | texts | gguf] --model NAME --dtype D --items N --texts N
 #: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE
 #: bench drafts        the time to check a generation against the time to generate it: --model DIR --items N
 #: bench steps         the Python time and the waits for the device in a step of 256 texts, for both Python engines: --steps N --engine E
@@ -24,13 +24,17 @@
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 
-# The benchmark runs without llama.cpp, so a failed installation is not an error.
+large_gguf() {  # FOLDER NAME
+  download_model "$1/original" "$2" "${PRETRAINED_FILES[@]}"
+  convert_to_gguf "$1" "$1/original" BF16 Q4_K_M
+  run rm -r "$1/original" "$1/BF16.gguf"
+}
+
 setup_llama_cpp() {
-  if [ -f $DEPS/llama.cpp/has_native_kernels ] || ! command -v micromamba > /dev/null; then return; fi
-  say "installing llama.cpp from conda-forge, with kernels for this CPU"
-  run bench/contenders/install_llama_cpp.sh $DEPS/llama.cpp $DEPS/transformers/bin/python && return
-  say "llama.cpp could not be installed"
-  run rm -rf $DEPS/llama.cpp
+  debian time
+  setup_llama_tests
+  setup_llama_tools
+  cached_files $DEPS/smol-1.7b-gguf "$LLAMA_CPP" large_gguf HuggingFaceTB/SmolLM2-1.7B-Instruct
 }
 
 # measure PYTHON NAME [FLAG...]: builds the programs and runs bench/NAME.py.
@@ -47,7 +51,8 @@ cmd_bench() {
   if [ "$name ${1:-}" = "memory native" ]; then name=native_memory; shift; fi
   setup_build
   case "$name" in
-    agreement | memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
+    agreement) setup_tests; setup_transformers; setup_llama_tests; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
+    memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
     answers) setup_transformers; measure $transformers answers "$@" ;;
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
     command) setup_tests; setup_transformers; tools matplotlib; measure $tools command $BIN "$@" ;;
