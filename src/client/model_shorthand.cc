@@ -109,15 +109,33 @@ bool is_gguf_file(const std::string& typed) {
   return typed.ends_with(".gguf") && is_existing_file(expanded(typed));
 }
 
+eval::TaggedModel split_hub_tag(const std::string& typed) {
+  eval::TaggedModel tagged = eval::split_gguf_tag(typed);
+  tagged.model = without_hub_url(tagged.model);
+  if (looks_like_path(typed) || !eval::parse_model_name(tagged.model)) return {typed, ""};
+  return tagged;
+}
+
 Result<RunOptions> expand_model_shorthand(RunOptions run) {
-  run.model = without_hub_url(run.model);
+  pb::ModelOptions& options = run.model_options;
+  const eval::TaggedModel tagged = split_hub_tag(run.model);
+  if (!tagged.gguf_file.empty()) {
+    if (!options.gguf_file().empty())
+      return fail(Code::kInvalidArgument, run.model + " selects a file; remove gguf_file=");
+    options.set_gguf_file(tagged.gguf_file);
+  }
+  run.model = tagged.model;
+  std::error_code error;
   const Path folder = expanded(run.model);
   if (is_gguf_file(run.model)) {
     MUSTER_TRY_STATUS(expand_gguf_file(run));
+  } else if (run.model.ends_with(".gguf") && looks_like_path(run.model) && !exists(folder, error)) {
+    return fail(Code::kNotFound, run.model + ": no such file");
   } else if (looks_like_path(run.model) && is_existing_file(folder / model_file::kAdapter) &&
              !has_model_weights(folder)) {
     MUSTER_TRY_STATUS(expand_adapter(folder, run));
   }
+  options.set_gguf_file(eval::gguf_parts(options.gguf_file()).front());
   return run;
 }
 

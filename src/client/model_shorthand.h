@@ -5,16 +5,21 @@
 
 #include "base/result.h"
 #include "client/job_request.h"
+#include "eval/gguf_name.h"
 
 namespace muster::client {
 
 // Whether the text names an existing file that ends in ".gguf".
 bool is_gguf_file(const std::string& typed);
 
-// Rewrites a model that is a GGUF file as its directory with gguf_file=, the directory of an
+// Splits a Hub name or URL from its GGUF tag. Any other text is returned whole, as the model.
+eval::TaggedModel split_hub_tag(const std::string& typed);
+
+// Rewrites a model that is a GGUF file, or a repository with a tag, as its directory or repository
+// with gguf_file=. Any part of a split file stands for the first. Rewrites the directory of an
 // adapter as its base model with peft=, and a URL as without_hub_url() does. Other models stay as
-// they are. kInvalidArgument: the options contradict it. kNotFound: the adapter's base model is
-// missing.
+// they are. kInvalidArgument: the options contradict it. kNotFound: the file or the adapter's base
+// model is missing.
 Result<RunOptions> expand_model_shorthand(RunOptions run);
 
 // "ORG/NAME[@REVISION]" for the address of a model's page on the Hub. Empty for any other text.

@@ -11,9 +11,11 @@
 #include "base/model_file.h"
 #include "base/printable.h"
 #include "eval/text.h"
+#include "host/model/model_directory.h"
 #include "host/model/model_layout.h"
 #include "host/model/parameter_count.h"
 #include "wire/job_limits.h"
+#include "wire/model/model_needs.h"
 #include "wire/runs/audience.h"
 
 namespace muster::client {
@@ -124,8 +126,9 @@ Json added_token_excerpt(const Path& folder, const Json& settings, const std::st
   return excerpt;
 }
 
-Result<Json> tokenizer_excerpts(const Path& folder, const pb::JobRequest& request) {
-  MUSTER_TRY(const Json settings, read_settings_file(folder / model_file::kTokenizerConfig));
+// `folder` may be a GGUF file, which has nothing but `settings`.
+Result<Json> tokenizer_excerpts(const Path& folder, const Json& settings,
+                                const pb::JobRequest& request) {
   MUSTER_TRY(Json files, template_excerpts(folder, settings, request.lm_eval()));
   const std::string templates = files.dump();
   Json tokens = special_token_settings(settings, templates);
@@ -157,15 +160,26 @@ const std::string& template_directory(const pb::ModelPin& model) {
   return model.options().has_tokenizer() ? model.options().tokenizer().path() : model.path();
 }
 
+Result<Json> excerpts_of_tokenizer(const pb::ModelPin& model, const pb::JobRequest& request) {
+  const pb::ModelOptions& options = model.options();
+  const Path folder = Path(template_directory(model)) / options.subfolder();
+  if (options.gguf_file().empty() || options.has_tokenizer()) {
+    MUSTER_TRY(const Json settings, read_settings_file(folder / model_file::kTokenizerConfig));
+    return tokenizer_excerpts(folder, settings, request);
+  }
+  if (!wire::is_packed(model)) return fail(Code::kUnsupported, "it is inside a GGUF file");
+  MUSTER_TRY(const auto choice, host::file_choice(options));
+  MUSTER_TRY(const auto reader, host::open_directory(model.path(), choice));
+  MUSTER_TRY(const auto header, host::read_gguf_header(reader, choice.gguf));
+  return tokenizer_excerpts(folder / options.gguf_file(), host::gguf_tokenizer_config(header),
+                            request);
+}
+
 Result<Json> excerpts_of_directories(const pb::ModelPin& model, const pb::JobRequest& request) {
   const pb::ModelOptions& options = model.options();
-  const bool is_gguf = !options.gguf_file().empty();
-  if (is_gguf && !options.has_tokenizer())
-    return fail(Code::kUnsupported, "it is inside a GGUF file");
   Json parts = Json::object();
-  MUSTER_TRY(parts["tokenizer"],
-             tokenizer_excerpts(Path(template_directory(model)) / options.subfolder(), request));
-  if (!model.path().empty() && !is_gguf)
+  MUSTER_TRY(parts["tokenizer"], excerpts_of_tokenizer(model, request));
+  if (!model.path().empty() && options.gguf_file().empty())
     parts["model"] = model_excerpts(Path(model.path()) / options.subfolder());
   if (const Path adapter = options.adapter().path(); !adapter.empty()) {
     MUSTER_TRY(const Json settings, read_settings_file(adapter / model_file::kTokenizerConfig));

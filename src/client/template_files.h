@@ -14,7 +14,8 @@ namespace muster::client {
 // selects the named template and the tokens.
 //
 // Fails with Cause::kNeedsClient if a file is damaged or too large, or if the template is inside a
-// GGUF file. lm-eval on this machine then reads it, or says what is wrong.
+// GGUF file that transformers expands. lm-eval on this machine then reads it, or says what is
+// wrong.
 Result<Json> read_template_files(const pb::ModelPin& model, const pb::JobRequest& request);
 
 // The stored configuration of a task names a directory's template only by its hash, because other

@@ -133,6 +133,8 @@ Result<pb::ModelPin> pin_shared_files(const LocalModel& local, SharedFileList& l
 void set_shared_pin(pb::JobRequest& request, const pb::ModelPin& pin) {
   request.set_model(pin.name());
   *request.mutable_directory_pin() = pin;
+  if (const std::string& file = pin.options().gguf_file(); !file.empty())
+    request.mutable_options()->set_gguf_file(file);  // The request may have had a tag.
   if (pin.options().has_tokenizer()) {
     *request.mutable_options()->mutable_tokenizer() = pin.options().tokenizer();
   }

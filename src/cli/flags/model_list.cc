@@ -14,6 +14,7 @@
 #include "base/printable.h"
 #include "client/directory_pin.h"
 #include "client/model_shorthand.h"
+#include "eval/gguf_name.h"
 #include "eval/model_name.h"
 
 namespace muster::cli {
@@ -38,7 +39,7 @@ ModelNames split_model_list(const std::string& word) {
   std::erase(parts, "");
   const auto is_model = [](const std::string& part) {
     return client::looks_like_path(part) || is_model_pattern(part) ||
-           eval::parse_model_name(client::without_hub_url(part));
+           eval::parse_model_name(client::split_hub_tag(part).model);
   };
   return !parts.empty() && std::ranges::all_of(parts, is_model) ? parts : ModelNames{word};
 }
@@ -87,10 +88,27 @@ void skip_plain_files(ModelList& list) {
   std::erase_if(list.models, is_file);
 }
 
+// A pattern such as *.gguf also matches the later parts of a split file, and the model's projector.
+void skip_further_gguf_files(ModelList& list) {
+  ModelNames kept, notes;
+  std::set<std::string> first_parts;
+  for (const std::string& word : list.models) {
+    const bool is_gguf = client::is_gguf_file(word);
+    if (is_gguf && eval::is_gguf_companion(word)) {
+      notes.push_back("skipping " + word + ", which by its name is not a language model");
+    } else if (!is_gguf || first_parts.insert(eval::gguf_parts(word).front()).second) {
+      kept.push_back(word);
+    }
+  }
+  if (kept.empty()) return;
+  list.models = std::move(kept);
+  list.notes.insert(list.notes.end(), notes.begin(), notes.end());
+}
+
 Result<ModelNames> at_revisions(const ModelNames& names, const ModelNames& revisions) {
   ModelNames models;
   for (const std::string& name : names) {
-    if (client::looks_like_path(name) || !eval::is_model_name(name)) {
+    if (client::looks_like_path(name) || !eval::is_model_name(eval::split_gguf_tag(name).model)) {
       return fail(Code::kInvalidArgument,
                   "--revisions requires a Hub name without @REVISION, such as "
                   "EleutherAI/pythia-14m, not '" +
@@ -148,6 +166,7 @@ Result<ModelList> list_models(const std::vector<std::string>& words,
   ModelList list;
   MUSTER_TRY(list.models, expand_model_words(words));
   skip_plain_files(list);
+  skip_further_gguf_files(list);
   if (!revisions.empty()) {
     MUSTER_TRY(list.models, at_revisions(list.models, revisions));
   }

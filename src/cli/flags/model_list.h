@@ -16,6 +16,7 @@ struct ModelList {
 //
 // A word is a model, several separated by commas, or a pattern of directories such as
 // "run/checkpoint-*". Among several matches, files other than GGUF files are skipped with a note.
+// So are vision projectors. The parts of a split GGUF file are one model.
 // With `revisions`, every word must be a Hub name and stands for NAME@REVISION for each of them.
 //
 // Names that differ only in their numbers are put in numerical order, at the place of the first of

@@ -9,6 +9,8 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/hex.h"
+#include "client/model_shorthand.h"
+#include "eval/gguf_name.h"
 #include "eval/model_name.h"
 #include "results/results_file.h"
 #include "results/run_settings.h"
@@ -57,7 +59,7 @@ std::string path_digest_of(const pb::ModelPin& model) {
                                      : model.path_digest();
 }
 
-JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
+JobRows rows_of_folder_or_repository(const pb::JobList& jobs, const std::string& text) {
   std::error_code error;
   const Path directory = std::filesystem::canonical(expanded(text), error);
   const bool is_here = !error && std::filesystem::is_directory(directory, error);
@@ -68,6 +70,22 @@ JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
                 : is_hub_model(row, text) || has_path_ending(row, text);
     if (fits) rows.push_back(row);
   }
+  return rows;
+}
+
+// A GGUF file, or a tag, selects among the runs of its folder or repository.
+JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
+  JobRows rows = rows_of_folder_or_repository(jobs, text);
+  eval::TaggedModel named = client::split_hub_tag(text);
+  if (const Path file = text; named.gguf_file.empty() && text.ends_with(".gguf"))
+    named = {file.has_parent_path() ? file.parent_path().string() : ".", file.filename().string()};
+  if (!rows.empty() || named.gguf_file.empty()) return rows;
+  const std::string wanted = eval::gguf_parts(named.gguf_file).front();
+  rows = rows_of_folder_or_repository(jobs, named.model);
+  std::erase_if(rows, [&](const pb::JobRow& row) {
+    const std::string& file = row.model().options().gguf_file();
+    return eval::is_gguf_tag(wanted) ? !eval::find_gguf_file({file}, wanted) : file != wanted;
+  });
   return rows;
 }
 

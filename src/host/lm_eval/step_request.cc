@@ -1,13 +1,16 @@
 #include "host/lm_eval/step_request.h"
 
 #include "base/cause.h"
+#include "base/engines.h"
 #include "base/installed_file.h"
 #include "eval/bundle.h"
 #include "eval/generation_kwargs.h"
 #include "eval/tasks/published_sizes.h"
 #include "wire/job_limits.h"
 #include "wire/job_options.h"
+#include "wire/model/model_needs.h"
 #include "wire/model/shared_weights.h"
+#include "wire/runs/audience.h"
 
 namespace muster::host {
 namespace {
@@ -46,9 +49,14 @@ Json tokenizer_of_job(const pb::ModelPin& model, const Json& sent, bool stock_on
   return json;
 }
 
+// A Hub model has no pin before it is submitted.
+bool runs_packed(const pb::JobRow& job) {
+  return wire::is_packed(job.model()) || job.request().options().dtype() == kPackedDtype;
+}
+
 // Where the child finds the model's own end tokens, and an adapter's chat template.
-void add_model_sources(const pb::ModelPin& model, const Json& sent, bool stock_only,
-                       Json& request) {
+void add_model_sources(const pb::JobRow& job, const Json& sent, bool stock_only, Json& request) {
+  const pb::ModelPin& model = job.model();
   const pb::ModelOptions& options = model.options();
   if (options.has_adapter()) {
     request["has_adapter"] = true;
@@ -56,7 +64,11 @@ void add_model_sources(const pb::ModelPin& model, const Json& sent, bool stock_o
         tokenizer_source(options.adapter(), get_or_null(sent, "adapter"), stock_only);
   }
   Json source = tokenizer_source(model, get_or_null(sent, "model"), stock_only);
-  if (source.is_null() || !options.gguf_file().empty()) return;
+  if (source.is_null()) return;
+  if (!options.gguf_file().empty()) {
+    if (stock_only || !runs_packed(job)) return;
+    source["gguf_file"] = options.gguf_file();  // For its context length.
+  }
   if (!options.subfolder().empty()) source["subfolder"] = options.subfolder();
   request["model"] = std::move(source);
 }
@@ -115,6 +127,13 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
     if (option.fallback) json[option.field] = *option.fallback;
     if (Json value = option.get(request); !value.is_null()) json[option.field] = std::move(value);
   }
+  // Only a server that knows packed weights also keeps the texts of such a job for its owner.
+  if (settings.stock_only && chat.apply_chat_template() &&
+      wire::has_template_in_gguf(job.model()) && !runs_packed(job)) {
+    return fail(Code::kUnsupported,
+                "the chat template is inside a GGUF file that transformers expands",
+                Cause::kNeedsClient);
+  }
   MUSTER_TRY(const Json sent, sent_template_files(chat));
   Json tokenizer = tokenizer_of_job(job.model(), sent, settings.stock_only);
   if (!tokenizer.is_null()) {
@@ -123,7 +142,7 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
     return fail(Code::kUnsupported, "a coordinator does not read a directory's chat template",
                 Cause::kNeedsClient);
   }
-  if (chat.apply_chat_template()) add_model_sources(job.model(), sent, settings.stock_only, json);
+  if (chat.apply_chat_template()) add_model_sources(job, sent, settings.stock_only, json);
   return json;
 }
 

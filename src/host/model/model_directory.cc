@@ -107,6 +107,11 @@ Result<ModelReader> open_directory(const Path& directory, const FileChoice& choi
     const uint64_t bytes = std::filesystem::file_size(folder / kGenerationConfig, error);
     reader.generation_config_bytes = error ? 0 : bytes;
   }
+  if (reader.layout.has_template_file) {
+    std::error_code error;
+    const uint64_t bytes = std::filesystem::file_size(folder / kChatTemplateFile, error);
+    reader.template_bytes = error ? 0 : bytes;
+  }
   reader.read_start = [folder](const std::string& name, uint64_t bytes) {
     return read_start_of(folder / name, bytes);
   };

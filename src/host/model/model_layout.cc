@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/model_file.h"
 #include "base/printable.h"
+#include "eval/gguf_name.h"
 #include "eval/model_name.h"
 
 namespace muster::host {
@@ -80,6 +81,17 @@ Status unusable(const std::string& why) { return fail(Code::kUnsupported, why); 
 constexpr char kNoTokenizer[] =
     "it has no tokenizer (tokenizer.json, tokenizer.model or vocab.json)";
 
+Status check_gguf_parts(const FileNames& names, const std::string& first) {
+  const std::vector<std::string> parts = eval::gguf_parts(first);
+  if (first != parts.front()) return unusable("gguf_file must be the first part, " + parts.front());
+  for (const std::string& part : parts) {
+    if (names.contains(part)) continue;
+    if (parts.size() == 1) return unusable("it has no file " + part);
+    return unusable("the part " + part + " is missing; a split file needs all parts in one folder");
+  }
+  return {};
+}
+
 Status check_model_files(const FileNames& names, const FileChoice& choice) {
   const ModelLayout layout = choose_files(names, choice);
   // transformers would load the base model that the adapter names, which is not pinned.
@@ -92,14 +104,12 @@ Status check_model_files(const FileNames& names, const FileChoice& choice) {
         "it has both a model and a PEFT adapter (adapter_config.json); move the adapter into a "
         "folder of its own and use --model_args pretrained=BASE,peft=ADAPTER");
   }
-  if (!choice.gguf.empty()) {
-    return layout.weights.empty() ? unusable("it has no file " + choice.gguf) : Status();
-  }
+  if (!choice.gguf.empty()) return check_gguf_parts(names, choice.gguf);
   const auto gguf = std::find_if(names.begin(), names.end(),
                                  [](const std::string& name) { return name.ends_with(".gguf"); });
   if (layout.weights.empty() && gguf != names.end()) {
     return unusable("its weights are in GGUF format; choose a file, as in gguf_file=" +
-                    printable(*gguf, 200));
+                    printable(*gguf, 200) + ", or on the Hub by its type, as in ORG/NAME:Q4_K_M");
   }
   if (!names.contains(model_file::kConfig)) {
     return unusable("it has no config.json; a model has config.json, weights and a tokenizer");
@@ -147,6 +157,9 @@ ModelLayout choose_files(const FileNames& names, const FileChoice& choice) {
   } else if (!choice.gguf.empty()) {  // The file includes the config and the tokenizer.
     const WeightFile gguf[] = {{choice.gguf.c_str(), WeightFormat::kGguf}};
     add_weight_files(names, gguf, layout);
+    for (const std::string& part : eval::gguf_parts(choice.gguf)) {
+      if (part != choice.gguf) add_if_present(names, part, layout);
+    }
   } else {
     add_tokenizer_files(names, layout);
     if (choice.set == FileSet::kModel) add_weight_files(names, kModelWeights, layout);

@@ -19,7 +19,7 @@ enum class FileSet { kModel, kTokenizer, kAdapter };
 struct FileChoice {
   FileSet set = FileSet::kModel;
   std::string folder;           // Relative to the top; empty: the top itself.
-  std::string gguf;             // The name of a GGUF file in `folder`, which is then the model.
+  std::string gguf;             // A GGUF file in `folder`, or its first part. It is the model.
   bool needs_tokenizer = true;  // False for a model whose job has tokenizer=.
 
   // The path of a file in `folder`, relative to the top.

@@ -10,6 +10,7 @@
 #include "eval/model_family.h"
 #include "host/model/causal_models.h"
 #include "host/model/parameter_count.h"
+#include "host/model/tokenizer_traits.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/quantization_packages.h"
 
@@ -114,14 +115,24 @@ GenerationDefaults generation_of(const ModelReader& reader, const Json& config) 
   return read_generation_config(*parsed);
 }
 
-// It only decides about a note, so a file that cannot be read is no error.
-bool finds_chat_template(const ModelReader& reader) {
-  constexpr uint64_t kMaxTokenizerConfigBytes = 4u << 20;
-  if (reader.layout.has_template_file) return true;
-  if (!reader.layout.has(model_file::kTokenizerConfig)) return false;
-  const auto text = read_up_to(reader, model_file::kTokenizerConfig, kMaxTokenizerConfigBytes);
-  const auto config = parse_json(text.value_or(""), kMaxTokenizerConfigBytes);
-  return config && !get_or_null(*config, "chat_template").is_null();
+// It only decides about notes, so a file that cannot be read is no error.
+void summarize_tokenizer(const ModelReader& reader, ReadHeaders headers, ModelSummary& summary) {
+  constexpr uint64_t kMaxSettingsBytes = 4u << 20, kTokenizerStartBytes = 2u << 20;
+  const auto start_of = [&](const char* name, uint64_t bytes) -> Result<std::string> {
+    if (!reader.layout.has(name)) return std::string("{}");
+    return read_up_to(reader, name, bytes);
+  };
+  const auto text = start_of(model_file::kTokenizerConfig, kMaxSettingsBytes);
+  const Json settings = parse_json(text.value_or(""), kMaxSettingsBytes).value_or(Json());
+  summary.has_chat_template =
+      reader.layout.has_template_file || !get_or_null(settings, "chat_template").is_null();
+  const uint64_t bytes = std::min(reader.template_bytes, kMaxSettingsBytes);
+  const auto own = bytes == 0 ? std::string() : reader.read_start(kChatTemplateFile, bytes);
+  if (!own || settings.is_null()) return;
+  const auto tokenizer =
+      start_of(model_file::kTokenizer, headers == ReadHeaders::kAlways ? kTokenizerStartBytes : 0);
+  summary.tokenizer_traits =
+      tokenizer_traits_of(settings, *own, tokenizer.value_or(""), summary.generation.generation);
 }
 
 Result<std::vector<std::string>> weight_files_of(const ModelReader& reader) {
@@ -167,28 +178,55 @@ bool looks_quantized(uint64_t bytes, uint64_t parameters) {
   return bytes >= parameters / 4 && bytes < 2 * parameters;
 }
 
+// llama.cpp finds the parts of a split file by their names.
+Status check_gguf_place(const GgufHeader& header, uint64_t index, uint64_t parts) {
+  const uint64_t own_index = header.number("split.no").value_or(0);
+  const uint64_t own_parts = std::max<uint64_t>(header.number("split.count").value_or(1), 1);
+  if (own_index == index && own_parts == parts) return {};
+  return fail(Code::kDataLoss, "it is part " + std::to_string(own_index + 1) + " of " +
+                                   std::to_string(own_parts) +
+                                   ", but its name says otherwise; the parts of a split file need "
+                                   "names like NAME-00001-of-00003.gguf");
+}
+
 Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
-  const std::string& name = reader.layout.weights;
-  for (uint64_t bytes = kFirstGgufBytes; bytes <= kMaxGgufHeaderBytes; bytes *= 4) {
+  ModelSummary summary{.native_obstacle = "its weights are in GGUF format"};
+  const std::vector<std::string>& parts = reader.layout.files;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    MUSTER_TRY(const GgufHeader header, read_gguf_header(reader, parts[i]));
+    Status usable = check_gguf_kind(header);
+    if (usable) usable = check_gguf_place(header, i, parts.size());
+    if (!usable) return fail(usable.error().in(parts[i]));
+    summary.bytes += reader.sizes.at(parts[i]);
+    summary.parameters = std::min(summary.parameters + header.parameters, kMaxParameterCount);
+    if (i > 0) continue;  // Only the first part has the tokenizer.
+    summary.vocabulary_size = static_cast<uint32_t>(header.tokens.size());
+    summary.has_chat_template = !header.text("tokenizer.chat_template").empty();
+    summary.tokenizer_traits = gguf_tokenizer_traits(header);
+  }
+  return summary;
+}
+
+}  // namespace
+
+Result<GgufHeader> read_gguf_header(const ModelReader& reader, const std::string& name) {
+  const uint64_t size = reader.sizes.at(name);
+  uint64_t bytes = name == reader.layout.weights ? kFirstGgufBytes : kFirstHeaderBytes;
+  for (; bytes <= kMaxGgufHeaderBytes; bytes *= 4) {
     MUSTER_TRY(const auto start, read_up_to(reader, name, bytes));
-    const auto count = parameters_in_gguf(start);
-    if (!count) return fail(count.error().in(name));
-    if (*count) {
-      ModelSummary summary{
-          .bytes = reader.sizes.at(name),
-          .parameters = **count,
-          .native_obstacle = "its weights are in GGUF format",
-          .has_chat_template = start.find("tokenizer.chat_template") != std::string::npos};
-      summary.vocabulary_size =
-          static_cast<uint32_t>(std::min<uint64_t>(tokens_in_gguf(start), UINT32_MAX));
-      return summary;
+    auto header = parse_gguf_header(start);
+    if (!header) return fail(header.error().in(name));
+    if (*header) {
+      const uint64_t needed = (*header)->min_file_bytes;
+      if (needed <= size) return std::move(**header);
+      return fail(Code::kDataLoss, name + ": the file is truncated: it has " +
+                                       std::to_string(size) + " of " + std::to_string(needed) +
+                                       " bytes; download or copy it again");
     }
     if (start.size() < bytes) break;
   }
   return fail(Code::kDataLoss, name + ": the file is truncated or its header is damaged");
 }
-
-}  // namespace
 
 void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const {
   pin.set_bytes(bytes);
@@ -202,6 +240,12 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   compat::mark_for_release_2(pin);
   pin.set_has_pickle(has_pickle);
   if (generation.generation.ByteSizeLong() > 0) *pin.mutable_generation() = generation.generation;
+  if (tokenizer_traits && !requested.has_tokenizer()) {
+    *pin.mutable_tokenizer_traits() = *tokenizer_traits;
+    // transformers reads only the EOS token of a GGUF file.
+    if (wire::is_packed(pin))
+      *pin.mutable_generation()->mutable_end_tokens() = tokenizer_traits->end_tokens();
+  }
   pin.set_generation_obstacle(generation.obstacle);
   pin.set_obstacle_scope(generation.scope);
   pin.mutable_packages()->Assign(packages.begin(), packages.end());
@@ -233,7 +277,7 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
                        .context_length = context_length_of(config),
                        .cache_values_per_token = cache_values_of(config)};
   summary.vocabulary_size = vocabulary_size_of(config);
-  summary.has_chat_template = finds_chat_template(reader);
+  summarize_tokenizer(reader, headers, summary);
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);
   for (const std::string& name : layout.files) summary.bytes += reader.sizes.at(name);

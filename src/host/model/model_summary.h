@@ -9,6 +9,7 @@
 #include <vector>
 #include "base/result.h"
 #include "host/model/generation_config.h"
+#include "host/model/gguf_header.h"
 #include "host/model/model_layout.h"
 #include "wire/pb.h"
 
@@ -24,6 +25,7 @@ struct ModelReader {
   // Set if the folder has a generation_config.json, which is no part of the layout. 0 if its size
   // is not known.
   std::optional<uint64_t> generation_config_bytes;
+  uint64_t template_bytes = 0;  // Of chat_template.jinja, which is no part of the layout either.
 };
 
 // What a pin states about a model besides its identity.
@@ -44,18 +46,22 @@ struct ModelSummary {
   uint64_t cache_values_per_token = 0;  // As in pb::ModelPin.
   uint32_t vocabulary_size = 0;         // The same.
   bool has_chat_template = false;
+  std::optional<pb::TokenizerTraits> tokenizer_traits;
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.
   void fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const;
 };
 
 // Whether to read the safetensors headers, and so notice truncated files, even if config.json
-// alone gives the parameter count.
+// alone gives the parameter count. kAlways also reads the start of tokenizer.json.
 enum class ReadHeaders { kIfNeeded, kAlways };
 
 // Reads config.json, the index and the headers of the weights; never the weights themselves.
 // kDataLoss or kUnsupported names the file that cannot work. The reader's errors pass through,
 // except that a generation_config.json that cannot be used only sets the generation's obstacle.
 Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders headers);
+
+// The header of one of the layout's GGUF files. kDataLoss if the file is damaged or truncated.
+Result<GgufHeader> read_gguf_header(const ModelReader& reader, const std::string& name);
 
 }  // namespace muster::host

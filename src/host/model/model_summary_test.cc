@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "compat/pins.h"
+#include "eval/gguf_name.h"
 #include "host/model/parameter_count.h"
 #include "wire/task_options.h"
 
@@ -221,24 +222,131 @@ TEST(ModelSummary, RefusesTruncatedAndMissingShards) {
   }
 }
 
-TEST(ModelSummary, CountsTheTensorsOfAGgufFile) {
-  const auto text = [](const std::string& bytes) { return number(bytes.size(), 8) + bytes; };
-  const std::string tokens = text("tokens") + number(9, 4) + number(8, 4) + number(2, 8) +
-                             text("a") + text(std::string(5'000'000, 'b'));
-  const std::string tensor =
-      text("w") + number(2, 4) + number(32, 8) + number(5, 8) + number(8, 4) + number(0, 8);
-  const std::string file = "GGUF" + number(3, 4) + number(1, 8) + number(1, 8) + tokens + tensor;
-  const FileChoice choice{.gguf = "m.gguf"};
-  EXPECT_EQ(summarize({{"m.gguf", file}}, choice).value().parameters, 160u);
-  EXPECT_FALSE(summarize({{"m.gguf", file}}, choice)->has_chat_template);
-  const std::string chat =
-      file.substr(0, 24) + text("tokenizer.chat_template") + number(8, 4) + text("x") + tensor;
-  EXPECT_TRUE(summarize({{"m.gguf", chat}}, choice)->has_chat_template);
-  const std::string listed = file.substr(0, 24) + text("tokenizer.ggml.tokens") + number(9, 4) +
-                             number(8, 4) + number(2, 8) + text("a") + text("b") + tensor;
-  EXPECT_EQ(summarize({{"m.gguf", listed}}, choice)->vocabulary_size, 2U);
-  EXPECT_EQ(summarize({{"m.gguf", file.substr(0, 99)}}, choice).error().code, Code::kDataLoss);
-  EXPECT_EQ(summarize({{"m.gguf", "<html>"}}, choice).error().code, Code::kDataLoss);
+// A GGUF file with this metadata and one Q8_0 tensor of 160 values, which takes 170 bytes.
+std::string gguf_with(const Json& metadata) {
+  const auto type_of = [](const Json& value) { return number(value.is_string() ? 8 : 4, 4); };
+  const auto bytes_of = [](const Json& value) {
+    if (!value.is_string()) return number(value.get<uint64_t>(), 4);
+    return number(value.get<std::string>().size(), 8) + value.get<std::string>();
+  };
+  std::string file = "GGUF" + number(3, 4) + number(1, 8) + number(metadata.size(), 8);
+  for (const auto& [key, value] : metadata.items()) {
+    file += bytes_of(key);
+    file += value.is_array() ? number(9, 4) + type_of(value[0]) + number(value.size(), 8)
+                             : type_of(value);
+    for (const Json& element : value) file += bytes_of(element);
+  }
+  file += bytes_of("w") + number(2, 4) + number(32, 8) + number(5, 8) + number(8, 4) + number(0, 8);
+  file.resize((file.size() + 31) / 32 * 32 + 170);
+  return file;
+}
+
+Result<ModelSummary> summary_of_gguf(const std::string& file) {
+  return summarize({{"m.gguf", file}}, {.gguf = "m.gguf"});
+}
+
+TEST(GgufModel, CountsTensorsAndTokensBehindALongHeader) {
+  const Json tokens = Json::array({"a", std::string(5'000'000, 'b')});
+  const auto summary = summary_of_gguf(gguf_with({{"tokenizer.ggml.tokens", tokens}})).value();
+  EXPECT_EQ(summary.parameters, 160U);
+  EXPECT_EQ(summary.vocabulary_size, 2U);
+  EXPECT_FALSE(summary.has_chat_template);
+  EXPECT_TRUE(summary_of_gguf(gguf_with({{"tokenizer.chat_template", "x"}}))->has_chat_template);
+}
+
+TEST(GgufModel, NamesWhatIsWrongWithAFile) {
+  const std::string whole = gguf_with({{"general.architecture", "llama"}});
+  for (size_t bytes = 4; bytes < whole.size(); ++bytes) {
+    const auto cut = summary_of_gguf(whole.substr(0, bytes));
+    ASSERT_FALSE(cut) << bytes;
+    EXPECT_EQ(cut.error().code, Code::kDataLoss);
+    EXPECT_THAT(cut.error().message, HasSubstr("m.gguf: the file is truncated"));
+  }
+  const Files causes = {
+      {"not in GGUF format", "<html>"},
+      {"Git LFS", "version https://git-lfs.github.com/spec/v1"},
+      {"header is damaged", gguf_with({{"general.alignment", 0}})},
+      {"projector", gguf_with({{"general.architecture", "clip"}})},
+      {"LoRA", gguf_with({{"general.type", "adapter"}})},
+      {"embedding", gguf_with({{"general.architecture", "qwen3"}, {"qwen3.pooling_type", 3}})},
+      {"part 1 of 2", gguf_with({{"split.count", 2}})}};
+  for (const auto& [cause, file] : causes) {
+    const auto summary = summary_of_gguf(file);
+    ASSERT_FALSE(summary) << cause;
+    EXPECT_THAT(summary.error().message, HasSubstr(cause));
+  }
+}
+
+TEST(GgufModel, ASplitFileIsTheSumOfItsParts) {
+  const std::string first = "m-00001-of-00002.gguf", second = "m-00002-of-00002.gguf";
+  Files files = {{first, gguf_with({{"split.no", 0}, {"split.count", 2}})}};
+  const FileChoice choice{.gguf = first};
+  EXPECT_THAT(summarize(files, choice).error().message, HasSubstr(second + " is missing"));
+  files[second] = gguf_with({{"split.no", 1}, {"split.count", 2}});
+  EXPECT_EQ(summarize(files, choice).value().parameters, 320U);
+  EXPECT_EQ(summarize(files, choice).value().bytes, 2 * files[first].size());
+  files[second].pop_back();
+  EXPECT_THAT(summarize(files, choice).error().message, HasSubstr(second + ": the file is trunc"));
+}
+
+TEST(GgufModel, OnlyPackedWeightsGetTheFilesEndTokens) {
+  Json metadata = {{"tokenizer.ggml.tokens", {"a", "e", "t", "<|eom_id|>", "</s>", "<|end|>"}},
+                   {"tokenizer.ggml.eos_token_id", 1},
+                   {"tokenizer.ggml.eot_token_id", 2},
+                   {"tokenizer.ggml.eom_token_id", 99}};
+  const auto pin_as = [&](const char* dtype) {
+    pb::ModelOptions options;
+    options.set_dtype(dtype);
+    pb::ModelPin pin;
+    summary_of_gguf(gguf_with(metadata)).value().fill(options, pin);
+    return pin;
+  };
+  EXPECT_FALSE(pin_as("float32").has_generation());
+  EXPECT_THAT(pin_as("packed").generation().end_tokens(), ElementsAre(1U, 2U, 3U, 5U));
+  metadata["tokenizer.ggml.tokens"].push_back("<|call|>");
+  EXPECT_THAT(pin_as("packed").generation().end_tokens(), ElementsAre(1U, 2U, 3U, 6U));
+}
+
+TEST(GgufModel, HasTheTokenizerTraitsOfItsOriginal) {
+  const auto file = summary_of_gguf(gguf_with({{"tokenizer.ggml.tokens", {"a", "<s>", "<e>"}},
+                                               {"tokenizer.ggml.pre", "llama-bpe"},
+                                               {"tokenizer.ggml.bos_token_id", 1},
+                                               {"tokenizer.ggml.eos_token_id", 2},
+                                               {"tokenizer.chat_template", "t\n"}}));
+  const auto original = summarize(
+      {{"config.json", R"({"model_type":"llama"})"},
+       {"pytorch_model.bin", ""},
+       {"tokenizer_config.json", R"({"chat_template":"t","bos_token":"<s>","eos_token":"<e>"})"},
+       {"tokenizer.json", R"({"added_tokens":[{"id":1,"content":"<s>"},{"id":2,"content":"<e>"}],)"
+                          R"("post_processor":{"processors":[{"single":[{"SpecialToken":{}}]}]},)"
+                          R"("model":{"vocab":)"}});
+  EXPECT_EQ(file.value().tokenizer_traits->bos_token(), 1U);
+  EXPECT_EQ(file->tokenizer_traits->SerializeAsString(),
+            original.value().tokenizer_traits->SerializeAsString());
+}
+
+TEST(GgufModel, ATagSelectsOneFile) {
+  const std::vector<std::string> paths = {"m-BF16.gguf",
+                                          "m.f16.gguf",
+                                          "mmproj-F16.gguf",
+                                          "m-Q6_K.gguf",
+                                          "m-Q6_K_L.gguf",
+                                          "m-Q4_0.gguf",
+                                          "m-UD-Q4_0.gguf",
+                                          "Q8_0/m-00001-of-00002.gguf",
+                                          "Q8_0/m-00002-of-00002.gguf",
+                                          "../Q2_K.gguf"};
+  EXPECT_EQ(eval::find_gguf_file(paths, ":F16").value(), "m.f16.gguf");
+  EXPECT_EQ(eval::find_gguf_file(paths, ":q6_k").value(), "m-Q6_K.gguf");
+  EXPECT_EQ(eval::find_gguf_file(paths, ":Q8_0").value(), "Q8_0/m-00001-of-00002.gguf");
+  EXPECT_THAT(eval::find_gguf_file(paths, ":Q4_0").error().message, HasSubstr("several"));
+  EXPECT_THAT(eval::find_gguf_file(paths, ":Q2_K").error().message, HasSubstr("only m-BF16.gguf"));
+  for (const char* typed : {"a/b:F16@v1", "a/b@v1:F16"}) {
+    EXPECT_EQ(eval::split_gguf_tag(typed).model, "a/b@v1");
+    EXPECT_EQ(eval::split_gguf_tag(typed).gguf_file, ":F16");
+  }
+  EXPECT_EQ(eval::split_gguf_tag("a/b:x/m.gguf").gguf_file, "x/m.gguf");
+  EXPECT_EQ(eval::split_gguf_tag("https://hf.co/a/b/blob/main/m.gguf").gguf_file, "");
 }
 
 // The pin of a model with these files besides its weights.

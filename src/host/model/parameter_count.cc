@@ -12,17 +12,7 @@ namespace {
 
 constexpr uint64_t kMaxSafetensorsHeaderBytes = 100'000'000;  // The format's own limit.
 
-uint64_t capped_product(uint64_t a, uint64_t b) {
-  return b != 0 && a > kMaxParameterCount / b ? kMaxParameterCount : a * b;
-}
-
 uint64_t capped_sum(uint64_t a, uint64_t b) { return std::min(a + b, kMaxParameterCount); }
-
-uint64_t little_endian(std::string_view bytes) {
-  uint64_t value = 0;
-  for (size_t i = bytes.size(); i-- > 0;) value = value << 8 | static_cast<unsigned char>(bytes[i]);
-  return value;
-}
 
 bool ends_with_any(std::string_view name, std::initializer_list<std::string_view> endings) {
   return std::any_of(endings.begin(), endings.end(),
@@ -112,43 +102,17 @@ Status refuse_packed_weights(const Json& header) {
   return {};
 }
 
-// Reads the fields of a GGUF header. Past the end it yields zeros and is_short() becomes true.
-class GgufReader {
- public:
-  explicit GgufReader(std::string_view bytes) : rest_(bytes) {}
-  [[nodiscard]] bool is_short() const { return is_short_; }
-
-  std::string_view take(uint64_t bytes) {
-    is_short_ |= bytes > rest_.size();
-    if (is_short_) return {};
-    const std::string_view taken = rest_.substr(0, bytes);
-    rest_.remove_prefix(bytes);
-    return taken;
-  }
-  uint64_t number(uint64_t bytes) { return little_endian(take(bytes)); }
-  std::string_view text() { return take(number(8)); }
-
-  // Skips a metadata value with its type. Returns false for an unknown type or a nested array.
-  bool skip_value() {
-    constexpr uint64_t kString = 8, kArray = 9;
-    constexpr uint64_t kBytesOfType[] = {1, 1, 2, 2, 4, 4, 4, 1, 0, 0, 8, 8, 8};
-    uint64_t type = number(4), count = 1;
-    if (type == kArray) {
-      type = number(4);
-      count = number(8);
-    }
-    if (type == kArray || type >= std::size(kBytesOfType)) return false;
-    if (type != kString) take(capped_product(count, kBytesOfType[type]));
-    for (uint64_t i = 0; type == kString && i < count && !is_short_; ++i) text();
-    return true;
-  }
-
- private:
-  std::string_view rest_;
-  bool is_short_ = false;
-};
-
 }  // namespace
+
+uint64_t capped_product(uint64_t a, uint64_t b) {
+  return b != 0 && a > kMaxParameterCount / b ? kMaxParameterCount : a * b;
+}
+
+uint64_t little_endian(std::string_view bytes) {
+  uint64_t value = 0;
+  for (size_t i = bytes.size(); i-- > 0;) value = value << 8 | static_cast<unsigned char>(bytes[i]);
+  return value;
+}
 
 Result<Json> parse_model_config(std::string_view text) {
   std::string strict;
@@ -224,45 +188,6 @@ Result<uint64_t> parameters_in_safetensors(std::string_view start, uint64_t file
   }
   if (quantization_of(config).is_null()) MUSTER_TRY_STATUS(refuse_packed_weights(*header));
   return total;
-}
-
-Result<std::optional<uint64_t>> parameters_in_gguf(std::string_view start) {
-  constexpr uint64_t kMaxRank = 4;
-  const Error damaged{Code::kDataLoss, "the file is not in GGUF format, version 2 or 3"};
-  GgufReader reader(start);
-  if (reader.take(4) != "GGUF") return fail(damaged);
-  const uint64_t version = reader.number(4);
-  const uint64_t tensors = reader.number(8);
-  const uint64_t entries = reader.number(8);
-  if (!reader.is_short() && version != 2 && version != 3) return fail(damaged);
-  for (uint64_t i = 0; i < entries && !reader.is_short(); ++i) {
-    reader.text();
-    if (!reader.skip_value()) return fail(damaged);
-  }
-  uint64_t total = 0;
-  for (uint64_t i = 0; i < tensors && !reader.is_short(); ++i) {
-    const bool is_parameter = !reader.text().starts_with("rope_");
-    const uint64_t rank = reader.number(4);
-    if (rank > kMaxRank) return fail(damaged);
-    uint64_t elements = 1;
-    for (uint64_t d = 0; d < rank; ++d) elements = capped_product(elements, reader.number(8));
-    reader.take(4 + 8);  // The tensor's type and offset.
-    if (is_parameter) total = capped_sum(total, elements);
-  }
-  return reader.is_short() ? std::optional<uint64_t>() : std::optional<uint64_t>(total);
-}
-
-uint64_t tokens_in_gguf(std::string_view start) {
-  GgufReader reader(start);
-  reader.take(4 + 4 + 8);  // The magic number, the version and the number of tensors.
-  for (uint64_t left = reader.number(8); left > 0 && !reader.is_short(); --left) {
-    if (reader.text() == "tokenizer.ggml.tokens") {
-      reader.take(4 + 4);  // The types of the array and of its elements.
-      return reader.number(8);
-    }
-    if (!reader.skip_value()) break;
-  }
-  return 0;
 }
 
 }  // namespace muster::host

@@ -15,6 +15,12 @@ namespace muster::host {
 // No count is larger, so sums over a few thousand files cannot overflow.
 inline constexpr uint64_t kMaxParameterCount = uint64_t{1} << 48;
 
+// a * b, but at most kMaxParameterCount.
+uint64_t capped_product(uint64_t a, uint64_t b);
+
+// The unsigned number in the first 8 bytes, or in fewer.
+uint64_t little_endian(std::string_view bytes);
+
 // Parses config.json. Python writes Infinity and NaN into some of them; these become null.
 // kDataLoss unless the text is an object.
 inline constexpr size_t kMaxConfigBytes = 16u << 20;
@@ -35,13 +41,5 @@ Result<uint64_t> safetensors_header_bytes(std::string_view start, uint64_t file_
 // kUnsupported if it has quantized weights and `config` does not say how to read them.
 Result<uint64_t> parameters_in_safetensors(std::string_view start, uint64_t file_bytes,
                                            const Json& config);
-
-// The parameters in a GGUF file (version 2 or 3); nothing if `start` ends within the header.
-// kDataLoss if it is not such a file.
-// Format: https://github.com/ggml-org/ggml/blob/master/docs/gguf.md
-Result<std::optional<uint64_t>> parameters_in_gguf(std::string_view start);
-
-// The number of tokens that the header of a GGUF file lists; 0 if `start` does not show it.
-uint64_t tokens_in_gguf(std::string_view start);
 
 }  // namespace muster::host

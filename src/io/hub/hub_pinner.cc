@@ -1,6 +1,9 @@
 #include "io/hub/hub_pinner.h"
 
+#include <vector>
+
 #include "base/cause.h"
+#include "eval/gguf_name.h"
 #include "host/model/model_directory.h"
 #include "wire/model/model_needs.h"
 
@@ -31,18 +34,62 @@ std::string memory_key(const HubCommit& at, const host::FileChoice& choice) {
       .dump();
 }
 
+// Replaces the choice's tag by the file that it selects among a repository's `paths`. Returns that
+// file's path below the subfolder.
+Result<std::string> resolve_gguf_tag(const HubCommit& at, const std::vector<std::string>& paths,
+                                     host::FileChoice& choice) {
+  const std::string prefix = choice.path_of("");
+  std::vector<std::string> inside;
+  for (const std::string& path : paths) {
+    if (path.starts_with(prefix)) inside.push_back(path.substr(prefix.size()));
+  }
+  auto file = eval::find_gguf_file(inside, choice.gguf);
+  if (!file) return fail(file.error().in(at.name));
+  const Path whole = prefix + *file;
+  choice.folder = whole.parent_path().string();
+  choice.gguf = whole.filename().string();
+  return file;
+}
+
+std::vector<std::string> paths_in_listing(const Json& tree) {
+  std::vector<std::string> paths;
+  for (const Json& entry : tree) {
+    if (get_or_null(entry, "type") != "directory")
+      paths.push_back(get_string(entry, "path").value_or(""));
+  }
+  return paths;
+}
+
+std::vector<std::string> paths_in_snapshot(const Path& snapshot) {
+  std::vector<std::string> paths;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(snapshot, error), end;
+       !error && entry != end; entry.increment(error)) {
+    paths.push_back(entry->path().lexically_relative(snapshot).string());
+  }
+  return paths;
+}
+
 }  // namespace
 
 Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
-                                                const host::FileChoice& choice,
+                                                host::FileChoice choice,
                                                 const HubCall& call) const {
   MUSTER_TRY(const HubRevision revision, client_.revision(asked.name, asked.revision, call));
   const HubCommit at{asked.name, revision.commit};
+  std::string tagged_file;
+  if (eval::is_gguf_tag(choice.gguf)) {
+    MUSTER_TRY(const Json whole, client_.whole_tree(at, call));
+    MUSTER_TRY(tagged_file, resolve_gguf_tag(at, paths_in_listing(whole), choice));
+  }
   MUSTER_TRY(const Json tree, client_.tree(at, choice.folder, call));
   MUSTER_TRY(const HubListing listing, client_.listing_of(at, tree, choice));
   host::ModelReader reader{.layout = listing.layout,
                            .generation_config_bytes = listing.generation_config_bytes};
   for (const auto& [name, file] : listing.files) reader.sizes[name] = file.bytes;
+  for (const HubFile& file : listing.extras) {
+    if (file.path == choice.path_of(host::kChatTemplateFile)) reader.template_bytes = file.bytes;
+  }
   reader.read_start = [&](const std::string& name, uint64_t bytes) {
     return client_.read_start(at, choice.path_of(name), bytes, call);
   };
@@ -58,11 +105,15 @@ Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
   if (std::filesystem::exists(last, error)) cache_.set_ref(at, asked.revision);
   const uint64_t counted =
       revision.stored_elements > 0 ? revision.stored_elements : summary->bytes / sizeof(float);
-  return Found{at.commit, *summary, counted <= wire::kMaxFloat32Parameters};
+  return Found{at.commit, *summary, counted <= wire::kMaxFloat32Parameters, tagged_file};
 }
 
 Result<HubPinner::Found> HubPinner::find_in_cache(const HubCommit& at,
-                                                  const host::FileChoice& choice) const {
+                                                  host::FileChoice choice) const {
+  std::string tagged_file;
+  if (eval::is_gguf_tag(choice.gguf)) {
+    MUSTER_TRY(tagged_file, resolve_gguf_tag(at, paths_in_snapshot(cache_.snapshot(at)), choice));
+  }
   MUSTER_TRY(const auto reader, host::open_directory(cache_.snapshot(at), choice));
   MUSTER_TRY(auto summary, summarize_set(reader, choice.set));
   // A snapshot may lack generation_config.json, so only the listing shows whether there is one.
@@ -71,7 +122,7 @@ Result<HubPinner::Found> HubPinner::find_in_cache(const HubCommit& at,
     const auto listing = read_hub_tree(at.name, *tree, choice);
     if (listing && listing->generation_config_bytes) summary.generation = uncached_generation();
   }
-  return Found{at.commit, std::move(summary)};
+  return Found{.commit = at.commit, .summary = std::move(summary), .tagged_file = tagged_file};
 }
 
 Result<HubPinner::Found> HubPinner::find_offline(const eval::ModelName& asked,
@@ -82,9 +133,11 @@ Result<HubPinner::Found> HubPinner::find_offline(const eval::ModelName& asked,
     return fail(Code::kTryLater, asked.name + "@" + asked.revision +
                                      ": not in the cache, and HF_HUB_OFFLINE is set");
   }
+  const Result<Found> cached = find_in_cache({asked.name, *commit}, choice);
+  if (!cached && eval::is_gguf_tag(choice.gguf))
+    return fail(cached.error().in("HF_HUB_OFFLINE is set, so only the cache was searched"));
   // The workers may have a snapshot that this machine lacks.
-  Found found = find_in_cache({asked.name, *commit}, choice)
-                    .value_or(Found{*commit, {.generation = uncached_generation()}});
+  Found found = cached.value_or(Found{*commit, {.generation = uncached_generation()}});
   found.counts_as_small = true;
   return found;
 }
@@ -120,6 +173,11 @@ Result<pb::ModelPin> HubPinner::pin_model(const pb::JobRequest& request, const H
   pin.set_name(asked.name);
   pin.set_commit(found.commit);
   pin.set_revision(asked.revision);
+  if (!found.tagged_file.empty()) {
+    pb::ModelOptions& resolved = *pin.mutable_options() = options;
+    resolved.set_gguf_file(found.tagged_file);
+    resolved.clear_dtype();
+  }
   found.summary.fill(options, pin);
   // The dtype is part of the job id, so a model that every release accepts stays in float32.
   const bool is_plain = pin.native_obstacle().empty() && !pin.has_pickle() &&

@@ -31,6 +31,7 @@ class HubPinner {
     std::string commit;
     host::ModelSummary summary;    // Of a tokenizer or an adapter: only `bytes` and `has_pickle`.
     bool counts_as_small = false;  // By the Hub's own count, or because the Hub was not asked.
+    std::string tagged_file;       // The GGUF file that a tag selected, relative to the subfolder.
   };
 
   Result<pb::ModelPin> pin_model(const pb::JobRequest& request, const HubCall& call);
@@ -38,10 +39,10 @@ class HubPinner {
                   const HubCall& call);
   Result<Found> find(const eval::ModelName& asked, const host::FileChoice& choice,
                      const HubCall& call);
-  Result<Found> find_online(const eval::ModelName& asked, const host::FileChoice& choice,
+  Result<Found> find_online(const eval::ModelName& asked, host::FileChoice choice,
                             const HubCall& call) const;
   Result<Found> find_offline(const eval::ModelName& asked, const host::FileChoice& choice) const;
-  Result<Found> find_in_cache(const HubCommit& at, const host::FileChoice& choice) const;
+  Result<Found> find_in_cache(const HubCommit& at, host::FileChoice choice) const;
 
   const HubClient& client_;
   const HubCache& cache_;

@@ -41,7 +41,12 @@ class HubRepositories : public testing::Test {
           {{"path", path}, {"lfs", {{"oid", sha256(content).hex()}, {"size", content.size()}}}});
       pages["/" + name + "/resolve/" + kCommit + "/" + path] = content;
     }
-    for (const auto& [folder, tree] : trees) pages[api + "/tree/" + kCommit + folder] = tree.dump();
+    Json whole = Json::array();
+    for (const auto& [folder, tree] : trees) {
+      pages[api + "/tree/" + kCommit + folder] = tree.dump();
+      whole.insert(whole.end(), tree.begin(), tree.end());
+    }
+    pages[api + "/tree/" + kCommit + "?recursive=true"] = whole.dump();
   }
   Result<pb::ModelPin> pin(const std::string& model) {
     request.set_model(model);
@@ -154,6 +159,22 @@ TEST_F(HubRepositories, OneGgufFileOfSeveral) {
   const auto model = pin("a/gguf");
   ASSERT_TRUE(model) << model.error().message;
   EXPECT_THAT(files_in(hub.obtain(*model, fetch)), ElementsAre("m.Q8_0.gguf"));
+}
+
+TEST_F(HubRepositories, ATagSelectsAGgufFileOnlineAndInTheCache) {
+  const std::string empty = std::string("GGUF\3", 5) + std::string(19, '\0');
+  publish("a/gguf",
+          {{"m.Q4_0.gguf", "other"}, {"x/m.Q8_0.gguf", empty}, {"mmproj-Q8_0.gguf", "p"}});
+  request.mutable_options()->set_gguf_file(":q8_0");
+  const auto model = pin("a/gguf");
+  ASSERT_TRUE(model) << model.error().message;
+  EXPECT_THAT(files_in(hub.obtain(*model, fetch)), ElementsAre("x/m.Q8_0.gguf"));
+  HubSettings settings{.cache = root};
+  settings.offline = true;
+  Hub offline(settings);
+  EXPECT_EQ(offline.pin(request, fetch.stopped).value().options().gguf_file(), "x/m.Q8_0.gguf");
+  request.mutable_options()->set_gguf_file(":Q4_0");
+  EXPECT_THAT(offline.pin(request, fetch.stopped).error().message, HasSubstr("HF_HUB_OFFLINE"));
 }
 
 TEST_F(HubRepositories, GenerationSettingsComeFromTheSubfolder) {

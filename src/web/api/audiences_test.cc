@@ -33,6 +33,7 @@ std::vector<RouteAudience> route_audiences() {
   const std::string chat = prompt + "request { lm_eval { apply_chat_template: true } } ";
   const std::string folder = "model { path: '/runs/step-1' } ";
   const std::string upload = "request { manifest: 'm' } ";
+  const std::string gguf = "model { dtype: 'packed' options { gguf_file: 'm.gguf' } } ";
   const std::string all = "VSGKAO";
   return {
       {"a Hub model's template", chat, all, "GO", all},
@@ -50,6 +51,9 @@ std::vector<RouteAudience> route_audiences() {
       {"a tokenizer directory's template", chat + "model { options { tokenizer { path: '/t' } } }",
        "KAO", "O", "AO"},
       {"shared weights", chat + "model { shared {} }", "KAO", "O", "AO"},
+      {"a local GGUF file's template", chat + folder + gguf, "KAO", "O", "AO"},
+      {"the template of a GGUF file on the Hub", chat + gguf, "KAO", "O", "AO"},
+      {"the same, applied by the client", chat + gguf + upload, "KAO", "KAO", "AO"},
       {"--score_locally", chat + upload + "request { lm_eval { selection: 'gsm8k' } }", "KAO",
        "KAO", "AO"},
       {"a file with a template, or the plugin", chat + upload, "KAO", "KAO", "AO"},
@@ -183,6 +187,15 @@ TEST_P(AudiencesTest, ScoresStayRankedWithoutTheSystemPrompt) {
   }
   save_route("dd00000000000000", chat, false);
   EXPECT_EQ(of_run("", "dd00000000000000")["scores"][0]["settings"]["id"], id);
+}
+
+TEST_P(AudiencesTest, TheFailureOfAGgufTemplateOnTheHubQuotesNothing) {
+  pb::JobRow row = done_run(kFirst);
+  row.mutable_request()->mutable_lm_eval()->set_apply_chat_template(true);
+  row.mutable_model()->mutable_options()->set_gguf_file("m.gguf");
+  row.set_reason("the chat template of a/b failed: password");
+  EXPECT_FALSE(
+      has(wire::row_for(wire::job_viewer_of(join("Sam").holder), row).reason(), "password"));
 }
 
 TEST_P(AudiencesTest, TheOwnerPublishesThroughTheServer) {

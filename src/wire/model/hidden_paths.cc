@@ -92,7 +92,7 @@ void drop_template_files(pb::JobRow& job) {
 
 void hide_paths(pb::JobRow& job) {
   drop_template_files(job);
-  if (!has_paths(job.model())) return;
+  if (!has_paths(job.model()) && !has_template_in_gguf(job.model())) return;
   job.set_reason(public_message(job.reason(), job));
   if (job.has_result()) hide_result_paths(job, *job.mutable_result());
   if (job.has_partial()) hide_result_paths(job, *job.mutable_partial());

@@ -33,10 +33,15 @@ bool has_template_in_directory(const pb::ModelPin& model) {
   return !(options.has_tokenizer() ? options.tokenizer().path() : model.path()).empty();
 }
 
+bool has_template_in_gguf(const pb::ModelPin& model) {
+  return !model.options().gguf_file().empty() && !model.options().has_tokenizer();
+}
+
 bool has_owner_texts(const pb::JobRow& run) {
   if (route_of(run.request()).is_upload()) return true;
   return !run.is_published() && run.request().lm_eval().apply_chat_template() &&
-         (has_template_in_directory(run.model()) || run.model().has_shared());
+         (has_template_in_directory(run.model()) || has_template_in_gguf(run.model()) ||
+          run.model().has_shared());
 }
 
 bool may_have_restricted_texts(const pb::JobRow& run) {

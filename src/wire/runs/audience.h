@@ -23,8 +23,11 @@ bool is_owner(const JobViewer& viewer, const pb::JobRow& run);
 // model's. `model` is a pin with its options.
 bool has_template_in_directory(const pb::ModelPin& model);
 
+// Whether that template is inside a GGUF file, on the Hub or not.
+bool has_template_in_gguf(const pb::ModelPin& model);
+
 // Whether the texts are only for the run's owners. This holds for an upload, and for an unpublished
-// run whose chat template comes from a directory or from shared weights.
+// run whose chat template comes from a directory, a GGUF file or shared weights.
 bool has_owner_texts(const pb::JobRow& run);
 
 // Whether text_access() can differ between viewers in a way that matters for some task.
