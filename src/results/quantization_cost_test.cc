@@ -92,10 +92,12 @@ TEST(SetupDifferences, NamesOnlyWhatBothRunsRecord) {
   traits = b.mutable_model()->mutable_tokenizer_traits();
   traits->set_template_digest("b");
   traits->set_adds_bos(true);
-  traits->add_end_tokens(0);
+  traits->add_end_tokens(7);
+  EXPECT_EQ(setup_differences(a, b).find("end tokens"), std::string::npos);
+  b.mutable_result()->mutable_tasks(0)->mutable_generation();
   EXPECT_EQ(setup_differences(a, b),
-            "the chat template, the BOS token (added instead of not added) and the end tokens (0, "
-            "2 instead of 2)");
+            "the chat template, the BOS token (added instead of not added) and the end tokens (2, "
+            "7 instead of 2)");
 }
 
 TEST(SetupDifferences, IgnoresSamplingSettingsOfGreedyRuns) {

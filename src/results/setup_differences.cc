@@ -32,6 +32,14 @@ std::string end_tokens_text(const pb::ModelPin& model) {
   return text;
 }
 
+// Most GGUF files have more end tokens than their original, which changes only generated texts.
+bool end_tokens_matter(const pb::JobRow& baseline, const pb::JobRow& run) {
+  const auto& expected = baseline.model().tokenizer_traits().end_tokens();
+  const auto& actual = run.model().tokenizer_traits().end_tokens();
+  return std::ranges::any_of(run.result().tasks(), &pb::TaskResult::has_generation) ||
+         !std::includes(actual.begin(), actual.end(), expected.begin(), expected.end());
+}
+
 bool has_other_template(const pb::ModelPin& a, const pb::ModelPin& b) {
   const std::string &of_a = a.tokenizer_traits().template_digest(),
                     &of_b = b.tokenizer_traits().template_digest();
@@ -79,7 +87,7 @@ std::string setup_differences(const pb::JobRow& baseline, const pb::JobRow& run)
   };
   compare("the BOS token", added_bos_text);
   compare("the BOS token's id", bos_id_text);
-  compare("the end tokens", end_tokens_text);
+  if (end_tokens_matter(baseline, run)) compare("the end tokens", end_tokens_text);
   for (const std::string& one : task_setup_differences(baseline, run)) found.push_back(one);
   std::string text;
   for (size_t i = 0; i < found.size(); ++i)
