@@ -10,6 +10,7 @@
 #include "cli/flags/lm_eval_flags.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/arithmetic.h"
 #include "cli/jobs/ask_input.h"
 #include "cli/jobs/ask_stream.h"
 #include "cli/jobs/interrupt.h"
@@ -128,6 +129,7 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   MUSTER_TRY(pb::JobRequest request,
              make_ask_request(options, std::ranges::any_of(asked.tasks, has_generation)));
   client::PoolClient pool(server);
+  MUSTER_TRY_STATUS(choose_arithmetic(pool, request));
   const auto share = share_options_of(options);
   MUSTER_TRY(request, client::upload_job_data(pool, std::move(request), asked.tasks, share));
   if (options.prefer_model_limit) request.clear_keeps_token_limit();
@@ -147,6 +149,7 @@ Status stream_to_chosen_pool(const CLI::App& command, AskOptions& options) {
     MUSTER_TRY(const auto server, options.server.access_of_person());
     MUSTER_TRY(pb::JobRequest request, make_ask_request(options, /*generates=*/true));
     client::PoolClient pool(server);
+    MUSTER_TRY_STATUS(choose_arithmetic(pool, request));
     MUSTER_TRY(streamed, stream_answers(pool, {.file = expanded(options.file),
                                                .request = std::move(request),
                                                .share = share_options_of(options),

@@ -5,6 +5,7 @@
 #include <map>
 #include <string_view>
 
+#include "base/engines.h"
 #include "base/printable.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/key_values.h"
@@ -83,8 +84,9 @@ void note_no_effect(const KeyValue& arg, std::string_view reason, ModelArgs& out
 
 Status apply_dtype(const KeyValue& arg, ModelArgs& out) {
   static const std::map<std::string_view, std::string_view> kSpellings = {
-      {"float32", "float32"}, {"float", "float32"},     {"fp32", "float32"}, {"float16", "float16"},
-      {"half", "float16"},    {"bfloat16", "bfloat16"}, {"fp16", "float16"}, {"bf16", "bfloat16"}};
+      {"float32", "float32"}, {"float", "float32"}, {"fp32", "float32"},
+      {"float16", "float16"}, {"half", "float16"},  {"bfloat16", "bfloat16"},
+      {"fp16", "float16"},    {"bf16", "bfloat16"}, {kPackedDtype, kPackedDtype}};
   if (arg.is_none() || arg.value == "auto") {
     out.notes.emplace_back(
         "--model_args dtype=auto means float32 for a model of up to 1 billion parameters and the "
@@ -95,7 +97,8 @@ Status apply_dtype(const KeyValue& arg, ModelArgs& out) {
   std::string_view name = arg.value;
   if (name.starts_with(kModule)) name.remove_prefix(kModule.size());
   const auto found = kSpellings.find(name);
-  if (found == kSpellings.end()) return refuse_value(arg, "use float32, bfloat16, float16 or auto");
+  if (found == kSpellings.end())
+    return refuse_value(arg, "use float32, bfloat16, float16 or auto, or packed for a GGUF file");
   out.options.set_dtype(std::string(found->second));
   return {};
 }

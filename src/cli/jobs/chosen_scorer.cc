@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/name_key.h"
 #include "base/printable.h"
+#include "cli/jobs/arithmetic.h"
 #include "cli/jobs/sweep.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
@@ -78,8 +79,9 @@ Result<pb::JobRow> follow_judge_job(client::PoolClient& pool, const pb::SubmitRe
 }
 
 Result<pb::JobRow> run_judge_job(client::PoolClient& pool, const ChosenScorer& scorer,
-                                 const pb::JobRow* run, const pb::JobRequest& pinned,
+                                 const pb::JobRow* run, pb::JobRequest pinned,
                                  eval::TaskData task) {
+  MUSTER_TRY_STATUS(choose_arithmetic(pool, pinned));
   if (run != nullptr) MUSTER_TRY_STATUS(check_judges_lenders(*run, scorer.share));
   if (!runs_locally())
     pool.on_news(

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/cause.h"
+#include "cli/jobs/arithmetic.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
@@ -39,10 +40,13 @@ std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
 Result<PinnedJob> pin_sweep_job(client::PoolClient& pool, const std::vector<RunPlan>& plans,
                                 const SweepJob& job) {
   for (size_t later = job.part + 1; later < plans.size(); ++later) {
-    MUSTER_TRY(const PinnedJob pinned, pin_job(plans[later], job.model));
+    MUSTER_TRY(PinnedJob pinned, pin_job(plans[later], job.model));
+    MUSTER_TRY_STATUS(choose_arithmetic(pool, pinned.request));
     MUSTER_TRY_STATUS(check_task_names(pool, plans[later], pinned.request));
   }
-  return pin_job(plans[job.part], job.model);
+  MUSTER_TRY(PinnedJob own, pin_job(plans[job.part], job.model));
+  MUSTER_TRY_STATUS(choose_arithmetic(pool, own.request));
+  return own;
 }
 
 // Submits the jobs of a sweep in order, and polls those that are running in between.

@@ -102,7 +102,9 @@ std::string finish_setup(bool may_use_gpus, Hasher& hasher) {
   hasher.add_field(attention != nullptr ? attention : "");
   for (const char* name : {"MUSTER_DATA_DIR", "MUSTER_IRT_FILE"}) hash_data_variable(name, hasher);
   for (const EngineSpec& engine : kEngines) {
-    if (engine.is_native() || (engine.is_for_generation && !may_use_gpus)) continue;
+    // The dtype separates the llama engine's runs, so installing it keeps the others reusable.
+    if (engine.is_native() || engine.runs_packed || (engine.is_for_generation && !may_use_gpus))
+      continue;
     const Path program = engine.find_program();
     hasher.add_field(program.string());
     hash_package_versions(program, hasher);
@@ -118,6 +120,9 @@ std::string local_setup(const DeviceChoice& device, const Path& root) {
   Hasher hasher;
   hasher.add_field(may_use_gpus ? device.kind : "cpu");
   if (may_use_gpus) hash_cards(device, root, hasher);
+  if (device.kind != "cpu") {
+    for (const std::string& backend : llama_gpu_backends()) hasher.add_field(backend);
+  }
   return finish_setup(may_use_gpus, hasher);
 }
 

@@ -30,7 +30,7 @@ void clear_event(int event_fd) {
 uint64_t resident_bytes(const pb::Abilities& abilities, const pb::ModelPin& pin,
                         const std::string& engine) {
   constexpr uint64_t kCacheBytes = uint64_t{1} << 30;
-  for (const pb::Engine& offer : abilities.offers()) {
+  for (const pb::Engine& offer : wire::offers_for(abilities, pin)) {
     if (offer.name() == engine && !offer.on_gpu())
       return wire::memory_needed(pin, offer) + kCacheBytes;
   }

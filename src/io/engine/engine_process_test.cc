@@ -540,5 +540,27 @@ TEST(EngineMessages, AGenerationIsReadOnlyIfItFitsItsRequest) {
   EXPECT_FALSE(read({{"text", std::string(129, 'x')}}));
 }
 
+TEST_F(EngineProcessTest, APackedLoadThatCrashesOrHangsCostsOneChild) {
+  options.abilities.add_engines("llama");
+  options.abilities.add_engines("transformers");
+  restart();
+  pin.set_dtype(kPackedDtype);
+  hold("load");
+  load("crashes");
+  let_go(wait_for("load"), "crash");
+  EXPECT_FALSE(wait<roles::ModelLoaded>().numeric_class);
+  load("sound");
+  let_go(wait_for("load"));
+  EXPECT_TRUE(wait<roles::ModelLoaded>().numeric_class);
+  EXPECT_EQ(*read_file(folder / "engines", 1000), "llama\nllama\n");
+
+  options.children.max_load_stall = std::chrono::seconds(1);
+  restart();
+  load("hangs");
+  const auto hung = wait<roles::ModelLoaded>().numeric_class;
+  ASSERT_FALSE(hung);
+  EXPECT_TRUE(hung.error().message.starts_with("the engine made no progress loading"));
+}
+
 }  // namespace
 }  // namespace muster::io

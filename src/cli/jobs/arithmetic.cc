@@ -1,0 +1,57 @@
+#include "cli/jobs/arithmetic.h"
+
+#include <optional>
+#include <string>
+
+#include "base/engines.h"
+#include "cli/local/local_run.h"
+#include "wire/model/model_needs.h"
+
+namespace muster::cli {
+namespace {
+
+// Empty if the llama engine is available. The workers of an own pool may not have connected yet.
+Result<std::string> why_not_packed(client::PoolClient& pool) {
+  if (!runs_locally()) {
+    MUSTER_TRY(const pb::PoolStatus status, pool.brief_status());
+    return std::string(
+        status.runs_packed()
+            ? ""
+            : "no worker has the llama engine now, or the server or coordinator is too old for it");
+  }
+  if (!kLlamaEngine.is_installed())
+    return "the llama engine is not installed; " + kLlamaEngine.local_advice();
+  const bool lacks_backend = own_pool_requires_gpus() && llama_gpu_backends().empty();
+  return std::string(lacks_backend ? "llama.cpp has no GPU backend; see 'muster doctor'" : "");
+}
+
+void make_packed(pb::JobRequest& request) {
+  request.mutable_options()->set_dtype(kPackedDtype);
+  if (!request.has_directory_pin()) return;
+  // The pin must equal that of an explicit dtype=packed.
+  pb::ModelPin& pin = *request.mutable_directory_pin();
+  pin.set_dtype(kPackedDtype);
+  if (const auto& end_tokens = pin.tokenizer_traits().end_tokens(); !end_tokens.empty())
+    pin.mutable_generation()->mutable_end_tokens()->Assign(end_tokens.begin(), end_tokens.end());
+}
+
+}  // namespace
+
+Status choose_arithmetic(client::PoolClient& pool, pb::JobRequest& request) {
+  Status can_pack = wire::check_can_pack(request.options());
+  if (request.options().dtype() == kPackedDtype) return can_pack;
+  if (!can_pack || !request.options().dtype().empty()) return {};
+  static std::optional<bool> packs;
+  if (!packs) {
+    MUSTER_TRY(const std::string obstacle, why_not_packed(pool));
+    packs = obstacle.empty();
+    if (!*packs)
+      pool.on_news(
+          "GGUF weights will be expanded, which takes several times their size in memory: " +
+          obstacle);
+  }
+  if (*packs) make_packed(request);
+  return {};
+}
+
+}  // namespace muster::cli
