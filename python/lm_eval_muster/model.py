@@ -253,7 +253,7 @@ class MusterLM(LM):  # type: ignore[misc]
         for part in items.split_into_jobs(all_items):
             flags = ["--model_args", json.dumps(self._source.pool_arguments(), default=str), *self._job_flags]
             job = self._client.ask(part, [*flags, *more_flags], f"Running {kind} requests on the pool")
-            self._source.keep_commit(job.summary["model"]["commit"])
+            self._source.keep_pin(job.summary["model"])
             self._jobs.append(job)
             notes = _notes_of(job) + self._template_notes
             if self._omits_template and job.summary.get("has_chat_template") and kind != "loglikelihood_rolling":

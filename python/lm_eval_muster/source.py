@@ -2,12 +2,18 @@
 
 import functools
 import os
+import re
 from pathlib import Path
 from typing import Any
 
 from lm_eval.models.utils import configure_pad_token, resolve_max_length
 
 from lm_eval_muster.errors import EXIT_FAILED, MusterError
+from muster.chat.gguf_metadata import GgufMetadata, GgufSource, read_gguf_metadata
+from muster.chat.gguf_tokenizer import build_gguf_tokenizer
+
+_DIGEST_DIGITS = 64
+_TAGGED = re.compile(r"(?:hf\.co/)?(?P<name>\w[^:]*):(?P<tag>\w[^:@]*)(?P<revision>@.*|)")  # ORG/NAME:Q4_K_M
 
 
 class ModelSource:
@@ -26,9 +32,14 @@ class ModelSource:
         path = Path(self._arguments["pretrained"])
         if path.suffix == ".gguf" and os.path.isfile(path) and "gguf_file" not in self._arguments:
             self._arguments |= {"pretrained": str(path.parent), "gguf_file": path.name}
+        tagged = _TAGGED.fullmatch(self._arguments["pretrained"])
+        if tagged and not os.path.exists(path) and "gguf_file" not in self._arguments:
+            file = tagged["tag"] if tagged["tag"].endswith(".gguf") else ":" + tagged["tag"]
+            self._arguments |= {"pretrained": tagged["name"] + tagged["revision"], "gguf_file": file}
         self._token = token
         self.name, self.revision = _split(self._arguments["pretrained"], self._arguments.get("revision") or "main")
         self.commit = ""  # From the tokenizer or the first job.
+        self._digest = ""
 
     def pool_arguments(self) -> dict[str, Any]:
         """The value of `muster ask --model_args`."""
@@ -46,11 +57,18 @@ class ModelSource:
         parts = {name: self._arguments.get(name) for name in ("tokenizer", "peft", "subfolder", "gguf_file")}
         return {"pretrained": self.name, "revision": self.revision, **parts}
 
-    def keep_commit(self, commit: str) -> None:
-        """Takes note of the commit that a job used. That of a directory is a digest of its files."""
-        if self.commit and commit != self.commit:
-            raise MusterError(f"{self.name} changed during the run, from {self.commit} to {commit}", EXIT_FAILED)
-        self.commit = commit
+    def keep_pin(self, model: dict[str, Any]) -> None:
+        """Takes note of the commit that a job used. That of a directory or of shared weights is a digest."""
+        commit = model["commit"]
+        if "gguf_file" in self._arguments:  # Otherwise each job's arithmetic would depend on the workers of the moment.
+            self._arguments["dtype"] = model["dtype"]
+        is_digest = len(commit) == _DIGEST_DIGITS
+        if (earlier := self._digest if is_digest else self.commit) and commit != earlier:
+            raise MusterError(f"{self.name} changed during the run, from {earlier} to {commit}", EXIT_FAILED)
+        if is_digest:
+            self._digest = commit
+        else:
+            self.commit = commit
 
     @functools.cached_property
     def tokenizer(self) -> Any:
@@ -59,18 +77,24 @@ class ModelSource:
         options = self._pick("add_bos_token")
         if "tokenizer" in self._arguments:
             name, revision = _split(self._arguments["tokenizer"], self.revision)
+        elif gguf := self._gguf:
+            try:
+                return configure_pad_token(build_gguf_tokenizer(gguf, self.name, **options))
+            except Exception as error:
+                raise MusterError(f"cannot load the tokenizer of {self.name} here: {error}") from error
         else:
             name, revision = self.name, self._pinned_revision()
-            options |= self._pick("gguf_file")
         return configure_pad_token(self._load(AutoTokenizer, name, revision, options))
 
     @functools.cached_property
     def max_length(self) -> int:
         if self._arguments.get("max_length"):
             return int(self._arguments["max_length"])
+        if self._gguf:
+            return self._gguf.context_length() or int(resolve_max_length(None, self.tokenizer))
         from transformers import AutoConfig
 
-        config = self._load(AutoConfig, self.name, self._pinned_revision(), self._pick("gguf_file"))
+        config = self._load(AutoConfig, self.name, self._pinned_revision(), {})
         return int(resolve_max_length(config, self.tokenizer))
 
     def text_of(self, file: str, part: str = "pretrained") -> str:
@@ -94,6 +118,19 @@ class ModelSource:
         whole, kept = (self.tokenizer.encode(text.rstrip(), add_special_tokens=False) for text in (context, end))
         count = self.max_length + 1
         return end if len(kept) >= count and kept[-count:] == whole[-count:] else None
+
+    @functools.cached_property
+    def _gguf(self) -> GgufMetadata | None:
+        if not (file := self._arguments.get("gguf_file")):
+            return None
+        source = GgufSource(self.name, self.commit or self.revision, self._arguments.get("subfolder", ""), file)
+        try:
+            metadata = read_gguf_metadata(source, os.path.isdir(self.name), self._token)
+        except Exception as error:
+            cause = " ".join(str(error).split())[:500]
+            raise MusterError(f"cannot read the GGUF file of {self.name} here: {cause}") from error
+        self.commit = self.commit or metadata.commit
+        return metadata
 
     def _pick(self, name: str) -> dict[str, Any]:
         return {name: self._arguments[name]} if name in self._arguments else {}

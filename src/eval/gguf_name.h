@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-// How GGUF files are named. python/muster/tasks/gguf_metadata.py follows the same rules.
+// How GGUF files are named. python/muster/chat/gguf_metadata.py follows the same rules.
 namespace muster::eval {
 
 // The paths of all parts, in order, if `path` ends like "-00002-of-00003.gguf". Otherwise `path`.

@@ -100,7 +100,8 @@ class FakeHub:
         if kind == "revision":
             return self.describe(request, revision)
         if kind == "tree":
-            return self.list(request, self.tree(files, path, is_locked), url)
+            folders = sorted({os.path.dirname(one) for one in files}) if "recursive=true" in url.query.lower() else [path]
+            return self.list(request, [entry for one in folders for entry in self.tree(files, one, is_locked)], url)
         if is_locked:
             return self.refuse(request, 403 if token else 401, "GatedRepo")
         if path not in files:

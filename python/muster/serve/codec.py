@@ -194,7 +194,7 @@ class Codec:
         for name, value in (self._defaults | settings).items():
             request[name] = int(value) if isinstance(value, float) and value.is_integer() else value
         # Otherwise an engine would cut the prompt to make room.
-        request["max_tokens"] = min(request["max_tokens"], context - tokens, _MAX_GENERATED_TOKENS)
+        request["max_tokens"] = min(request["max_tokens"], self._files.room_after(tokens), _MAX_GENERATED_TOKENS)
         request["do_sample"] = request["temperature"] != 0
         return request, tokens
 
@@ -212,7 +212,7 @@ class Codec:
         prompt = request["context"]
         written = thought + forcing.opening_after(prompt + thought, reading.demand, self.format)
         tokens, used = self._files.count_tokens(prompt + written), self._files.count_tokens(thought) if thought else 0
-        room = min(request["max_tokens"] - used, self._files.context_tokens - tokens)
+        room = min(request["max_tokens"] - used, self._files.room_after(tokens))
         reading = replace(reading, awaits_thinking=False, written=written, unforced=None)
         return (
             Prepared(request | {"context": prompt + written, "max_tokens": room}, tokens, reading) if room > 0 else None

@@ -2,7 +2,8 @@
 
 from typing import Any
 
-from muster.serve.inputs.errors import ApiError, FatalError
+from muster.chat.gguf_tokenizer import build_gguf_tokenizer
+from muster.serve.inputs.errors import ApiError
 from muster.serve.inputs.settings import Json, ModelSettings
 from muster.tasks.errors import failures_of
 from muster.tasks.request import Request, TokenizerSource
@@ -18,7 +19,7 @@ class ModelFiles:
     """`pin` is the `model` of the line `accepted` (docs/reference/ask.md).
 
     With the further key `endpoint_adds_bos`, the job's add_bos_token=False is not the user's choice.
-    Creating it may raise TaskError or FatalError.
+    Creating it may raise TaskError.
     """
 
     def __init__(self, settings: ModelSettings, pin: Json) -> None:
@@ -28,14 +29,9 @@ class ModelFiles:
         model = _source(pin, pin.get("subfolder") or "", pin.get("gguf_file") or "")
         self._model = TokenizerSource() if model.gguf_file else model
         self._source = _source(pin["tokenizer"]) if pin.get("tokenizer") else model
-        if model.gguf_file and not (pin.get("tokenizer") and pin.get("max_length")):
-            raise FatalError(
-                "the endpoint does not read GGUF files; add the original model as tokenizer= and its context as "
-                "max_length= to --model_args"
-            )
         self.tokenizer = self._load_tokenizer()
         self._adds_tokens = pin.get("add_bos_token") is not False and bool(self.tokenizer.encode(""))
-        self.context_tokens: int = pin.get("max_length") or self._context_tokens()
+        self.context_tokens: int = pin.get("max_length") or self._context_tokens(model)
 
     def chat_template(self, with_tools: bool) -> ChatTemplate | None:
         """None if the model has none. A model may have a separate template for conversations with tools."""
@@ -53,6 +49,11 @@ class ModelFiles:
     def count_tokens(self, prompt: str) -> int:
         """By the engines' rule. They replace an empty prompt with one token."""
         return len(self._encode(prompt)) or 1
+
+    def room_after(self, prompt_tokens: int) -> int:
+        """The tokens that a reply may have. llama.cpp may count more in the prompt, so a GGUF file gets a margin."""
+        room = self.context_tokens - prompt_tokens
+        return room - min(prompt_tokens // 8 + 8, room // 2) if self._source.gguf_file else room
 
     def adds_tokens_to(self, prompt: str) -> bool:
         begin = self.tokenizer.bos_token
@@ -90,13 +91,16 @@ class ModelFiles:
         if self._add_bos_token is not None:
             options["add_bos_token"] = self._add_bos_token
         with failures_of(f"loading the tokenizer of {source.name}"):
+            if source.gguf_file and (gguf := TokenizerFiles(source, hub_only=False).gguf):
+                return build_gguf_tokenizer(gguf, source.name, self._add_bos_token)
             from transformers import AutoTokenizer
 
             return AutoTokenizer.from_pretrained(source.name, trust_remote_code=False, **options)
 
-    def _context_tokens(self) -> int:
+    def _context_tokens(self, model: TokenizerSource) -> int:
         """As the engines find it. config.json may omit a length that is the default of its family."""
-        model = self._model
+        if model.gguf_file:
+            return TokenizerFiles(model, hub_only=False).context_length() or _DEFAULT_CONTEXT_TOKENS
         with failures_of(f"reading the configuration of {model.name}"):
             from transformers import AutoConfig
 

@@ -41,7 +41,8 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
                 descriptions.append(_describe(name, task, selection))
             if output.tell() > _MAX_FILE_BYTES:
                 raise TaskError(Code.INVALID, "the requests exceed 16 GiB; split the tasks into jobs, or add --limit")
-    if template and request.tokenizer.files:  # Other users can read the configuration, but not the directory.
+    # Other users can read the configuration, but not the directory or the GGUF file.
+    if template and (request.tokenizer.files or (request.stock_only and request.tokenizer.gguf_file)):
         descriptions[0]["config"]["chat_template_sha"] = hashlib.sha256(template.text.encode()).hexdigest()
     elif template and len(json.dumps(template.text)) <= _MAX_TEMPLATE_BYTES:
         descriptions[0]["config"]["chat_template"] = template.text

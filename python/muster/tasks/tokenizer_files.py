@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from muster.chat.dependencies import dependencies
+from muster.chat.gguf_metadata import CONTROL_TOKEN, GgufError, GgufMetadata, GgufSource, read_gguf_metadata
 from muster.chat.tokens import Token, end_tokens_in
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import http_status, is_refusal
@@ -35,7 +36,11 @@ class TokenizerFiles:
         if not source.files and not self._is_directory and not all(map(_RELATIVE_PATH.fullmatch, parts)):
             message = f"cannot read the chat template of '{source.name}': invalid repository, revision or subfolder"
             raise TaskError(Code.INVALID, message, needs_client=True)
-        self._settings = self._object("tokenizer_config.json")
+        self.gguf: GgufMetadata | None = None  # Such a file takes the place of all others.
+        if source.gguf_file and not source.files:
+            file = GgufSource(source.name, source.revision, source.subfolder, source.gguf_file)
+            self.gguf = _read_gguf(file, self._is_directory)
+        self._settings = self.gguf.tokenizer_config() if self.gguf else self._object("tokenizer_config.json")
 
     def template(self, name: str) -> str:
         """Empty if the model has no template of this name."""
@@ -72,6 +77,9 @@ class TokenizerFiles:
 
     def added_token(self, text: str) -> Token | None:
         """None if the tokenizer has no such added token, or its files do not tell."""
+        if self.gguf and text in self.gguf.tokens:
+            index = self.gguf.tokens.index(text)
+            return Token(index, self.gguf.token_types.get(index) == CONTROL_TOKEN)
         listed = self._settings.get("added_tokens_decoder")
         entries = listed.items() if isinstance(listed, dict) else ()
         own = [entry | {"id": key} for key, entry in entries if isinstance(entry, dict)]
@@ -94,6 +102,8 @@ class TokenizerFiles:
 
     def context_length(self) -> int:
         """In tokens. 0 if config.json does not state it."""
+        if self.gguf:
+            return self.gguf.context_length()
         config = self._optional("config.json")
         parts = [part for part in (config.get("text_config"), config) if isinstance(part, dict)]
         lengths = (part.get(key) for part in parts for key in ("n_positions", "max_position_embeddings", "n_ctx"))
@@ -125,7 +135,7 @@ class TokenizerFiles:
 
     def _text(self, file: str) -> str:
         source = self._source
-        if source.files:
+        if source.files or source.gguf_file:
             sent = source.files.get(file, "")
             return sent if isinstance(sent, str) else json.dumps(sent)
         path = Path(source.name, source.subfolder, file) if self._is_directory else self._download(file)
@@ -176,6 +186,21 @@ class TokenizerFiles:
                 raise TaskError(Code.NOT_FOUND, message, needs_client=True) from error
             message = f"cannot read the chat template of {name}: the Hugging Face Hub does not answer"
             raise TaskError(Code.TRY_LATER, message, needs_client=True) from error
+
+
+@functools.lru_cache(maxsize=1)
+def _read_gguf(source: GgufSource, is_directory: bool) -> GgufMetadata:
+    try:
+        return read_gguf_metadata(source, is_directory)
+    except GgufError as error:
+        raise TaskError(Code.INVALID, str(error)) from error
+    except Exception as error:
+        code, cause = Code.TRY_LATER, "the Hugging Face Hub does not answer"
+        if is_refusal(error):
+            code, cause = Code.NOT_FOUND, "it is gated or missing; check its name and HF_TOKEN"
+        elif is_directory or type(error) is FileNotFoundError:
+            code, cause = Code.NOT_FOUND, str(error)
+        raise TaskError(code, f"cannot read {source.gguf_file} of {source.name}: {cause}", needs_client=True) from error
 
 
 def _find_token(text: str, entries: list[Any]) -> Token | None:
