@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "compat/pins.h"
 #include "eval/generation_kwargs.h"
+#include "eval/gguf_name.h"
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
@@ -137,6 +138,11 @@ Status check_options(const pb::ModelOptions& options) {
 
 Status check_pinned_dtype(const pb::ModelPin& pin) {
   if (wire::is_packed(pin)) return wire::check_can_pack(pin.options());
+  if (eval::gguf_parts(pin.options().gguf_file()).size() > 1) {
+    return fail(Code::kUnsupported,
+                "a split GGUF file requires the llama engine and dtype=packed; otherwise join its "
+                "parts with 'llama-gguf-split --merge'");
+  }
   if (wire::is_dtype(pin.dtype())) return {};
   return refuse("dtype must be float32, bfloat16, float16 or packed");
 }

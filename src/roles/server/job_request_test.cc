@@ -213,6 +213,14 @@ TEST(JobRequest, OnlyAPlainGgufFileMayBePacked) {
             "dtype=packed does not support tokenizer=; remove one of them");
 }
 
+TEST(JobRequest, ASplitGgufFileCannotBeExpanded) {
+  pb::ModelPin pin = good_pin();
+  pin.mutable_options()->set_gguf_file("m-00001-of-00002.gguf");
+  EXPECT_FALSE(check_pin(pin));
+  pin.set_dtype("packed");
+  EXPECT_TRUE(check_pin(pin));
+}
+
 TEST(JobRequest, TheLookUpMayReplaceAQuantizationButNoFileName) {
   pb::JobRequest request = good_request();
   request.mutable_options()->set_gguf_file(":Q4_0");
