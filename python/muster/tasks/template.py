@@ -13,6 +13,7 @@ from jinja2.exceptions import SecurityError
 from muster.chat.dependencies import dependencies
 from muster.chat.notes import TemplateNotes, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
+from muster.chat.quick_import import import_only_chat_templates
 from muster.chat.tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
@@ -168,6 +169,7 @@ class ChatTemplate:
 def render_conversations(request: Request) -> dict[str, Any]:
     """The reply of the step `render`."""
     template, conversations = ChatTemplate(request), iter(request.conversations)
+    import_only_chat_templates()  # A tokenizer that the template needs has been loaded by now.
     prompts: list[str] = []
     notes = []
     for part in request.parts or [{"conversations": len(request.conversations)}]:
