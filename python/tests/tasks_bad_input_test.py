@@ -232,7 +232,8 @@ def test_gated_missing_and_damaged_data(child, tmp_path):
     child.hub.pages |= {api: '{"id": "math-ai/aime25", "gated": "auto"}', f"{api}/auth-check": (403, "GatedRepo")}
     check_error(child.step("resolve", **request), "not found", "is gated; accept its terms", True)
     child.hub.pages[f"{api}/auth-check"] = ""
-    assert child.step("resolve", **request)["tasks"] == ["aime25"]
+    reply = child.step("resolve", **request)
+    assert (reply["tasks"], reply["depends_on"]) == (["aime25"], None)  # The Hub may withdraw the access.
 
     folder = shutil.copytree(child.data / "math-ai/aime25", tmp_path / "math-ai/aime25")
     (folder / "README.md").write_text("---\nextra_gated_prompt: Do not publish.\n---\n")

@@ -343,6 +343,14 @@ def test_a_folder_of_data_needs_no_readme(child, tmp_path):
     assert (task["documents"], item["lengths"]) == (2376, list(map(len, item["doc"]["choices"]["text"])))
 
 
+def test_a_selection_lists_its_task_files_and_data(child):
+    assert child.step("resolve", tasks=["mmlu_pro"])["depends_on"] is None
+    paths = child.step("resolve", tasks=["mmlu_pro"], stock_only=True)["depends_on"]
+    for file in ("_mmlu_pro.yaml", "mmlu_pro_law.yaml", "_default_template_yaml", "utils.py"):
+        assert any(path.endswith(f"/mmlu_pro/{file}") for path in paths), file
+    assert str(child.data / "TIGER-Lab/MMLU-Pro") in paths
+
+
 def test_names_groups_tags_and_patterns(child):
     reply = child.step("resolve", tasks=["aime2[45]", "mmlu_pro", "mmlu_pro_law", "ai2_arc", "wikitext"])
     assert (reply["tasks"][:3], len(reply["tasks"])) == (["aime24", "aime25", "mmlu_pro_biology"], 19)
@@ -385,5 +393,6 @@ def test_the_program_renders_conversations_without_pytorch(llama, tmp_path):
     command = [sys.executable, "-X", "importtime", "-m", "muster.tasks", "render", tmp_path]
     imports = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, check=True).stderr
     assert " transformers.utils\n" in imports and " torch._C\n" not in imports
+    assert "transformers.dependency_versions_check" not in imports  # Only the slow __init__.py imports it.
     start = "<s>### user\né</s>\n### assistant\n"
     assert json.loads((tmp_path / "reply.json").read_text())["prompts"] == [start, start + "A"]

@@ -19,6 +19,15 @@ class Dependencies:
         """The file was read, or looked for in vain."""
         self._paths.add(str(path))
 
+    def watch(self, folder: Path) -> None:
+        """Adds each source file below `folder` that this process opens from now on, and the folder that holds it."""
+
+        def on_event(event: str, arguments: tuple[object, ...]) -> None:
+            if event == "open" and (path := str(arguments[0])).startswith(f"{folder}/") and "__pycache__" not in path:
+                self._paths |= {path, os.path.dirname(path)}
+
+        sys.addaudithook(on_event)
+
     def add_unknown(self) -> None:
         """The reply depends on something else than files, or on files that a library chooses."""
         self._are_known = False

@@ -12,6 +12,7 @@ import datasets
 import huggingface_hub
 import yaml
 
+from muster.chat.dependencies import dependencies
 from muster.tasks import downloads, tiny
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import is_refusal
@@ -61,8 +62,15 @@ class DataSets:
 
     def check_access(self, path: str) -> None:
         """Fails if the data set is certainly unreadable. It downloads no data."""
-        if self._is_on_hub(path) and not self._is_cached(path) and isinstance(found := _look_up(path), Exception):
-            raise _unreadable(path, found)
+        if self._request.data_dir:
+            dependencies.add(Path(self._request.data_dir, path))
+        if not self._is_on_hub(path):
+            return
+        dependencies.add(cached := self._cache_folder(path))
+        if not cached.is_dir():
+            dependencies.add_unknown()
+            if isinstance(found := _look_up(path), Exception):
+                raise _unreadable(path, found)
 
     def is_gated(self, path: str) -> bool:
         """A private data set counts as gated, and so does one whose state cannot be determined."""
@@ -96,10 +104,10 @@ class DataSets:
         is_local = path in _FILE_FORMATS or self._folder(path) or os.path.isdir(path)
         return bool(path) and not is_local and not tiny.is_bundled(path, self._request.bundle)
 
-    def _is_cached(self, path: str) -> bool:
+    def _cache_folder(self, path: str) -> Path:
         owner, _, name = path.rpartition("/")
         folder = (owner and f"{owner}___") + datasets.naming.camelcase_to_snakecase(name)
-        return Path(datasets.config.HF_DATASETS_CACHE, folder).is_dir()
+        return Path(datasets.config.HF_DATASETS_CACHE, folder)
 
     def _read(self, path: str, name: str | None, options: dict[str, Any]) -> Any:
         folder = self._folder(path)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import lm_eval.tasks
 
+from muster.chat.dependencies import dependencies
 from muster.lm_eval_adapter import IndexEntry
 from muster.tasks.index_scan import scan_folder
 
@@ -20,9 +21,11 @@ def stock_index() -> dict[str, IndexEntry]:
     """lm-eval's entries by name."""
     path = _cache_file()
     if path:
+        dependencies.add(path)
         with contextlib.suppress(OSError, ValueError, TypeError):
             rows = json.loads(path.read_bytes())
             return {name: IndexEntry(*entry) for name, *entry in rows}
+    dependencies.add_unknown()
     index = scan_folder(STOCK_FOLDER)
     if path:
         rows = [(name, *entry) for name, entry in index.items()]

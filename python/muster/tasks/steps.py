@@ -9,6 +9,7 @@ from typing import Any
 
 import lm_eval
 
+from muster.chat.dependencies import dependencies
 from muster.tasks.request import Request
 from muster.tasks.template import ChatTemplate, render_conversations
 
@@ -22,8 +23,13 @@ def _list(request: Request, folder: Path, scratch: Path) -> Reply:
 
 
 def _resolve(request: Request, folder: Path, scratch: Path) -> Reply:
+    from muster.tasks.index_cache import STOCK_FOLDER
     from muster.tasks.selection import Selection
 
+    if request.stock_only:
+        dependencies.watch(STOCK_FOLDER)
+    else:  # A user's own task can read anything.
+        dependencies.add_unknown()
     selection = Selection(request, scratch)
     if request.apply_chat_template:
         ChatTemplate(request)
@@ -33,6 +39,7 @@ def _resolve(request: Request, folder: Path, scratch: Path) -> Reply:
         "tasks": list(selection.tasks),
         "groups": selection.groups,
         "kinds": sorted({kind for task in selection.tasks.values() for kind in task.kinds}),
+        "depends_on": dependencies.paths(),
     }
 
 
