@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tools"))
@@ -46,13 +47,15 @@ def make_packages(build: Path, scratch: Path, is_fast: bool) -> None:
     make_stage(build, stage, conda_environment_of(build))
     version = output(stage / "bin/muster", "--version").split()[-1]
     write_help_files(stage, version)
-    say("making the wheel")
-    make_wheel(stage, scratch)
+    # The .deb comes first, because it sets the modes of the stage's files. Only its compressor uses several cores.
     if shutil.which("dpkg-deb"):
         say("making the .deb")
         make_deb(stage, version, scratch / "deb", scratch, 1 if is_fast else 12)
-    say("making the tarball")
-    make_tarball(stage, scratch, 1 if is_fast else 6)
+    say("making the wheel and the tarball")
+    with ThreadPoolExecutor() as threads:
+        tarball = threads.submit(make_tarball, stage, scratch, 1 if is_fast else 6)
+        make_wheel(stage, scratch)
+        tarball.result()
 
 
 def replace_packages(scratch: Path, dist: Path) -> None:
