@@ -95,6 +95,15 @@ services:
     deploy: {replicas: 0}
     volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
 
+  # A worker for GGUF files. It is built and started only by name: docker-compose up -d llama-worker
+  llama-worker:
+    <<: *worker
+    image: muster-worker-llama:0.5.0
+    build: {context: ., dockerfile: docker/Dockerfile, target: muster-worker-llama}
+    command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--priority", "normal", "--status_port", "8787", "--drain", "5s"]
+    profiles: [llama]
+    volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
+
   # A researcher: not part of the pool, and started by the command above alone.
   run:
     <<: *worker

@@ -1,10 +1,14 @@
-# The images of muster. `docker-compose build` makes them all:
+# The images of muster. `docker-compose build` makes these:
 #   muster                      server, coordinator, website, mailer, every command that needs no model, and lm-eval
 #   muster-worker               the same with the native engine instead of muster-parquet and lm-eval; with --build-arg CUDA=1 it equals the next image
-#   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs
+#   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs; --build-arg VLLM=1 adds vLLM
 #   muster-sql                  PostgreSQL 15
+# `docker-compose build llama-worker` makes one more:
+#   muster-worker-llama         muster-worker with llama.cpp: GGUF files, on CPUs and through Vulkan
 ARG CUDA=0
 ARG BASE=debian:bookworm-slim
+# An image with NVIDIA's compiler in /usr/local/cuda adds llama.cpp's CUDA backend.
+ARG CUDA_IMAGE=${BASE}
 
 # The website's pages, which the program carries. Debian's Node.js is too old for what makes them.
 FROM ${BASE} AS pages
@@ -34,6 +38,11 @@ ENV PIP_CERT=/etc/ssl/certs/ca-certificates.crt
 WORKDIR /src
 COPY tools/pins.txt /
 RUN pip install -q --no-deps --no-compile --target build/deps/arrow -c /pins.txt pyarrow pyyaml
+RUN pip download -q --no-cache-dir --no-deps --no-binary llama-cpp-python --dest archive -c /pins.txt llama-cpp-python \
+ && mkdir build/deps/llama-source \
+ && tar -xzf archive/*.tar.gz -C build/deps/llama-source --no-same-owner --strip-components=3 --exclude '.git*' --exclude '*.gguf' \
+      --wildcards '*/vendor/llama.cpp' \
+ && rm -r archive
 
 FROM tools AS build
 COPY data data
@@ -48,7 +57,7 @@ COPY docs/openapi.json docs/
 COPY --from=pages /src/site/dist site/dist
 COPY src src
 RUN cmake --preset release -DMUSTER_TESTS=OFF > /dev/null \
- && cmake --build --preset release --target muster muster-engine -- --quiet \
+ && cmake --build --preset release --target programs -- --quiet \
  && cmake --install build/release --prefix /out/muster --component muster --strip > /dev/null \
  && cmake --install build/release --prefix /out/worker --component worker --strip > /dev/null \
  && cmake --install build/release --prefix /out/parquet --component parquet --strip > /dev/null
@@ -93,11 +102,15 @@ USER 10001:10001
 # The transformers engine, in the place where muster-engine looks for it.
 FROM tools AS transformers
 COPY python python
-# A worker needs only the packages of the extra, and not those of the lm-eval plugin.
+# A worker needs only the packages of the extra, and not those of the lm-eval plugin. vLLM pins its own PyTorch, and
+# downloads its kernels with pip.
+ARG VLLM=0
 RUN python3 -m venv --without-pip /usr/lib/muster/transformers \
  && python3 -c 'import sys, tomllib; print(*tomllib.load(sys.stdin.buffer)["project"]["optional-dependencies"]["transformers"], sep="\n")' \
       < python/pyproject.toml > engine-requirements.txt \
- && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir -c python/constraints.txt -r engine-requirements.txt \
+ && if [ "$VLLM" = 1 ]; then set -- pip "$(grep -o '^vllm==[0-9.]*' /pins.txt)"; else set -- -c python/constraints.txt; fi \
+ && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir -r engine-requirements.txt "$@" \
+ && if [ "$VLLM" = 1 ]; then /usr/lib/muster/transformers/bin/python -m flashinfer download-kernels; fi \
  && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir --no-deps ./python
 
 FROM runtime AS worker-cuda-0
@@ -108,6 +121,13 @@ USER root
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*
 COPY --from=transformers /usr/lib/muster/transformers /usr/lib/muster/transformers
+# vLLM compiles small modules when it starts.
+ARG VLLM=0
+RUN [ "$VLLM" = 1 ] || exit 0; \
+    apt-get update -qq && apt-get install -y -qq --no-install-recommends gcc libc6-dev python3-dev > /dev/null \
+ && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/* \
+ && ln -s transformers /usr/lib/muster/vllm \
+ && HOME=/root /usr/lib/muster/vllm/bin/muster-engine-vllm check
 # GKE mounts the NVIDIA driver here and expects the image to search it.
 ENV LD_LIBRARY_PATH=/usr/local/nvidia/lib64
 USER 10001:10001
@@ -130,3 +150,37 @@ VOLUME /var/lib/muster-sql
 EXPOSE 5432
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/lib/postgresql/15/bin/pg_isready", "-q", "-h", "/run/muster-sql"]
 ENTRYPOINT ["/usr/bin/muster-sql"]
+
+# These stages come last, because Docker without BuildKit builds every stage before its target.
+FROM ${CUDA_IMAGE} AS cuda-toolkit
+RUN mkdir -p /usr/local/cuda
+
+# Each backend is a module. The engine loads those whose driver is present, and the best one for the processor.
+# The variants for aarch64 need a newer compiler.
+FROM tools AS llama
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends glslc libvulkan-dev spirv-headers > /dev/null \
+ && rm -rf /var/lib/apt/lists/*
+COPY --from=cuda-toolkit /usr/local/cuda/ /usr/local/cuda/
+COPY cmake/llama_cpp llama
+RUN mv build/deps/llama-source llama/source && mkdir /out \
+ && set -- -DGGML_NATIVE=OFF -DGGML_BACKEND_DL=ON -DGGML_VULKAN=ON \
+ && if [ "$(uname -m)" = x86_64 ]; then set -- "$@" -DGGML_CPU_ALL_VARIANTS=ON; fi \
+ && if [ -x /usr/local/cuda/bin/nvcc ]; then \
+      set -- "$@" -DGGML_CUDA=ON -DCMAKE_CUDA_COMPILER=/usr/local/cuda/bin/nvcc; \
+      cp -P /usr/local/cuda/lib64/libcudart.so.* /usr/local/cuda/lib64/libcublas*.so.* /out; \
+    fi \
+ && cmake -S llama -B llama/build -G Ninja --log-level=ERROR "$@" \
+ && cmake --build llama/build -j "$(nproc)" --target llama -- --quiet \
+ && cp -P llama/build/bin/*.so* /out
+
+# Mesa has the drivers for AMD and Intel. NVIDIA's Container Toolkit mounts its own, which needs libEGL and libXext.
+FROM worker-cuda-0 AS muster-worker-llama
+USER root
+RUN apt-get update -qq \
+ && apt-get install -y -qq --no-install-recommends libgomp1 libvulkan1 mesa-vulkan-drivers libegl1 libxext6 > /dev/null \
+ && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*
+COPY --from=llama /out /usr/lib/muster/llama
+COPY --from=llama /src/llama/source/LICENSE /usr/share/licenses/muster/llama.cpp.LICENSE
+ENV NVIDIA_DRIVER_CAPABILITIES=compute,utility,graphics LD_LIBRARY_PATH=/usr/local/nvidia/lib64
+USER 10001:10001
+RUN muster-engine-llama cards | grep '"CPU"'

@@ -2,20 +2,21 @@
 containers of a Docker of their own."""
 import json
 import os
+import subprocess
 import sys
 import tempfile
 import time
 import unittest
 
-from tests.containers.docker import CHECKOUT, FOR_GPUS, Docker
+from tests.containers.docker import CHECKOUT, FOR_GGUF, FOR_GPUS, Docker
 from tests.containers.table import LIMIT, SMOL_THERE, expected_values, say, values_of
-from tests.support.programs import MODELS
+from tests.support.programs import BIN, MODELS
 from tests.support.stand_in_driver import NAME, make_driver
 from tests.support.waiting import eventually, until
 
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
 GKE_DRIVER = "/usr/local/nvidia/lib64"
-IMAGES = ("muster:0.5.0", "muster-worker:0.5.0", "muster-sql:0.5.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
+IMAGES = ("muster:0.5.0", "muster-worker:0.5.0", "muster-sql:0.5.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS, FOR_GGUF)
 docker = None
 
 
@@ -152,6 +153,19 @@ class Images(ContainerTest):
         self.assertIn(f"{NAME} needs the transformers engine", for_cpus.stderr)
         self.assertNotIn("needs the transformers engine", for_gpus.stderr)
         self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in (for_cpus, for_gpus)), delta=2e-4)
+
+    def test_that_for_gguf_files_runs_one_confined(self):
+        files = os.path.join(os.path.dirname(MODELS), "deps/smol-gguf")
+        flags = ("--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL", "--security-opt", "no-new-privileges", "--network", "none",
+                 "-v", f"{MODELS}:/models:ro", "-v", f"{files}:/gguf:ro")
+        # ggml lists Mesa's software device only if it is named.
+        inside = json.loads(self.shell(FOR_GGUF, "GGML_VK_VISIBLE_DEVICES=0 muster-engine-llama cards", *flags).stdout)
+        outside = json.loads(subprocess.check_output([os.path.join(BIN, "muster-engine-llama"), "cards"]))
+        self.assertCountEqual(inside["backends"], ["CPU", "Vulkan"])
+        self.assertEqual(inside["confinement"], outside["confinement"])
+        line = """echo '{"context": "a", "continuation": " b"}' > /tmp/in; muster-engine score --requests /tmp/in --output /dev/stdout"""
+        runs = [self.shell(FOR_GGUF, f"{line} --model {model}", *flags) for model in ("/gguf/F32.gguf", SMOL_THERE)]
+        self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in runs), delta=0.05)
 
 
 class Database(ContainerTest):

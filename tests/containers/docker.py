@@ -26,6 +26,7 @@ UNNEEDED = ("var/lib/apt/lists/*", "var/cache/apt/*", "var/log/*", "usr/share/do
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 BUILD_S = 3600
 FOR_GPUS = "muster-worker:cuda"  # Beside the one for CPUs, whose name it has elsewhere.
+FOR_GGUF = "muster-worker-llama:0.5.0"
 # What the daemon mounts, and its bridges and rules, go with it.
 OWN_MOUNTS = ("unshare", "--mount")
 OWN_NETWORK = (*OWN_MOUNTS, "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
@@ -133,9 +134,11 @@ class Docker:
             network = os.path.join(self.folder, "network.yml")
             with open(network, "w") as file:
                 file.write("services: {sql: {build: {network: host}}, server: {build: {network: host}}, "
-                           "storage-1: {build: {network: host}}, transformers-worker: {build: {network: host}}}\n")
+                           "storage-1: {build: {network: host}}, transformers-worker: {build: {network: host}}, "
+                           "llama-worker: {build: {network: host}}}\n")
             self.do("docker-compose", "-f", "docker-compose.yml", "-f", network, "build")
             if for_gpus:
+                self.do("docker-compose", "-f", "docker-compose.yml", "-f", network, "build", "llama-worker")
                 self.do("docker", "build", "--network", "host", "-f", "docker/Dockerfile", "--target", "muster-worker", "--build-arg", "CUDA=1",
                         "-t", FOR_GPUS, ".")
             self.do("docker", "build", "-t", "sit-distibuted-master", ".", cwd=os.path.join(CHECKOUT, "master"))

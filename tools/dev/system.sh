@@ -6,6 +6,7 @@
 #: system upgrade      build each earlier release, let it write a pool, and open all of it with the current programs
 #:                     MUSTER_RELEASED_BIN=DIR:DIR: use these released programs instead of building them
 source tools/dev/lib/tests.sh
+source tools/dev/lib/transformers.sh
 
 RELEASES=(b6a1391 7b70951 52c8a4a5 a84d1539)
 RELEASED_TORCH=("$(pin torch)" "$(pin nvidia-cuda-runtime)" "$(pin nvidia-cuda-cupti)")
@@ -67,6 +68,7 @@ cmd_system() {
   [ "$1" != k8s ] || run tests/containers/kubernetes.sh build
   setup_build
   setup_models
+  if [ "$1" = containers ]; then setup_transformers; setup_llama_tests; fi
   if [ "$1" = systemd ]; then dev package debian; else build release; fi
   as_root env MUSTER_BIN=$BIN MUSTER_MODELS=$MODELS python3 -m "tests.containers.$1_test" --verbose "${@:2}"
 }
