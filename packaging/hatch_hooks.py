@@ -16,7 +16,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from hatchling.metadata.plugin.interface import MetadataHookInterface
 
 sys.path.insert(0, os.path.dirname(__file__))
-from source_build import build_from_source
+from source_build import LLAMA_CPP, build_from_source
 from stage import ROOT, required_glibc
 
 PYTHON_PROJECT = tomllib.loads((ROOT / "python/pyproject.toml").read_text())
@@ -30,6 +30,7 @@ class Metadata(MetadataHookInterface):  # type: ignore[misc]
         metadata.update({field: project[field] for field in ("version", "requires-python", "scripts", "entry-points")})
         metadata["classifiers"] = ["Operating System :: POSIX :: Linux", *project["classifiers"]]
         metadata["optional-dependencies"] = {
+            "gguf": [LLAMA_CPP],  # Only for its shared libraries, which muster-engine-llama loads.
             "lm-eval": project["dependencies"],
             "serve": project["optional-dependencies"]["serve"],
             "transformers": project["optional-dependencies"]["transformers"],

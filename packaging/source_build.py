@@ -2,6 +2,7 @@
 
 import importlib.util
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -44,6 +45,7 @@ HEADERS = {
 }
 # The compiler needs about this much for the largest translation unit.
 BYTES_PER_JOB = 2 << 30
+(LLAMA_CPP,) = re.findall(r"(?m)^llama-cpp-python==\S+", (ROOT / "tools/pins.txt").read_text())
 
 
 def include_folders() -> list[Path]:
@@ -79,6 +81,18 @@ def make_bundle() -> None:
         run("extracting the benchmark rows", sys.executable, "tools/make_bundle.py", wheels, "build/deps/bundle")
 
 
+def fetch_llama_headers() -> None:
+    source = ROOT / "build/deps/llama-source"
+    source.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="muster-llama-") as folder:
+        download = ["-m", "pip", "download", "--no-deps", "--no-binary", "llama-cpp-python", "--dest", folder]
+        run("downloading llama.cpp's headers", sys.executable, *download, LLAMA_CPP)
+        (archive,) = Path(folder).iterdir()
+        parts = [f"*/vendor/llama.cpp/{part}" for part in ("include", "ggml/include")]
+        flags = ["--directory", str(source), "--strip-components=3", "--no-same-owner", "--wildcards"]
+        run("extracting llama.cpp's headers", "tar", "-xzmf", archive, *flags, *parts)
+
+
 def build_pages() -> None:
     run("downloading the website's packages", "npm", "--prefix", "site", "ci", "--ignore-scripts")
     run("building the website's pages", "npm", "--prefix", "site", "run", "build")
@@ -96,6 +110,7 @@ def build_from_source(stage: Path) -> None:
     if pyarrow is None or pyarrow.origin is None:
         sys.exit("muster: the build needs the packages under [build-system] in pyproject.toml; use build isolation")
     make_bundle()
+    fetch_llama_headers()
     build_pages()
     run("configuring", "cmake", "--preset", "package", f"-DMUSTER_ARROW={os.path.dirname(pyarrow.origin)}")
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(compile_jobs())

@@ -100,7 +100,8 @@ if(MUSTER_WHOLE)
   add_rows(faults "${Python3_EXECUTABLE}")
   # The wheel, the .deb and the tarball. ./dev test install adds the installations that download or compile.
   add_python_test(install.packages Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/install/packages_test.py" --verbose)
-  set_tests_properties(install.packages PROPERTIES ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+  set_tests_properties(install.packages PROPERTIES LABELS "builds.environment;builds.llama;builds.programs"
+    ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
   # The documentation tools, and that the command reference matches the help texts.
   add_test(NAME docs.tools COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/docs_test.py")
   add_test(NAME docs.cli_reference COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"

@@ -1,5 +1,6 @@
 """What the tests of the packages have in common."""
 
+import json
 import os
 import shutil
 import subprocess
@@ -9,7 +10,7 @@ import unittest
 from pathlib import Path
 
 from tests.support.evaluation import scores_alone
-from tests.support.programs import DATASETS, NEOX, NO_DATA_DOWNLOADS
+from tests.support.programs import DATASETS, MODELS, NEOX, NO_DATA_DOWNLOADS
 
 ROOT = Path(__file__).resolve().parents[2]
 DEPS = Path(DATASETS).parent
@@ -50,6 +51,15 @@ class InstalledTest(unittest.TestCase):
 
     def assert_runs_job(self, bin_dir):
         self.assert_is_table_of_job(self.call(bin_dir / "muster", "run", "--local", *JOB).stdout, bin_dir)
+
+    def assert_runs_gguf(self, bin_dir):
+        """A float32 GGUF file must score as its original does on the native engine."""
+        (self.folder / "in").write_text('{"context": "The capital of France is", "continuation": " Rome"}\n')
+        values = []
+        for model in (DEPS / "smol-gguf/F32.gguf", Path(MODELS, "SmolLM2-135M-Instruct")):
+            self.call(bin_dir / "muster-engine", "score", "--model", model, "--requests", "in", "--output", "out")
+            values.append(json.loads((self.folder / "out").read_text())["loglikelihood"])
+        self.assertAlmostEqual(*values, delta=0.05)
 
     def assert_reads_parquet(self, bin_dir):
         rows = self.call(bin_dir / "muster-parquet", Path(DATASETS, "baber/piqa/piqa_validation.parquet")).stdout

@@ -4,6 +4,7 @@ The packages are those in MUSTER_DIST, or else they are made from the build that
 """
 
 import gzip
+import json
 import os
 import re
 import shutil
@@ -46,6 +47,15 @@ def write_script(path, text=""):
     path.chmod(0o755)
 
 
+def add_llama_cpp(environment):
+    """Lays out the checkout's libraries as pip installs llama-cpp-python, and returns its metadata folder."""
+    packages = environment / "lib/python3.11/site-packages"
+    shutil.copytree(DEPS / "llama", packages / "llama_cpp/lib")  # As in a wheel, links become copies.
+    metadata = packages / f"llama_cpp_python-{source_build.LLAMA_CPP.split('==')[1]}.dist-info"
+    metadata.mkdir()
+    return metadata
+
+
 class Wheel(InstalledTest):
     def test_is_small_and_names_what_it_needs(self):
         wheel = package("*.whl")
@@ -59,11 +69,12 @@ class Wheel(InstalledTest):
             self.assertRegex(names, f"share/licenses/muster/.*{licence}.*copyright")
         self.assertEqual(re.findall(r"^Requires-Dist: (\w+)[^;\n]*$", metadata, re.MULTILINE), [])
         self.assertRegex(metadata, r"Requires-Dist: torch; extra == .transformers.")
+        self.assertRegex(metadata, r"Requires-Dist: llama-cpp-python==[\d.]+; extra == .gguf.")
 
     def test_runs_a_job_and_finds_its_parts_without_path(self):
         bin_dir = self.pip_install("--no-deps", "--no-index", package("*.whl"))
         self.assert_runs_job(bin_dir)
-        for program in ("muster", "muster-engine"):
+        for program in ("muster", "muster-engine", "muster-engine-llama"):
             loaded = re.findall(r"(\S+) => (/.+) \(", self.call("ldd", bin_dir / program).stdout)
             foreign = [name for name, path in loaded if not path.startswith(str(self.folder))]
             self.assertEqual([name for name in foreign if not GLIBC.fullmatch(name)], [])
@@ -78,8 +89,16 @@ class Wheel(InstalledTest):
         write_script(bin_dir / "muster-engine-transformers", "exit 42")
         self.call(*score, "--engine", "transformers", code=42)
 
+        self.assertIn("extra [gguf]", self.call(*score, "--engine", "llama", code=78).stderr)
+        metadata = add_llama_cpp(bin_dir.parent)
+        self.assert_runs_gguf(bin_dir)
+        metadata.rename(metadata.with_name("llama_cpp_python-0.3.1.dist-info"))
+        refusal = self.call(*score, "--engine", "llama", code=78).stderr
+        self.assertRegex(refusal, f"llama-cpp-python 0.3.1 .* pip install {source_build.LLAMA_CPP}")
+
     def test_its_pool_offers_the_programs_to_lenders(self):
         bin_dir = self.pip_install("--no-deps", "--no-index", package("*.whl"))
+        add_llama_cpp(bin_dir.parent / "lib/muster/llama")
         port, website = str(free_port()), f"127.0.0.1:{free_port()}"
         server = ["--ip", "127.0.0.1", "--port", port]
         command = [bin_dir / "muster", "up", *server, "--listen", website, "--status_port", "0", "--no_worker"]
@@ -107,6 +126,7 @@ class Wheel(InstalledTest):
         self.assert_runs_job(release / "bin")
         self.assertIn("EleutherAI", (release / "share/licenses/muster/lm-eval.LICENSE").read_text())
         self.assertTrue((release / "share/licenses/muster/LIBRARIES").is_file())
+        self.assertIn("extra [gguf]", self.call(release / "bin/muster-engine-llama", "cards").stdout)
 
     def start(self, *command, **variables):
         process = Process([str(word) for word in command], env={name: str(value) for name, value in variables.items()})
@@ -119,6 +139,8 @@ class Tarball(InstalledTest):
         self.call("tar", "-xf", package("*.tar.gz"))
         self.assert_runs_job(self.folder / "muster/bin")
         self.assert_reads_parquet(self.folder / "muster/bin")
+        add_llama_cpp(self.folder / "muster/lib/muster/llama")
+        self.assertIn("CPU", json.loads(self.call("muster/bin/muster-engine-llama", "cards").stdout)["backends"])
         manual = gzip.decompress((self.folder / "muster/share/man/man1/muster.1.gz").read_bytes()).decode()
         self.assertIn(".SS muster token create\n", manual)
         self.assertIn(".TP\n\\fB\\-\\-port\\fR \\fIPORT\\fR\nThe server", manual)
@@ -171,6 +193,9 @@ class Deb(InstalledTest):
         deb, bin_dir, settings = package("*.deb"), self.root / "usr/bin", self.root / "etc/muster/muster.toml"
         self.assertEqual(self.dpkg("--install", deb), ["daemon-reload"])
         self.assertRegex((self.root / "etc/passwd").read_text(), "(?m)^muster:.*:/var/lib/muster:")
+        if shutil.which("systemd-sysusers"):
+            self.assertRegex((self.root / "etc/group").read_text(), "(?m)^render:.*:muster$")
+        self.assertIn("extra [gguf]", self.call(bin_dir / "muster-engine-llama", "cards").stdout)
         self.assertEqual(settings.parent.stat().st_mode & 0o777, 0o750)
         settings.write_text("# edited\n")
         pool = Pool(bin_dir)

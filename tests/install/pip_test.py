@@ -16,6 +16,9 @@ class Pip(InstalledTest):
         self.assertEqual(self.call(bin_dir / "muster-lm-eval", "check").returncode, 0)
         self.assertEqual(self.call(bin_dir / "python", "-c", "import langdetect, math_verify").returncode, 0)
 
+    def test_the_wheel_with_llama_cpp(self):
+        self.assert_runs_gguf(self.pip_install(f"{only(os.environ['MUSTER_DIST'], '*.whl')}[gguf]"))
+
     def test_the_source_of_the_last_commit(self):
         bin_dir = self.pip_install(f"git+{ROOT.as_uri()}")
         self.assert_runs_job(bin_dir)

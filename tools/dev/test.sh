@@ -80,6 +80,8 @@ test_install() {
   build_programs
   dev package
   setup_tests
+  setup_transformers
+  setup_llama_tests
   MUSTER_DIST=dist run python3 -m tests.install.packages_test --verbose
   MUSTER_DIST=dist run python3 -m tests.install.old_systems_test --verbose
   MUSTER_DIST=dist run python3 -m tests.install.pip_test --verbose
