@@ -34,7 +34,7 @@ setup_llama_cpp() {
   debian time
   setup_llama_tests
   setup_llama_tools
-  cached_files $DEPS/smol-1.7b-gguf "$LLAMA_CPP" large_gguf HuggingFaceTB/SmolLM2-1.7B-Instruct
+  TQDM_DISABLE=1 cached_files $DEPS/smol-1.7b-gguf "$LLAMA_CPP" large_gguf HuggingFaceTB/SmolLM2-1.7B-Instruct
 }
 
 # measure PYTHON NAME [FLAG...]: builds the programs and runs bench/NAME.py.

@@ -121,8 +121,7 @@ test_vulkan() {
   needs_debian "test vulkan"
   build_programs
   setup_transformers
-  setup_llama
-  setup_llama vulkan llama-vulkan
+  setup_llama_vulkan
   run $DEPS/transformers/bin/python -m tests.llama.vulkan --verbose
 }
 

@@ -35,12 +35,20 @@ llama_build() {
     compile_llama "${@:2}"
 }
 
-# setup_llama [BACKEND [NAME]]: the programs of this checkout find the libraries in build/deps/llama.
+# setup_llama [BACKEND]: the programs of this checkout find the libraries in build/deps/llama.
 setup_llama() {
   local backend=${1:-cpu} flags=()
   [ "$backend" != vulkan ] || debian "${VULKAN_PACKAGES[@]}"
   [ "$backend" = cpu ] || flags=("-DGGML_${backend^^}=ON")
-  llama_build "${2:-llama}" llama "${flags[@]}"
+  llama_build llama llama "${flags[@]}"
+}
+
+# A second set of libraries for the tests. Only ggml's depend on the backend.
+setup_llama_vulkan() {
+  setup_llama
+  debian "${VULKAN_PACKAGES[@]}"
+  llama_build llama-vulkan ggml -DGGML_VULKAN=ON
+  run cp -P $DEPS/llama/libllama.so* $DEPS/llama-vulkan
 }
 
 # llama.cpp's own programs with the same libraries, for the benchmarks.
