@@ -4,9 +4,7 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "io/database/jobs/page_archive.h"
@@ -106,12 +104,10 @@ class AudiencesTest : public PagedRunsStage {
   void expect_website(const std::string& job, const Reader& reader, bool texts, bool prompt) const {
     const std::string run = "/jobs/" + job + "/runs/1";
     const auto body = [&](const std::string& path) {
-      Said said = ask("GET", path, reader.fields);
-      // All readers share one address, and so one rate limit.
-      for (int tries = 0; said.status == 429 && tries < 100; ++tries) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));
-        said = ask("GET", path, reader.fields);
-      }
+      // The test acts as the website's proxy. A single address would reach the rate limit.
+      static int requests = 0;
+      const std::string from = "X-Forwarded-For: 192.0.2." + std::to_string(++requests % 256);
+      const Said said = ask("GET", path, reader.fields + from + "\r\n");
       EXPECT_THAT(said.status, testing::AnyOf(200, 403, 404, 409)) << path;
       return said.body;
     };
