@@ -11,6 +11,8 @@ from typing import Any
 from jinja2.exceptions import SecurityError
 
 from muster.chat.dependencies import dependencies
+from muster.chat.gguf_metadata import GgufMetadata
+from muster.chat.gguf_tokenizer import build_gguf_tokenizer
 from muster.chat.notes import TemplateNotes, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.quick_import import import_only_chat_templates
@@ -145,22 +147,21 @@ class ChatTemplate:
     def _read(self, request: Request, tokenizer: Any) -> tuple[str, dict[str, Any], TokenLookup]:
         """The template, the special tokens, and a way to find others."""
         name, text = request.template_name or "default", str(request.template_args.get("chat_template") or "")
-        if not request.tokenizer.gguf_file:
-            files = TokenizerFiles(request.tokenizer, hub_only=request.stock_only)
-            if not text and not request.template_name and request.template_args.get("tools") is not None:
-                text = files.template("tool_use")
-            if not (text := text or files.template(name)):
-                files.check_complete()
-            tokens = files.special_tokens()
-            if not tokens.get("pad_token"):  # lm-eval then chooses one.
-                tokens.pop("pad_token", None)
-            if tokens.keys() >= set(_STANDARD_TOKEN.findall(text)):  # Others are defaults of the tokenizer's class.
-                return text, tokens, files.added_token
+        files = TokenizerFiles(request.tokenizer, hub_only=request.stock_only)
+        if not text and not request.template_name and request.template_args.get("tools") is not None:
+            text = files.template("tool_use")
+        if not (text := text or files.template(name)):
+            files.check_complete()
+        tokens = files.special_tokens()
+        if not tokens.get("pad_token"):  # lm-eval then chooses one.
+            tokens.pop("pad_token", None)
+        if tokens.keys() >= set(_STANDARD_TOKEN.findall(text)):  # Others are defaults of the tokenizer's class.
+            return text, tokens, files.added_token
         if request.stock_only:
             message = f"{self._subject} needs the whole tokenizer, which a coordinator does not load"
             raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
         if tokenizer is None:
-            tokenizer = _load_tokenizer(request.tokenizer)
+            tokenizer = _load_tokenizer(request.tokenizer, files.gguf)
         own = tokenizer.chat_template
         text = text or (own if isinstance(own, dict) else {"default": own}).get(name) or ""
         return text, tokenizer.special_tokens_map, lookup_in(tokenizer)
@@ -193,13 +194,13 @@ def _renderer() -> Any:
     return PreTrainedTokenizerBase()
 
 
-def _load_tokenizer(source: TokenizerSource) -> Any:
+def _load_tokenizer(source: TokenizerSource, gguf: GgufMetadata | None) -> Any:
     dependencies.add_unknown()
-    if source.gguf_file:
-        process.allow_torch()  # transformers reads GGUF only with it.
     with failures_of(f"loading the tokenizer of {source.name}"):
         from lm_eval.models.utils import configure_pad_token
         from transformers import AutoTokenizer
 
+        if gguf:
+            return configure_pad_token(build_gguf_tokenizer(gguf, source.name))
         options = {name: value for name, value in vars(source).items() if value and name != "name"}
         return configure_pad_token(AutoTokenizer.from_pretrained(source.name, trust_remote_code=False, **options))
