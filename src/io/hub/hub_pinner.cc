@@ -1,5 +1,6 @@
 #include "io/hub/hub_pinner.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "base/cause.h"
@@ -70,6 +71,23 @@ std::vector<std::string> paths_in_snapshot(const Path& snapshot) {
   return paths;
 }
 
+// Empty unless the file is small and the snapshot has it with the listed hash.
+std::string verified_small_file(const Path& snapshot, const HubListing& listing,
+                                const std::string& path, const Fetch& fetch) {
+  constexpr uint64_t kMaxBytes = uint64_t{4} << 20;
+  const auto is_cached = [&](const HubFile& file) {
+    std::error_code error;
+    return file.path == path && file.bytes <= kMaxBytes &&
+           std::filesystem::file_size(snapshot / path, error) == file.bytes &&
+           hub_hash_of(snapshot / path, file, fetch) == file.hash;
+  };
+  const bool is_verified = std::ranges::any_of(listing.extras, is_cached) ||
+                           std::ranges::any_of(listing.files, [&](const auto& named) {
+                             return is_cached(named.second);
+                           });
+  return is_verified ? read_file(snapshot / path, kMaxBytes).value_or("") : "";
+}
+
 }  // namespace
 
 Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
@@ -90,8 +108,11 @@ Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
   for (const HubFile& file : listing.extras) {
     if (file.path == choice.path_of(host::kChatTemplateFile)) reader.template_bytes = file.bytes;
   }
-  reader.read_start = [&](const std::string& name, uint64_t bytes) {
-    return client_.read_start(at, choice.path_of(name), bytes, call);
+  reader.read_start = [&](const std::string& name, uint64_t bytes) -> Result<std::string> {
+    const std::string path = choice.path_of(name);
+    const std::string cached = verified_small_file(cache_.snapshot(at), listing, path, call.fetch);
+    if (cached.size() >= bytes) return cached.substr(0, bytes);
+    return client_.read_start(at, path, bytes, call);
   };
   const auto summary = summarize_set(reader, choice.set);
   if (!summary) {

@@ -101,6 +101,23 @@ TEST_F(HubRepositories, PickledShardsWithSentencePiece) {
   EXPECT_EQ(read_file(root / "models--old/refs/step1000", 100).value_or(""), kCommit);
 }
 
+TEST_F(HubRepositories, APinReadsCachedFilesUnlessTheyAreDamaged) {
+  publish(
+      "a/b",
+      {{"config.json", kLargeLlama}, {"tokenizer.json", "{}"}, {"model.safetensors", "weights"}});
+  const pb::ModelPin first = pin("a/b").value();
+  const Path config = hub.obtain(first, fetch).value() / "config.json";
+  std::string damaged = kLargeLlama;
+  ASSERT_TRUE(write_file_atomically(config, damaged.replace(damaged.find("22"), 2, "11")));
+  EXPECT_EQ(pin("a/b").value().parameters(), first.parameters());
+  ASSERT_TRUE(write_file_atomically(config, kLargeLlama));
+  {
+    const std::lock_guard lock(mutex);
+    ASSERT_EQ(pages.erase(std::string("/a/b/resolve/") + kCommit + "/config.json"), 1u);
+  }
+  EXPECT_EQ(pin("a/b").value().SerializeAsString(), first.SerializeAsString());
+}
+
 // Release 1 goes by the Hub's count, or by the size of the files if there is none.
 TEST_F(HubRepositories, WhatRelease1AcceptsStaysInFloat32) {
   const Files files = {
