@@ -4,22 +4,16 @@
 #: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
 #: bench agreement     honest engines that compute differently, and cheats: [choices | texts | gguf] --model NAME --dtype D --items N --texts N
 #: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE
-#: bench drafts        the time to check a generation against the time to generate it: --model DIR --items N
 #: bench steps         the Python time and the waits for the device in a step of 256 texts, for both Python engines: --steps N --engine E
-#: bench memory        a worker's peak memory with a random bfloat16 model of 3 B parameters; needs 6 GB of disk
-#: bench memory native the native engine's peak memory with 7 B parameters (needs 14 GB of disk), and against the context
-#: bench busy          the engine's share of the CPU beside busy processes, and with six engines at once; --other DIR
 #: bench pool          jobs per second that a server finishes, on SQLite and PostgreSQL, also with crashes: JOBS WINDOW
 #:                     then the time to recover under another server, and to disconnect a revoked machine
 #: bench machines      a server's CPU and memory with many idle machines, and their time to reconnect: COUNT
 #: bench website       the website's reads per second, event streams, latency and memory with many results: MODELS STREAMS
 #: bench search        the time to filter 100,000 generated answers on the website: --samples N --prompt_bytes N --answer_bytes N
-#: bench view          the time until 'muster view' shows its first page in a browser, with many kept runs: RUNS
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N --step S
-#: bench slurm         the efficiency of four workers on a real one-node Slurm; needs root; --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
@@ -48,19 +42,14 @@ cmd_bench() {
   local name=${1:-} transformers=$DEPS/transformers/bin/python tools=$DEPS/tools/bin/python model
   grep -q "^#: bench $name " tools/dev/bench.sh || usage_error
   shift
-  if [ "$name ${1:-}" = "memory native" ]; then name=native_memory; shift; fi
   setup_build
   case "$name" in
     agreement) setup_tests; setup_transformers; setup_llama_tests; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
-    memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
     answers) setup_transformers; measure $transformers answers "$@" ;;
-    busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
     command) setup_tests; setup_transformers; tools matplotlib; measure $tools command $BIN "$@" ;;
-    drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;
     engine) setup_tests; setup_transformers; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
     large) setup_tests; setup_transformers; measure $transformers full_size.cases "$@" ;;
     machines) measure python3 machines "$@" ;;
-    native_memory) setup_models; debian time; measure python3 native_memory "$@" ;;
     parity)
       setup_models
       build release --target programs
@@ -71,10 +60,8 @@ cmd_bench() {
     scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
     cards | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
-    slurm) with_slurm bench.slurm "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
     search) measure python3 search "$@" ;;
-    view) setup_models; setup_site; debian "${BROWSER[@]}"; measure python3 view "$@" ;;
     website) debian wrk; measure python3 website "$@" ;;
     *) usage_error ;;
   esac
