@@ -16,11 +16,13 @@ std::vector<const Kernels*> instruction_sets() {
   // Every CPU with these also has F16C, which clang 14 cannot ask for.
   const bool has_avx2 = __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma") &&
                         __builtin_cpu_supports("bmi") && __builtin_cpu_supports("bmi2");
+  if (has_avx2) sets.push_back(&kKernels_avx2);
+#ifndef MUSTER_ONLY_AVX2
   const bool has_avx512 = __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512vl") &&
                           __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512bw");
-  if (has_avx2 && has_avx512) sets.push_back(&kKernels_avx512);
-  if (has_avx2) sets.push_back(&kKernels_avx2);
+  if (has_avx2 && has_avx512) sets.insert(sets.begin(), &kKernels_avx512);
   if (__builtin_cpu_supports("sse4.2")) sets.push_back(&kKernels_sse4);
+#endif
 #elif defined(__aarch64__)
   sets.push_back(&kKernels_neon);
 #endif
