@@ -166,6 +166,16 @@ class Values(Case):
         self.assertIn("600 tokens needs", refused["message"])
         self.assertEqual(scored["type"], "scores")
 
+    def test_the_file_decides_which_tokens_are_special(self):
+        forced = [generate("a", 1, suppressed_tokens=list({*range(300)} - {token})) for token in (259, 260)]
+        with Engine(write_model(self.path, more_tokens=["</s>", "<|channel|>"])) as engine:
+            self.assertEqual([result["text"] for result in engine.ask(forced)], ["</s>", ""])
+
+    def test_qwen_starts_an_empty_context_with_its_end_token(self):
+        self.path.write_bytes(write_model(self.path).read_bytes().replace(b"gpt-2", b"qwen2"))
+        with Engine(self.path) as engine:
+            self.assert_scored_as_alone([("<|endoftext|>", "abc")], engine.ask([("", "abc")]))
+
     def test_begin_tokens(self):
         texts, begun = ["a", "<|begin|>a"], [BEGIN_TOKEN, 97]
         self.assertEqual(self.lines("encode", write_model(self.path), texts), [[97], begun])

@@ -67,10 +67,10 @@ def add_settings(writer, kind, layers, context):
         writer.add_uint32("lfm2.shortconv.l_cache", 3)
 
 
-def add_tokenizer(writer):
+def add_tokenizer(writer, more_tokens=()):
     hidden = [*range(33), *range(127, 161), 173]  # GPT-2's alphabet moves these bytes behind the others.
     tokens = [chr(256 + hidden.index(byte) if byte in hidden else byte) for byte in range(256)]
-    tokens += ["<|endoftext|>", "<|begin|>", "~~"]
+    tokens += ["<|endoftext|>", "<|begin|>", "~~", *more_tokens]
     writer.add_tokenizer_model("gpt2")
     writer.add_tokenizer_pre("gpt-2")
     writer.add_token_list(tokens)
@@ -81,11 +81,11 @@ def add_tokenizer(writer):
     return len(tokens)
 
 
-def write_model(path, kind="dense", *, layers=2, context=2048, seed=1, tensors_per_part=0, edit=None):
+def write_model(path, kind="dense", *, layers=2, context=2048, seed=1, tensors_per_part=0, more_tokens=(), edit=None):
     """Writes a float32 file, and returns its first part. `edit` may add to the gguf.GGUFWriter."""
     writer = gguf.GGUFWriter(Path(path), ARCHITECTURES[kind], split_max_tensors=tensors_per_part)
     add_settings(writer, kind, layers, context)
-    shapes = dict.fromkeys(("token_embd.weight", "output.weight"), (add_tokenizer(writer), WIDTH))
+    shapes = dict.fromkeys(("token_embd.weight", "output.weight"), (add_tokenizer(writer, more_tokens), WIDTH))
     shapes["token_embd_norm.weight" if kind == "hybrid" else "output_norm.weight"] = (WIDTH,)
     for number in range(layers):
         shapes |= {f"blk.{number}.{name}": shape for name, shape in layer_shapes(kind, number).items()}

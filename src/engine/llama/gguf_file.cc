@@ -1,8 +1,8 @@
 #include "engine/llama/gguf_file.h"
 
 #include <gguf.h>
-#include <cstdio>
 #include <cstdlib>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -27,6 +27,34 @@ int64_t header_number(const gguf_context* header, const std::string& key, int64_
   return index < 0 ? otherwise : LLAMA(gguf_get_val_u32)(header, index);
 }
 
+bool header_flag(const gguf_context* header, const std::string& key, bool otherwise) {
+  const int64_t index = find_typed(header, key, GGUF_TYPE_BOOL);
+  return index < 0 ? otherwise : LLAMA(gguf_get_val_bool)(header, index);
+}
+
+void read_tokenizer_facts(const gguf_context* header, GgufFile& file) {
+  const std::string kind = header_text(header, "tokenizer.ggml.model");
+  const std::string splitter = header_text(header, "tokenizer.ggml.pre");
+  // SentencePiece's defaults are right. For other tokenizers, llama.cpp assumes an ordinary token.
+  const int64_t absent = kind == "llama" ? 0 : -1;
+  file.names_begin_token = header_number(header, "tokenizer.ggml.bos_token_id", absent) >= 0;
+  file.names_end_token = header_number(header, "tokenizer.ggml.eos_token_id", absent) >= 0;
+  // Qwen's tokenizers have no begin token, but the converter takes one from config.json.
+  if (splitter.starts_with("qwen"))
+    file.names_begin_token &= header_flag(header, "tokenizer.ggml.add_bos_token", false);
+  if (kind == "gpt2" && splitter.empty()) {
+    file.note =
+        "the GGUF file names no pre-tokenizer, so the scores may be too low; convert the model "
+        "again";
+  }
+  const int64_t key = find_typed(header, "tokenizer.ggml.token_type", GGUF_TYPE_ARRAY);
+  if (key < 0 || LLAMA(gguf_get_arr_type)(header, key) != GGUF_TYPE_INT32) return;
+  const auto* types = static_cast<const int32_t*>(LLAMA(gguf_get_arr_data)(header, key));
+  for (const int32_t type : std::span(types, LLAMA(gguf_get_arr_n)(header, key))) {
+    file.is_special.push_back(type == LLAMA_TOKEN_TYPE_CONTROL || type == LLAMA_TOKEN_TYPE_UNKNOWN);
+  }
+}
+
 Status read_facts(const gguf_context* header, GgufFile& file) {
   const std::string& name = file.architecture = header_text(header, "general.architecture");
   const std::string type = header_text(header, "general.type");
@@ -36,24 +64,19 @@ Status read_facts(const gguf_context* header, GgufFile& file) {
   if (type == "adapter" || type == "imatrix") {
     return fail(Code::kUnsupported, "this is an " + type + "; name the language model's file");
   }
-  const int64_t causal = find_typed(header, name + ".attention.causal", GGUF_TYPE_BOOL);
+  if (name.starts_with("deepseek4")) {
+    return fail(
+        Code::kUnsupported,
+        name + " needs a whole KV cache for each sequence, which this engine does not support");
+  }
   if (header_number(header, name + ".pooling_type") > 0 ||
-      (causal >= 0 && !LLAMA(gguf_get_val_bool)(header, causal))) {
+      !header_flag(header, name + ".attention.causal", true)) {
     return fail(Code::kUnsupported,
                 "this is an embedding model, which does not predict the next token");
   }
   file.layers = header_number(header, name + ".block_count");
   file.long_rope_after = header_number(header, name + ".rope.scaling.original_context_length");
-  // SentencePiece's defaults are right. For other tokenizers, llama.cpp assumes an ordinary token.
-  const std::string tokenizer = header_text(header, "tokenizer.ggml.model");
-  const int64_t absent = tokenizer == "llama" ? 0 : -1;
-  file.names_begin_token = header_number(header, "tokenizer.ggml.bos_token_id", absent) >= 0;
-  file.names_end_token = header_number(header, "tokenizer.ggml.eos_token_id", absent) >= 0;
-  if (tokenizer == "gpt2" && header_text(header, "tokenizer.ggml.pre").empty()) {
-    file.note =
-        "the GGUF file names no pre-tokenizer, so the scores may be too low; convert the model "
-        "again";
-  }
+  read_tokenizer_facts(header, file);
   return {};
 }
 

@@ -23,6 +23,8 @@ struct GgufFile {
   int64_t bytes = 0, layers = 0;
   int64_t long_rope_after = 0;  // As in ModelLimits.
   bool names_begin_token = false, names_end_token = false;
+  // By id. libllama changes the types of some tokens, such as "</s>" and gpt-oss's "<|channel|>".
+  std::vector<bool> is_special;
 
   // kDataLoss for a damaged file, and kUnsupported for one that does not continue texts.
   static Result<GgufFile> read(std::vector<Path> parts);

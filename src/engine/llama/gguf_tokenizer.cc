@@ -18,6 +18,8 @@ Result<GgufTokenizer> GgufTokenizer::create(const llama_model* model, const Gguf
   made.size_ = LLAMA(llama_vocab_n_tokens)(vocabulary);
   if (file.names_begin_token) made.begin_ = LLAMA(llama_vocab_bos)(vocabulary);
   if (file.names_end_token) made.end_ = LLAMA(llama_vocab_eos)(vocabulary);
+  made.is_special_ = file.is_special;
+  made.is_special_.resize(made.size_);
   const int64_t prefix =
       get_int(options, "prefix_token_id").value_or(made.begin_ >= 0 ? made.begin_ : made.end_);
   if (prefix >= made.size_) {
@@ -47,12 +49,11 @@ Result<std::vector<TokenId>> GgufTokenizer::encode_prompt(std::string_view text)
 std::string GgufTokenizer::decode(std::span<const TokenId> ids, bool skip_special) const {
   std::string text;
   for (const TokenId id : ids) {
-    if (id < 0 || id >= size_) continue;
+    if (id < 0 || id >= size_ || (skip_special && (is_special_[id] || id == end_))) continue;
     const size_t start = text.size();
     const auto write = [&] {
       const auto room = static_cast<int32_t>(text.size() - start);
-      return LLAMA(llama_token_to_piece)(vocabulary_, id, text.data() + start, room, 0,
-                                         !skip_special);
+      return LLAMA(llama_token_to_piece)(vocabulary_, id, text.data() + start, room, 0, true);
     };
     text.resize(start + static_cast<size_t>(-write()));  // Without room, it returns minus the size.
     write();

@@ -34,6 +34,7 @@ class GgufTokenizer final : public TextCodec {
                                                          bool add_special) const;
 
   const llama_vocab* vocabulary_ = nullptr;
+  std::vector<bool> is_special_;
   TokenId size_ = 0, begin_ = -1, end_ = -1, prefix_ = -1;
   bool adds_begin_ = false, adds_end_ = false, adds_space_ = false;
 };

@@ -46,6 +46,8 @@ Result<std::unique_ptr<LlamaModel>> LlamaModel::open(const Json& options, const 
   if (device == "cuda" && model->cards_.empty()) {
     return fail(Code::kFailed, "no GPU to compute on: llama.cpp finds none; see 'muster doctor'");
   }
+  // This makes Vulkan open the device.
+  for (const Card& card : model->cards_) LLAMA(ggml_backend_dev_buffer_type)(card.device);
   std::vector<Path> readable = {library, input, DigestCache::of_user().directory};
   for (const Path& part : parts) readable.push_back(part);
   sha256("");  // OpenSSL reads its configuration at its first use.

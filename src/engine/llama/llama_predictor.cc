@@ -32,9 +32,12 @@ Result<std::unique_ptr<LlamaPredictor>> LlamaPredictor::create(llama_model* mode
   settings.batch_outputs =
       std::clamp(kMaxLogitBytes / 4 / limits.vocabulary, kMaxSlots, settings.batch_tokens);
   MUSTER_TRY_STATUS(made->measure_cache());
-  settings.slots =
-      std::clamp(budget.cache_bytes / 2 / made->slot_bytes_, kSpareSlots + 1, kMaxSlots);
-  int64_t tokens = (budget.cache_bytes - made->cache_bytes(0)) / made->token_bytes_;
+  // Large recurrent states may exceed the budget, so that the choices of a question stay together.
+  const int64_t least_slots =
+      std::clamp(budget.max_cache_bytes / 2 / made->slot_bytes_, kSpareSlots + 1, kSpareSlots + 4);
+  settings.slots = std::clamp(budget.cache_bytes / 2 / made->slot_bytes_, least_slots, kMaxSlots);
+  int64_t tokens = std::max(budget.cache_bytes / 2, budget.cache_bytes - made->cache_bytes(0)) /
+                   made->token_bytes_;
   tokens = std::min({tokens, kMaxCacheTokens, settings.slots * limits.max_positions});
   if (limits.long_rope_after > 0) tokens = std::min(tokens, limits.long_rope_after);
   settings.tokens = std::max(kCacheUnit, tokens / kCacheUnit * kCacheUnit);
@@ -96,16 +99,21 @@ Status LlamaPredictor::reserve(int64_t tokens, bool may_grow) {
   if (cache_bytes(tokens) > budget_.max_cache_bytes) {
     return fail(cache_limit_error(tokens, cache_bytes(tokens), budget_.max_cache_bytes));
   }
-  const int64_t affordable = (budget_.max_cache_bytes - cache_bytes(0)) / token_bytes_;
+  const bool is_in_budget = tokens <= settings_.tokens;
   const int64_t least = may_grow ? std::max(tokens, settings_.tokens) : tokens;
   const int64_t most =
       tokens <= limits_.long_rope_after ? whole_units(limits_.long_rope_after) : INT64_MAX;
-  if (context_ && context_->settings().tokens >= least && context_->settings().tokens <= most)
-    return {};
-  const int64_t bound =
-      tokens <= settings_.tokens ? settings_.tokens : std::min(affordable, limits_.max_positions);
+  if (context_) {
+    const Context::Settings& now = context_->settings();
+    const bool can_return_to_gpu =
+        !now.has_cache_on_gpu && is_in_budget && now.tokens > settings_.tokens;
+    if (now.tokens >= least && now.tokens <= most && !can_return_to_gpu) return {};
+  }
+  const int64_t affordable = (budget_.max_cache_bytes - cache_bytes(0)) / token_bytes_;
   Context::Settings settings = settings_;
-  settings.tokens = whole_units(std::min({2 * least, bound, most}));
+  settings.tokens = whole_units(
+      is_in_budget ? std::min(2 * least, settings_.tokens)
+                   : std::min({tokens + tokens / 4, affordable, limits_.max_positions, most}));
   context_.reset();
   auto made = Context::create(model_, settings);
   settings.has_cache_on_gpu = false;
@@ -156,19 +164,19 @@ int64_t LlamaPredictor::efficient_texts() const {
 
 // Scores the probe in one batch with a float32 cache, and in small batches with flash attention.
 // docs/internals/llama-engine.md explains the constants.
-Result<double> LlamaPredictor::tolerance(std::span<const TokenId> probe, std::string_view) {
+Result<double> LlamaPredictor::tolerance(std::span<const TokenId> probe, std::string_view,
+                                         const Observer& observer) {
   constexpr double kSafetyFactor = 6, kMinTolerance = 0.01;
   constexpr int64_t kSmallBatch = 7;  // GPUs use their kernels for generation, and CPUs both kinds.
   const Sequence sequence{.tokens = probe.first(probe.size() - 1), .targets = probe.subspan(1)};
   const Sequence* const group[] = {&sequence};
-  const Observer nobody;
   const auto score = [&](int64_t batch, bool in_float32) -> Result<std::vector<Prediction>> {
     const Context::Settings settings{.tokens = whole_units(std::ssize(probe)),
                                      .batch_tokens = batch,
                                      .batch_outputs = settings_.batch_outputs,
                                      .has_float32_cache = in_float32};
     MUSTER_TRY(const auto context, Context::create(model_, settings));
-    Call call{{&sequence, 1}, nobody, {std::vector<Prediction>(sequence.tokens.size())}};
+    Call call{{&sequence, 1}, observer, {std::vector<Prediction>(sequence.tokens.size())}};
     MUSTER_TRY_STATUS(run(*context, group, call));
     return std::move(call.predictions.front());
   };

@@ -33,8 +33,8 @@ class LlamaPredictor final : public Predictor {
     return 2 * settings_.batch_tokens;
   }
   [[nodiscard]] int64_t computed_tokens() const override { return computed_tokens_; }
-  [[nodiscard]] Result<double> tolerance(std::span<const TokenId> probe,
-                                         std::string_view dtype) override;
+  [[nodiscard]] Result<double> tolerance(std::span<const TokenId> probe, std::string_view dtype,
+                                         const Observer& observer) override;
 
   // The size of a KV cache of so many tokens.
   [[nodiscard]] int64_t cache_bytes(int64_t tokens) const {

@@ -41,6 +41,8 @@ PrefixTree::PrefixTree(Context& context, Sequences sequences)
 
 PrefixTree::Batch PrefixTree::next_batch() {
   for (const Branch& branch : std::exchange(branches_, {})) split(branch, branches_);
+  // libllama computes recurrent sequences together only if their slots ascend.
+  std::ranges::sort(branches_, {}, &Branch::slot);
   Batch batch;
   const Context::Settings& limits = context_->settings();
   for (const Branch& branch : branches_) {

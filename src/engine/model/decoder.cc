@@ -85,7 +85,8 @@ int64_t Decoder::efficient_batch_tokens() const {
 
 int64_t Decoder::computed_tokens() const { return state_->network->computed_tokens(); }
 
-Result<double> Decoder::tolerance(std::span<const TokenId> probe, std::string_view dtype) {
+Result<double> Decoder::tolerance(std::span<const TokenId> probe, std::string_view dtype,
+                                  const Observer&) {
   return measure_tolerance(state_->spec, state_->weights, *state_->kernels, state_->pool, probe,
                            dtype);
 }

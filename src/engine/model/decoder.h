@@ -47,8 +47,8 @@ class Decoder final : public Predictor {
   [[nodiscard]] int64_t efficient_batch_tokens() const override;
   [[nodiscard]] int64_t computed_tokens() const override;
   // `dtype` is "float32", "float16" or "bfloat16".
-  [[nodiscard]] Result<double> tolerance(std::span<const TokenId> probe,
-                                         std::string_view dtype) override;
+  [[nodiscard]] Result<double> tolerance(std::span<const TokenId> probe, std::string_view dtype,
+                                         const Observer& observer) override;
 
   // Of the names, types, shapes and bytes of the tensors. Reads those that are not in the user's
   // DigestCache, on all threads.

@@ -50,9 +50,10 @@ class Predictor {
 
   // Estimates how far two honest machines differ on this model when they compute in the job's
   // `dtype`, in nats per (1 + tokens); at least 1e-4. `probe` is two or more tokens of ordinary
-  // text. Costs two forward passes over them.
+  // text. Costs two forward passes over them, which may report their progress.
   [[nodiscard]] virtual Result<double> tolerance(std::span<const TokenId> probe,
-                                                 std::string_view dtype) = 0;
+                                                 std::string_view dtype,
+                                                 const Observer& observer) = 0;
 };
 
 // The failure of a sequence whose KV cache alone exceeds the limit.

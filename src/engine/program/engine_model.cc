@@ -19,14 +19,15 @@ constexpr char kToleranceProbe[] =
 
 }  // namespace
 
-Result<double> model_tolerance(EngineModel& model, std::string_view dtype) {
+Result<double> model_tolerance(EngineModel& model, std::string_view dtype,
+                               const Observer& observer) {
   const ModelLimits spec = model.predictor().limits();
   std::vector<TokenId> probe =
       model.codec().encode(kToleranceProbe, true).value_or(std::vector<TokenId>());
   std::erase_if(probe, [&](TokenId id) { return id >= spec.vocabulary; });
   const auto limit = static_cast<size_t>(std::min<int64_t>(spec.max_positions, kMaxProbeTokens));
   probe.resize(std::max<size_t>(2, std::min(probe.size(), limit)));
-  return model.predictor().tolerance(probe, dtype);
+  return model.predictor().tolerance(probe, dtype, observer);
 }
 
 }  // namespace muster::engine

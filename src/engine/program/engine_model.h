@@ -24,6 +24,7 @@ class EngineModel {
 };
 
 // Predictor::tolerance on a built-in text.
-Result<double> model_tolerance(EngineModel& model, std::string_view dtype);
+Result<double> model_tolerance(EngineModel& model, std::string_view dtype,
+                               const Observer& observer);
 
 }  // namespace muster::engine

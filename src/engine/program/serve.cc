@@ -101,7 +101,8 @@ class Session {
     MUSTER_TRY(const Digest digest, model_->digest());
     digest_ = digest.hex();
     const std::string dtype = get_string(message, "dtype").value_or("float32");
-    MUSTER_TRY(const double tolerance, model_tolerance(*model_, dtype));
+    const Observer observer{[&] { report_progress(id); }};
+    MUSTER_TRY(const double tolerance, model_tolerance(*model_, dtype, observer));
     tokens_at_load_ = predictor.computed_tokens();
     const int64_t max_texts = predictor.efficient_texts();
     scheduler_ =
@@ -155,6 +156,7 @@ class Session {
   }
 
   [[nodiscard]] Json with_load(Json message) const {
+    if (!scheduler_) return message;
     message["running_texts"] = scheduler_->generator().running();
     message["generated_tokens"] = scheduler_->generator().generated_tokens();
     return message;
