@@ -130,6 +130,14 @@ Result<pb::ModelPin> pin_model_directory(const std::string& typed,
   return pin;
 }
 
+Status update_gguf_pin(const pb::ModelOptions& options, pb::ModelPin& pin) {
+  MUSTER_TRY(const auto choice, host::file_choice(options));
+  MUSTER_TRY(const auto reader, open_checked(pin.path(), choice));
+  MUSTER_TRY(const auto summary, host::summarize_model(reader, host::ReadHeaders::kAlways));
+  summary.fill(options, pin);
+  return {};
+}
+
 Result<PinnedPart> pin_part_directory(const std::string& typed, const pb::ModelOptions& options,
                                       host::FileSet set) {
   MUSTER_TRY(const Path directory, resolve_directory(typed));

@@ -17,6 +17,9 @@ bool looks_like_path(const std::string& typed);
 // Fills everything but the pin's options. `options` are the requested ones.
 Result<pb::ModelPin> pin_model_directory(const std::string& typed, const pb::ModelOptions& options);
 
+// Updates the pin of a GGUF file after the requested dtype has changed. It reads only the headers.
+Status update_gguf_pin(const pb::ModelOptions& options, pb::ModelPin& pin);
+
 struct PinnedPart {
   pb::ModelPart part;
   bool has_pickle = false;

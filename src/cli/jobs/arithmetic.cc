@@ -5,6 +5,7 @@
 
 #include "base/engines.h"
 #include "cli/local/local_run.h"
+#include "client/directory_pin.h"
 #include "wire/model/model_needs.h"
 
 namespace muster::cli {
@@ -25,14 +26,11 @@ Result<std::string> why_not_packed(client::PoolClient& pool) {
   return std::string(lacks_backend ? "llama.cpp has no GPU backend; see 'muster doctor'" : "");
 }
 
-void make_packed(pb::JobRequest& request) {
+Status make_packed(pb::JobRequest& request) {
   request.mutable_options()->set_dtype(kPackedDtype);
-  if (!request.has_directory_pin()) return;
+  if (!request.has_directory_pin()) return {};
   // The pin must equal that of an explicit dtype=packed.
-  pb::ModelPin& pin = *request.mutable_directory_pin();
-  pin.set_dtype(kPackedDtype);
-  if (const auto& end_tokens = pin.tokenizer_traits().end_tokens(); !end_tokens.empty())
-    pin.mutable_generation()->mutable_end_tokens()->Assign(end_tokens.begin(), end_tokens.end());
+  return client::update_gguf_pin(request.options(), *request.mutable_directory_pin());
 }
 
 }  // namespace
@@ -50,8 +48,7 @@ Status choose_arithmetic(client::PoolClient& pool, pb::JobRequest& request) {
           "GGUF weights will be expanded, which takes several times their size in memory: " +
           obstacle);
   }
-  if (*packs) make_packed(request);
-  return {};
+  return *packs ? make_packed(request) : Status();
 }
 
 }  // namespace muster::cli

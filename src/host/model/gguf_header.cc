@@ -65,11 +65,14 @@ bool read_gguf_entry(GgufReader& reader, GgufHeader& header) {
   }
   const bool are_tokens = key == "tokenizer.ggml.tokens";
   const bool are_types = key == "tokenizer.ggml.token_type";
+  const bool are_suppressed = key == "tokenizer.ggml.suppress_tokens" && kBytesOfType[type] == 4;
   const uint64_t count = outer == kArray ? reader.number(8) : 0;
   if (are_tokens && count > eval::kTokenIdLimit - header.tokens.size()) return false;
   for (uint64_t i = 0; i < count && !reader.is_short(); ++i) {
     const auto value = type == kString ? reader.text() : reader.take(kBytesOfType[type]);
     if (are_tokens) header.tokens.emplace_back(value);
+    if (are_suppressed)
+      header.suppressed_tokens.push_back(static_cast<uint32_t>(little_endian(value)));
     if (are_types) header.token_types.push_back(static_cast<uint8_t>(little_endian(value)));
   }
   return true;
@@ -142,6 +145,7 @@ Result<std::optional<GgufHeader>> parse_gguf_header(std::string_view start) {
     return fail(Code::kDataLoss, "the file's header is damaged; download or copy it again");
   const uint64_t header_bytes = start.size() - reader.bytes_left();
   if (tensors > 0) header.min_file_bytes += (header_bytes + alignment - 1) / alignment * alignment;
+  std::erase_if(header.suppressed_tokens, [&](uint32_t id) { return id >= header.tokens.size(); });
   header.token_types.resize(header.tokens.size(), kGgufNormalToken);
   return std::optional<GgufHeader>(std::move(header));
 }

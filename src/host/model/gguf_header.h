@@ -19,8 +19,9 @@ struct GgufHeader {
   std::map<std::string, uint64_t> numbers;
   std::map<std::string, std::string> texts;
   std::vector<std::string> tokens;
-  std::vector<uint8_t> token_types;  // One for each token.
-  uint64_t parameters = 0;           // At most kMaxParameterCount.
+  std::vector<uint8_t> token_types;         // One for each token.
+  std::vector<uint32_t> suppressed_tokens;  // The model must not generate them.
+  uint64_t parameters = 0;                  // At most kMaxParameterCount.
   uint64_t min_file_bytes = 0;  // Where the last tensor ends, or starts if its type is unknown.
 
   [[nodiscard]] std::optional<uint64_t> number(const std::string& key) const;

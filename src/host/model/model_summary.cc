@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <future>
+#include <utility>
 #include <vector>
 
 #include "base/model_file.h"
@@ -11,6 +12,7 @@
 #include "host/model/causal_models.h"
 #include "host/model/parameter_count.h"
 #include "host/model/tokenizer_traits.h"
+#include "wire/generation_limits.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/quantization_packages.h"
 
@@ -189,6 +191,17 @@ Status check_gguf_place(const GgufHeader& header, uint64_t index, uint64_t parts
                                    "names like NAME-00001-of-00003.gguf");
 }
 
+GenerationDefaults gguf_generation(const GgufHeader& header, const pb::TokenizerTraits& traits) {
+  const std::vector<uint32_t>& suppressed = header.suppressed_tokens;
+  if (std::cmp_greater(suppressed.size(), wire::kMaxSuppressedTokens))
+    return {.obstacle = "it suppresses more than " + std::to_string(wire::kMaxSuppressedTokens) +
+                        " tokens"};
+  GenerationDefaults defaults;
+  *defaults.generation.mutable_end_tokens() = traits.end_tokens();
+  defaults.generation.mutable_suppressed_tokens()->Assign(suppressed.begin(), suppressed.end());
+  return defaults;
+}
+
 Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
   ModelSummary summary{.native_obstacle = "its weights are in GGUF format"};
   const std::vector<std::string>& parts = reader.layout.files;
@@ -203,6 +216,7 @@ Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
     summary.vocabulary_size = static_cast<uint32_t>(header.tokens.size());
     summary.has_chat_template = !header.text("tokenizer.chat_template").empty();
     summary.tokenizer_traits = gguf_tokenizer_traits(header);
+    summary.packed_generation = gguf_generation(header, *summary.tokenizer_traits);
   }
   return summary;
 }
@@ -239,15 +253,12 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   if (uses_yarn) pin.add_features(pb::FEATURE_YARN);
   compat::mark_for_release_2(pin);
   pin.set_has_pickle(has_pickle);
-  if (generation.generation.ByteSizeLong() > 0) *pin.mutable_generation() = generation.generation;
-  if (tokenizer_traits && !requested.has_tokenizer()) {
+  if (tokenizer_traits && !requested.has_tokenizer())
     *pin.mutable_tokenizer_traits() = *tokenizer_traits;
-    // transformers reads only the EOS token of a GGUF file.
-    if (wire::is_packed(pin))
-      *pin.mutable_generation()->mutable_end_tokens() = tokenizer_traits->end_tokens();
-  }
-  pin.set_generation_obstacle(generation.obstacle);
-  pin.set_obstacle_scope(generation.scope);
+  const GenerationDefaults& defaults = wire::is_packed(pin) ? packed_generation : generation;
+  if (defaults.generation.ByteSizeLong() > 0) *pin.mutable_generation() = defaults.generation;
+  pin.set_generation_obstacle(defaults.obstacle);
+  pin.set_obstacle_scope(defaults.scope);
   pin.mutable_packages()->Assign(packages.begin(), packages.end());
   // A limit that leaves no room for a prompt cannot replace the task's.
   const int64_t length = requested.max_length() > 0 ? requested.max_length() : context_length;

@@ -47,6 +47,8 @@ struct ModelSummary {
   uint32_t vocabulary_size = 0;         // The same.
   bool has_chat_template = false;
   std::optional<pb::TokenizerTraits> tokenizer_traits;
+  // A GGUF file's settings. They replace `generation` in llama.cpp, and transformers ignores them.
+  GenerationDefaults packed_generation;
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.
   void fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const;

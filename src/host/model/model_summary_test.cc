@@ -293,7 +293,8 @@ TEST(GgufModel, OnlyPackedWeightsGetTheFilesEndTokens) {
   Json metadata = {{"tokenizer.ggml.tokens", {"a", "e", "t", "<|eom_id|>", "</s>", "<|end|>"}},
                    {"tokenizer.ggml.eos_token_id", 1},
                    {"tokenizer.ggml.eot_token_id", 2},
-                   {"tokenizer.ggml.eom_token_id", 99}};
+                   {"tokenizer.ggml.eom_token_id", 99},
+                   {"tokenizer.ggml.suppress_tokens", {4, 99}}};
   const auto pin_as = [&](const char* dtype) {
     pb::ModelOptions options;
     options.set_dtype(dtype);
@@ -303,6 +304,7 @@ TEST(GgufModel, OnlyPackedWeightsGetTheFilesEndTokens) {
   };
   EXPECT_FALSE(pin_as("float32").has_generation());
   EXPECT_THAT(pin_as("packed").generation().end_tokens(), ElementsAre(1U, 2U, 3U, 5U));
+  EXPECT_THAT(pin_as("packed").generation().suppressed_tokens(), ElementsAre(4U));
   metadata["tokenizer.ggml.tokens"].push_back("<|call|>");
   EXPECT_THAT(pin_as("packed").generation().end_tokens(), ElementsAre(1U, 2U, 3U, 6U));
 }
