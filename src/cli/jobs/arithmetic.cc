@@ -5,6 +5,7 @@
 
 #include "base/engines.h"
 #include "cli/local/local_run.h"
+#include "cli/local/run_setup.h"
 #include "client/directory_pin.h"
 #include "wire/model/model_needs.h"
 
@@ -22,12 +23,13 @@ Result<std::string> why_not_packed(client::PoolClient& pool) {
   }
   if (!kLlamaEngine.is_installed())
     return "the llama engine is not installed; " + kLlamaEngine.local_advice();
-  const bool lacks_backend = own_pool_requires_gpus() && llama_gpu_backends().empty();
+  const bool lacks_backend = own_pool_device() == "cuda" && llama_gpu_backends().empty();
   return std::string(lacks_backend ? "llama.cpp has no GPU backend; see 'muster doctor'" : "");
 }
 
 Status make_packed(pb::JobRequest& request) {
   request.mutable_options()->set_dtype(kPackedDtype);
+  if (!request.setup().empty()) request.set_setup(packed_setup(request.setup(), own_pool_device()));
   if (!request.has_directory_pin()) return {};
   // The pin must equal that of an explicit dtype=packed.
   return client::update_gguf_pin(request.options(), *request.mutable_directory_pin());
@@ -36,8 +38,8 @@ Status make_packed(pb::JobRequest& request) {
 }  // namespace
 
 Status choose_arithmetic(client::PoolClient& pool, pb::JobRequest& request) {
-  Status can_pack = wire::check_can_pack(request.options());
-  if (request.options().dtype() == kPackedDtype) return can_pack;
+  const Status can_pack = wire::check_can_pack(request.options());
+  if (request.options().dtype() == kPackedDtype) return can_pack ? make_packed(request) : can_pack;
   if (!can_pack || !request.options().dtype().empty()) return {};
   static std::optional<bool> packs;
   if (!packs) {

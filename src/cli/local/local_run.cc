@@ -39,7 +39,8 @@ struct OwnPool {
   std::string kind;              // One of the constants above. Empty: there is no such pool.
   std::string setup;             // For JobRequest.setup. Empty if nothing is kept.
   LocalPool* running = nullptr;  // Null if it belongs to the parent process.
-  bool has_no_keep_flag = false, requires_gpus = false;
+  bool has_no_keep_flag = false;
+  std::string device = "auto";
 } own_pool;
 
 bool has_no_keep_variable() {
@@ -177,7 +178,7 @@ void add_local_flag(CLI::App& command) {
                                         })
       ->excludes(local)
       ->group("");
-  command.add_flag_callback("--own_pool_gpus", [] { own_pool.requires_gpus = true; })->group("");
+  command.add_option("--own_pool_device", own_pool.device)->group("");
 }
 
 Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
@@ -190,7 +191,7 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
   if (target.served_models > 1)
     options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
   own_pool.kind = kLocalKind;
-  own_pool.requires_gpus = device.kind == "cuda";
+  own_pool.device = device.kind;
   const auto find_setup = [&] { return local_setup(device); };
   return submit_to_own_pool(std::move(options), find_setup, target, input_digest, submit);
 }
@@ -265,7 +266,7 @@ Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& ta
     device = given.mapped().substr(0, given.mapped().find(':'));
     options.worker_flags.push_back("--device=" + device);
   }
-  own_pool.requires_gpus = device == "cuda";
+  own_pool.device = device;
   const auto find_setup = [&] { return slurm_setup(device, slurm.sbatch_args); };
   return submit_to_own_pool(std::move(options), find_setup, target, "", submit);
 }
@@ -273,11 +274,9 @@ Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& ta
 std::vector<std::string> flags_for_own_pool() {
   if (own_pool.running == nullptr) return {};
   const ServerAddress server = own_pool.running->address();
-  std::vector<std::string> flags = {"--ip=" + server.ip, "--port=" + std::to_string(server.port),
-                                    "--token_file=" + server.token_file,
-                                    "--own_pool=" + own_pool.kind + ":" + own_pool.setup};
-  if (own_pool.requires_gpus) flags.emplace_back("--own_pool_gpus");
-  return flags;
+  return {"--ip=" + server.ip, "--port=" + std::to_string(server.port),
+          "--token_file=" + server.token_file, "--own_pool=" + own_pool.kind + ":" + own_pool.setup,
+          "--own_pool_device=" + own_pool.device};
 }
 
 Status prepare_local_job(client::PoolClient& pool, const pb::JobRequest& request) {
@@ -307,7 +306,7 @@ bool computes_alone() { return own_pool.kind == kLocalKind || own_pool.kind == k
 
 bool runs_locally() { return !own_pool.kind.empty(); }
 
-bool own_pool_requires_gpus() { return own_pool.requires_gpus; }
+const std::string& own_pool_device() { return own_pool.device; }
 
 Status check_can_run_locally(const pb::JobRow& row) {
   if (runs_locally() && wire::needs_bundle(row.request())) MUSTER_TRY_STATUS(eval::check_bundle());

@@ -71,8 +71,8 @@ bool runs_are_kept();
 bool computes_alone();
 // Whether this process submits to its own pool, whose jobs stop when it exits.
 bool runs_locally();
-// Whether the workers of that pool have --device cuda.
-bool own_pool_requires_gpus();
+// The kind of device that the workers of that pool have: "auto", "cpu" or "cuda".
+const std::string& own_pool_device();
 // Fails for a job that waits for a better machine, since none can join this process's own pool.
 Status check_can_run_locally(const pb::JobRow& row);
 constexpr const char* kNotCrossChecked =

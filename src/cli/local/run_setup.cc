@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/disk/llama_library.h"
 #include "base/engines.h"
 
 namespace muster::cli {
@@ -102,7 +103,6 @@ std::string finish_setup(bool may_use_gpus, Hasher& hasher) {
   hasher.add_field(attention != nullptr ? attention : "");
   for (const char* name : {"MUSTER_DATA_DIR", "MUSTER_IRT_FILE"}) hash_data_variable(name, hasher);
   for (const EngineSpec& engine : kEngines) {
-    // The dtype separates the llama engine's runs, so installing it keeps the others reusable.
     if (engine.is_native() || engine.runs_packed || (engine.is_for_generation && !may_use_gpus))
       continue;
     const Path program = engine.find_program();
@@ -120,10 +120,18 @@ std::string local_setup(const DeviceChoice& device, const Path& root) {
   Hasher hasher;
   hasher.add_field(may_use_gpus ? device.kind : "cpu");
   if (may_use_gpus) hash_cards(device, root, hasher);
-  if (device.kind != "cpu") {
+  return finish_setup(may_use_gpus, hasher);
+}
+
+std::string packed_setup(const std::string& setup, const std::string& device) {
+  Hasher hasher;
+  hasher.add_field(setup);
+  hasher.add_field(kLlamaRequirement);
+  hasher.add_field(find_llama_library().string());
+  if (device != "cpu") {
     for (const std::string& backend : llama_gpu_backends()) hasher.add_field(backend);
   }
-  return finish_setup(may_use_gpus, hasher);
+  return hasher.finish_sha256().hex().substr(0, kSetupDigits);
 }
 
 std::string slurm_setup(const std::string& device, const std::vector<std::string>& sbatch_args) {

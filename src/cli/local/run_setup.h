@@ -18,4 +18,8 @@ std::string local_setup(const DeviceChoice& device, const Path& root = "/");
 // Slurm chooses the nodes, so the arguments of sbatch stand for the GPUs.
 std::string slurm_setup(const std::string& device, const std::vector<std::string>& sbatch_args);
 
+// Adds llama.cpp's library and its GPU backends to one of those setups, for a job with the dtype
+// "packed". Other runs thus stay reusable when the library is installed or changed.
+std::string packed_setup(const std::string& setup, const std::string& device);
+
 }  // namespace muster::cli
