@@ -72,12 +72,14 @@ Status check_packages(const pb::Engine& engine, const pb::ModelPin& model) {
 
 uint64_t capped_size(uint64_t bytes) { return std::min(bytes, kMaxCountedSize); }
 
-// transformers maps a GGUF file and expands every tensor to float32 in RAM, even for a GPU or for
-// a 16-bit dtype. 0 for other models.
+// transformers maps a GGUF file and expands each tensor to float32 in RAM, even for a GPU or for a
+// 16-bit dtype. The allocator may keep those copies, so this is an upper estimate. 0 for other
+// models.
 uint64_t expansion_memory(const pb::ModelPin& model, const pb::Engine& engine) {
   if (model.options().gguf_file().empty() || is_packed(model)) return 0;
+  constexpr uint64_t kReaderBytes = 1'000'000'000;  // The parsed vocabulary, and temporary arrays.
   const uint64_t expanded = 4 * capped_size(model.parameters());
-  return capped_size(model.bytes()) + expanded + expanded / 10 +
+  return capped_size(model.bytes()) + expanded + expanded / 10 + kReaderBytes +
          capped_size(engine.working_bytes());
 }
 
