@@ -41,13 +41,14 @@ def four_cards(monkeypatch):
             raise RuntimeError(["CUDA error: no kernel image\nAdvice", "CUDA error: out of memory"][device.index])
 
     def properties(index):
-        return SimpleNamespace(name=f"Card {index}", total_memory=24 * GB, major=6 + index, minor=1, uuid=index)
+        sizes = {"total_memory": 24 * GB, "is_integrated": 0}
+        return SimpleNamespace(name=f"Card {index}", major=6 + index, minor=1, uuid=index, **sizes)
 
     monkeypatch.setattr(cards, "try_kernel", try_kernel)
     monkeypatch.setattr(torch.cuda, "is_available", lambda: True)
     monkeypatch.setattr(torch.cuda, "device_count", lambda: 4)
     monkeypatch.setattr(torch.cuda, "get_device_properties", properties)
-    monkeypatch.setattr(torch.cuda, "mem_get_info", lambda index: ((16 + 2 * index) * GB, 24 * GB))
+    monkeypatch.setattr(torch.cuda, "mem_get_info", lambda device: ((16 + 2 * device.index) * GB, 24 * GB))
 
 
 def test_old_and_full_cards_are_named_and_skipped(four_cards, capsys):
@@ -98,7 +99,7 @@ def test_falling_back_to_the_cpu_gives_a_note(llama, monkeypatch):
     assert tiny.load(llama, device="auto").note == "computing on the CPU: T4: too old"
 
 
-def test_cache_follows_the_fullest_card(monkeypatch):
+def test_cache_follows_the_fullest_card(four_cards, monkeypatch):
     monkeypatch.setattr(torch.cuda, "mem_get_info", lambda device: ((3 + 5 * device.index) * GB, 24 * GB))
     monkeypatch.setattr(torch.cuda, "memory_reserved", lambda _: 11 * GB)
     monkeypatch.setattr(torch.cuda, "memory_allocated", lambda _: 10 * GB)

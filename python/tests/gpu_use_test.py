@@ -3,7 +3,10 @@
 import ctypes
 import json
 import os
+import platform
 import sys
+import sysconfig
+import warnings
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -14,8 +17,11 @@ import torch
 
 from muster.engine import cli
 from muster.engine.base.errors import EngineError
+from muster.engine.base.options import Options
 from muster.engine.model import cards, devices
-from muster.vllm_engine import compile_cache, environment, preflight
+from muster.engine.model.description import describe
+from muster.vllm_engine import cli as vllm_cli
+from muster.vllm_engine import compile_cache, environment, installation, placement, preflight
 
 GB = 10**9
 
@@ -38,7 +44,7 @@ def five_cards(monkeypatch: pytest.MonkeyPatch) -> None:
 
     def properties(index: int) -> object:
         name, major, minor = {0: ("T4", 7, 5), 4: ("P100", 6, 0)}.get(index, ("A10", 8, 6))
-        return SimpleNamespace(name=name, total_memory=24 * GB, major=major, minor=minor, uuid=index)
+        return SimpleNamespace(name=name, total_memory=24 * GB, major=major, minor=minor, uuid=index, is_integrated=0)
 
     monkeypatch.setattr(torch.cuda, "is_available", lambda: True)
     monkeypatch.setattr(torch.cuda, "device_count", lambda: 5)
@@ -62,9 +68,72 @@ def test_listing_the_cards_opens_none(monkeypatch: pytest.MonkeyPatch, capsys: p
 
 @pytest.mark.usefixtures("five_cards")
 def test_vllm_refuses_bfloat16_on_old_cards() -> None:
-    preflight.require_dtype("float16", 2)
+    preflight.require_dtype("float16", None, 2)
     with pytest.raises(EngineError, match="bfloat16 on a T4; use dtype=float16"):
-        preflight.require_dtype("bfloat16", 2)
+        preflight.require_dtype("bfloat16", None, 2)
+
+
+def test_vllm_refuses_gated_delta_layers_in_float32() -> None:
+    hybrid = tiny.config("qwen3_next")
+    preflight.require_dtype("float32", tiny.config("llama"), 1)
+    preflight.require_dtype("float16", hybrid, 1)
+    with pytest.raises(EngineError, match="gated delta layers in float32; use dtype=bfloat16"):
+        preflight.require_dtype("float32", hybrid, 1)
+
+
+def test_an_old_driver_is_told_from_a_broken_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    texts = ["CUDA initialization: The NVIDIA driver on your system is too old (found version 12040). Please", "Lost"]
+    monkeypatch.setattr(torch.cuda, "is_available", lambda: warnings.warn(texts.pop(), stacklevel=1))
+    monkeypatch.setattr(torch.version, "cuda", "13.0")
+    assert cards.list_cards()["problem"] == "Lost"
+    assert cards.list_cards()["problem"] == "the NVIDIA driver is too old for CUDA 13; install driver 580 or later"
+
+
+@pytest.mark.usefixtures("five_cards")
+def test_unified_memory_is_the_available_ram_less_a_margin(monkeypatch: pytest.MonkeyPatch) -> None:
+    spark = SimpleNamespace(name="GB10", total_memory=120 * GB, major=12, minor=1, uuid=0, is_integrated=1)
+    monkeypatch.setattr(torch.cuda, "get_device_properties", lambda _: spark)
+    monkeypatch.setattr(torch.cuda, "mem_get_info", lambda _: (2 * GB, 120 * GB))  # A download filled the page cache.
+    monkeypatch.setattr(ctypes, "CDLL", lambda _: Nvml())
+    monkeypatch.setattr(cards, "try_kernel", lambda _: None)
+    monkeypatch.setattr(cards, "free_memory", lambda: 112 * GB)
+    monkeypatch.setattr(platform, "release", lambda: "6.11.0-nvidia")
+    assert [cards.list_cards(opens)["cards"][0]["free_bytes"] for opens in (True, False)] == [100 * GB, 99.5 * GB]
+    assert devices.cache_bytes([torch.device("cuda", 0)]) == 70 * GB
+    assert placement.for_cards(None, GB, cards.list_cards())[1].claim(112 * GB) == 98.5 * GB
+    monkeypatch.setattr(platform, "release", lambda: "6.6.87-microsoft-standard-WSL2")
+    assert cards.list_cards()["cards"][0]["free_bytes"] == 2 * GB
+
+
+def test_vllms_check_names_what_to_install(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def check() -> tuple[int, str, str]:
+        return cli.run(["check"], vllm_cli._dispatch), *capsys.readouterr()
+
+    packages = {"flashinfer-python": "0.7.6"}
+    monkeypatch.setattr(os, "environ", {"PATH": str(tmp_path), "MUSTER_LIST_DEPENDENCIES": "1"})
+    monkeypatch.setattr(environment, "prepare", lambda: None)
+    monkeypatch.setattr(vllm_cli, "_unmet", list)
+    monkeypatch.setattr(sysconfig, "get_path", lambda *_: str(tmp_path))
+    monkeypatch.setattr(installation, "_version", lambda name: packages.get(name, ""))
+    code, conflict, messages = check()
+    assert code == 78 and conflict.startswith("it needs a C compiler and Python's headers; ")
+    assert "depends on" not in messages  # A cached failure would outlast the installation.
+    (tmp_path / "clang").touch(0o755)
+    assert check()[1].startswith("it needs Python's headers; ")
+    (tmp_path / "Python.h").touch()
+    for version in ("", "0.7.5", "0.7.6"):
+        packages["flashinfer-cubin"] = version
+        code, conflict, messages = check()
+        assert (code, conflict, "vllm download-kernels" in messages) == (0, "", version != "0.7.6")
+
+
+def test_modelopt_weights_are_described_but_left_to_vllm(llama: Path) -> None:
+    tiny.edit_json(llama / "config.json", quantization_config={"quant_method": "modelopt", "quant_algo": "NVFP4"})
+    assert describe(Options(llama)).is_quantized
+    with pytest.raises(EngineError, match="need the vLLM engine"):
+        tiny.load(llama)
 
 
 def test_loading_turns_off_cudnn_attention(llama: Path) -> None:

@@ -7,6 +7,7 @@ import random
 import re
 from dataclasses import replace
 from typing import Any
+from unittest import mock
 
 import pytest
 import tiny
@@ -23,7 +24,7 @@ from muster.engine.generation.slack import relative_slacks
 from muster.engine.generation.stop_rule import StopRule
 from muster.engine.scoring.encoding import Prompt
 from muster.vllm_engine.hooks.open_passes import OpenPasses
-from muster.vllm_engine.hooks.readers import TextReader
+from muster.vllm_engine.hooks.readers import Pass, Reader, TextReader
 from tests.support.step_meter import Meter, as_on_gpu, transformers_steps, vllm_steps
 
 TOKENIZER = tiny.tokenizer()
@@ -119,6 +120,16 @@ def test_known_tokens_are_not_decoded(monkeypatch: pytest.MonkeyPatch) -> None:
     for token in text:
         rule.append(token)
     assert rule.ending is None
+
+
+def test_vllms_hooks_ignore_the_rest_of_an_earlier_pass() -> None:
+    passes, reader = OpenPasses(), mock.Mock(Reader)
+    reader.next_pass.return_value, reader.read.return_value = Pass((9,) * 8, first_read=0), False
+    passes.add(7, reader)
+    for span, reads in ((("7-0-a", 0, 4), 1), (("7-0-a", 4, 4), 1), (("7-1-b", 0, 4), 2)):
+        passes.take_events()
+        passes.observe([span], torch.zeros(4, 1), lambda hidden: hidden)
+        assert reader.read.call_count == reads
 
 
 def test_vllms_hooks_repeat_a_token_that_a_preemption_lost() -> None:

@@ -32,14 +32,14 @@ def cards(*free_gb: int, problem: str = "") -> Cards:
     [(64, 8, 1, (1, 1)), (64, 8, 3, (1, 3)), (64, 4, 8, (8, 1)), (28, 4, 8, (4, 2)), (40, 10, 4, (2, 2))],
 )
 def test_all_cards_are_used(heads: int, kv_heads: int, count: int, split: tuple[int, int]) -> None:
-    found = for_cards(
+    found, _ = for_cards(
         SimpleNamespace(num_attention_heads=heads, num_key_value_heads=kv_heads), GB, cards(*[80] * count)
     )
     assert (found["tensor_parallel_size"], found["pipeline_parallel_size"]) == split
 
 
 def test_only_free_memory_counts() -> None:
-    assert for_cards(None, 16 * GB, cards(20))["gpu_memory_utilization"] == 18.5 / 80
+    assert for_cards(None, 16 * GB, cards(20))[1].claim(20 * GB) == 18.5 * GB
     with pytest.raises(EngineError, match=r"needs 40.0 GB .* room for 33.6 GB"):
         for_cards(None, 40 * GB, cards(80, 20))
     with pytest.raises(EngineError, match="A100: its memory is full"):
@@ -52,6 +52,34 @@ def test_the_cache_holds_no_more_than_a_full_batch(vllm: Vllm, llama: Path) -> N
     assert vllm.ready["room_tokens"] == 0
     assert vllm.take_records("cache_blocks")[-1] == str((4 + 1) * 17)  # 513 tokens take 17 blocks.
     assert vllm.ready["max_texts"] == 4 and 4 * 513 < vllm.ready["cache_tokens"] <= (4 + 1) * 17 * 32
+
+
+def test_the_cache_takes_what_is_free_after_the_cards_are_connected(vllm: Vllm, llama: Path) -> None:
+    block_bytes = 32 << 10
+    (vllm.controls / "card").write_text(str([11 * GB, 3 * GB // 2 + 40 * block_bytes]))
+    vllm.configure(kv_cache_memory_bytes=None, max_num_seqs=4)
+    vllm.start(llama)
+    assert vllm.take_records("cache_blocks")[-1] == "40"
+
+
+def test_the_batch_is_estimated_from_the_recurrent_states(vllm: Vllm, tmp_path: Path) -> None:
+    """These layers have no stand-in kernels, so a full card ends the load after that."""
+    tiny.save(tiny.model("qwen3_next", head_dim=32), tmp_path)
+    state_bytes = 4 * (4 * 8 * 8 + 3 * (2 + 2 + 4) * 8)  # A matrix per head, and 3 inputs of the convolution.
+    free_bytes = 3 * GB // 2 + (1 << 20) + 100 * 2 * state_bytes
+    (vllm.controls / "card").write_text(str([free_bytes, 0]))
+    vllm.configure(max_num_batched_tokens=256)
+    answer = vllm.load(tmp_path)
+    assert vllm.take_records("max_texts")[-2:] == ["256", "100"], answer
+
+
+def test_too_few_recurrent_blocks_lead_to_a_smaller_batch(vllm: Vllm, native: Engine, llama: Path) -> None:
+    (vllm.controls / "recurrent").touch()
+    vllm.configure(num_gpu_blocks_override=20, enable_prefix_caching=False)
+    vllm.start(llama)
+    native.start(llama)
+    assert vllm.ready["max_texts"] == 15
+    assert_same(vllm, native, [generation(tokens=4)])
 
 
 def test_checks_start_first_and_texts_in_order_of_arrival(vllm: Vllm, llama: Path) -> None:
@@ -104,7 +132,18 @@ def test_two_cards(native: Engine, llama: Path, tmp_path: Path, split: str) -> N
         vllm.configure(distributed_executor_backend="mp", **{split: 2})
         vllm.start(llama)
         drafts = generation(drafts=[draft[::-1], draft])
-        assert_same(vllm, native, [[STORY * 2, STORY], drafts, *varied_generations(4, 8)])
+        refuted_early = generation(tokens=400, drafts=[[9] * 400], until=[native.results([generation()])[0]["text"]])
+        vllm.take_records("steps_in_flight")
+        assert_same(vllm, native, [[STORY * 2, STORY], drafts, refuted_early, *varied_generations(4, 8)])
+        in_flight = vllm.take_records("steps_in_flight")
+        assert in_flight.count("0") < len(in_flight) / 2  # Most steps are planned while the cards compute.
+        vllm.score({n: [generation("Short", n, suppressed_tokens=[tiny.END])] for n in (1, 2, 3, 400)})
+        assert vllm.answer()["type"] == "scores"
+        vllm.send(type="withdraw", ids=[2, 3, 400])  # Some of their results are in flight.
+        vllm.score({0: [["a", "b"]]})
+        while (answer := vllm.answer())["id"] != 0:
+            pass
+        assert answer["type"] == "scores"
         assert_private(vllm)
         assert len(processes_with(f"MUSTER_TEST_CONTROLS={tmp_path}")) >= 3
     eventually(lambda: not processes_with(f"MUSTER_TEST_CONTROLS={tmp_path}"), "vLLM's workers end with the engine")

@@ -23,7 +23,16 @@ def shared_vllm(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Vllm]:
 def vllm(shared_vllm: Vllm) -> Iterator[Vllm]:
     shared_vllm.configure()
     yield shared_vllm
-    for fault in ("out_of_memory", "wrong_prefill", "wrong_decoding", "no_window", "noise"):
+    for fault in (
+        "out_of_memory",
+        "wrong_prefill",
+        "wrong_decoding",
+        "no_window",
+        "noise",
+        "recurrent",
+        "b200",
+        "card",
+    ):
         (shared_vllm.controls / fault).unlink(missing_ok=True)
 
 

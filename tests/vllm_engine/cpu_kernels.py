@@ -7,7 +7,9 @@ from typing import Any
 import torch
 from torch.nn import functional
 from vllm import _cpu_ops
+from vllm.model_executor.kernels import linear
 from vllm.model_executor.kernels.linear.fp8.cpu import CPUFp8BlockLinearKernel
+from vllm.model_executor.layers.quantization.utils.nvfp4_emulation_utils import dequantize_to_dtype
 from vllm.model_executor.layers.rotary_embedding.base import RotaryEmbedding
 from vllm.v1.worker.gpu.sample import sampler
 
@@ -61,6 +63,14 @@ def _fp8_product(*arguments: Any) -> torch.Tensor:
     return functional.linear(inputs, (weight.float() * torch.kron(scales, torch.ones(block))).to(dtype), bias)
 
 
+class _Nvfp4Kernel(linear.EmulationNvFp4LinearKernel):  # type: ignore[misc]
+    """Like Marlin, it does not round the activations."""
+
+    def apply_weights(self, layer: Any, x: torch.Tensor, bias: torch.Tensor | None = None) -> torch.Tensor:
+        scales = layer.weight_scale.data, layer.weight_global_scale
+        return functional.linear(x, dequantize_to_dtype(layer.weight.data, *scales, x.dtype, swizzle=False), bias)
+
+
 def _nothing(*arguments: object, **keywords: object) -> None:
     pass
 
@@ -82,4 +92,5 @@ def install() -> None:
     # muster always asks for the arg-max, and Triton's interpreter is slow on a real vocabulary.
     sampler.gumbel_sample = lambda logits, *_, **__: logits.argmax(1)
     RotaryEmbedding.forward_cpu = RotaryEmbedding.forward_native
+    linear.MarlinNvFp4LinearKernel = _Nvfp4Kernel
     CPUFp8BlockLinearKernel.is_supported = lambda *_: (True, None)

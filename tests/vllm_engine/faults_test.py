@@ -35,6 +35,17 @@ def test_an_absent_vllm_is_no_conflict() -> None:
         assert (check.returncode, check.stdout.strip()) == (code, b"")
 
 
+def test_a_missing_compiler_is_reported_before_the_load(tmp_path: Path) -> None:
+    with Engine(["env", f"CC={tmp_path}/cc", PYTHON, "-m", "muster.vllm_engine"]) as engine:
+        assert_failed(engine.load(tmp_path), "it needs the C compiler that CC names")
+
+
+def test_experts_on_a_b200_need_the_downloaded_kernels(vllm: Vllm, tmp_path: Path) -> None:
+    (vllm.controls / "b200").touch()
+    answer = vllm.load(tiny.save(tiny.model("qwen3_next", head_dim=32), tmp_path))
+    assert_failed(answer, "cannot run experts on this GPU: run: vllm download-kernels")
+
+
 def test_the_real_program_without_a_gpu(llama: Path) -> None:
     with Engine(["env", "CUDA_VISIBLE_DEVICES=", PYTHON, "-m", "muster.vllm_engine"]) as engine:
         assert_failed(engine.load(llama, device="cuda"), "no GPU")

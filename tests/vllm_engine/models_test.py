@@ -17,6 +17,7 @@ FORMATS: dict[str, dict[str, object]] = {
     "awq": {"bits": 4, "group_size": GROUP, "zero_point": True, "version": "gemm"},
     "gptq": {"bits": 4, "group_size": GROUP, "sym": True, "desc_act": False},
     "fp8": {"activation_scheme": "dynamic", "weight_block_size": [GROUP, GROUP]},
+    "modelopt": {"quant_algo": "NVFP4", "group_size": 16, "ignore": ["lm_head"], "producer": {"name": "modelopt"}},
 }
 
 
@@ -81,8 +82,22 @@ def pack(levels: torch.Tensor, order: tuple[int, ...] = tuple(range(8))) -> torc
     return (levels.long().reshape(len(levels), -1, 8)[..., order] << torch.arange(0, 32, 4)).sum(-1).int()
 
 
+def quantize_nvfp4(weight: torch.Tensor) -> tuple[Tensors, torch.Tensor]:
+    """4-bit floats, with an 8-bit scale for each 16 of them."""
+    magnitudes = torch.tensor([0, 0.5, 1, 1.5, 2, 3, 4, 6])
+    values, groups, unit = torch.cat([magnitudes, -magnitudes]), weight.float().unflatten(1, (-1, 16)), 2**-8
+    stored = (groups.abs().amax(2) / 6 / unit).to(torch.float8_e4m3fn)
+    scales = stored.float()[..., None] * unit
+    codes = ((groups / scales)[..., None] - values).abs().argmin(3)
+    tensors = {"weight": (codes[..., ::2] | codes[..., 1::2] << 4).flatten(1).byte(), "weight_scale": stored}
+    tensors |= {"weight_scale_2": torch.tensor(unit), "input_scale": torch.tensor(2**-4)}
+    return tensors, (values[codes] * scales).flatten(1)
+
+
 def quantize(weight: torch.Tensor, method: str) -> tuple[Tensors, torch.Tensor]:
     """The stored tensors of a layer with one group, and the weight that they represent."""
+    if method == "modelopt":
+        return quantize_nvfp4(weight)
     if method == "fp8":
         scale = weight.abs().max().float().reshape(1, 1) / 448
         stored = (weight / scale).to(torch.float8_e4m3fn)
@@ -114,6 +129,7 @@ def test_quantized_checkpoints(vllm: Vllm, native: Engine, trained: Any, tmp_pat
     assert "use dtype=bfloat16" in vllm.load(packed, dtype="float32")["message"]
     vllm.start(packed, dtype="bfloat16")
     assert ("not compared with transformers" in vllm.ready["note"]) == (method != "fp8")
+    assert ("16-bit activations" in vllm.ready["note"]) == (method == "modelopt")
     assert vllm.ready["memory_bytes"] == (packed / "model.safetensors").stat().st_size + (1 << 30)
     assert 0.01 < vllm.ready["tolerance"] < 1
     native.start(plain)

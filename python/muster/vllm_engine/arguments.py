@@ -7,11 +7,12 @@ from typing import Any
 import torch
 import vllm
 from vllm.platforms import current_platform
+from vllm.utils import flashinfer
 from vllm.utils.torch_utils import get_kv_cache_quant_algo_string
 
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.base.options import Options
-from muster.engine.model.description import Description
+from muster.engine.model.description import Description, quantization_of
 from muster.engine.scoring.limits import length_limits
 
 
@@ -58,6 +59,13 @@ def check_positions(model_config: Any, max_input: int) -> None:
         raise _refusal(f"is used for this model only with a max_length up to {positions}")
 
 
+def check_experts(model_config: Any, missing_kernels: str) -> None:
+    """On the B200's family, vLLM chooses kernels that FlashInfer would download, which environment.py prevents."""
+    would_download = flashinfer.has_flashinfer() and not flashinfer.has_flashinfer_cubin()
+    if model_config.is_moe and would_download and current_platform.is_device_capability_family(100):
+        raise _refusal(f"cannot run experts on this GPU: {missing_kernels}")
+
+
 def weight_bytes(model: Description) -> int:
     return model.checkpoint.size_bytes if model.is_quantized else model.weight_bytes
 
@@ -68,6 +76,7 @@ def for_model(options: Options, model: Description, max_input: int) -> dict[str,
         "dtype": model.dtype,
         "kv_cache_dtype": _cache_dtype(model),
         "max_model_len": max_input + 1,
+        "hf_overrides": _overrides(model),
         "runner": "generate",
         "config_format": "hf",
         "load_format": "safetensors",
@@ -79,6 +88,25 @@ def for_model(options: Options, model: Description, max_input: int) -> dict[str,
         # By default, a quantized checkpoint may lack tensors.
         "model_loader_extra_config": {"enable_weights_track": True} if model.is_quantized else {},
     }
+
+
+def notes(model: Description) -> list[str]:
+    return ["the NVFP4 weights are used with 16-bit activations instead of 4-bit ones"] if _overrides(model) else []
+
+
+def _overrides(model: Description) -> dict[str, Any]:
+    """Only the newest cards would round NVFP4's activations to 4 bits, and that is too noisy for a cross-check."""
+    declared = quantization_of(model.config)
+    used = _with_wide_activations(declared)
+    return {} if used == declared else {"quantization_config": used}
+
+
+def _with_wide_activations(settings: Any) -> Any:
+    """A checkpoint of mixed precision names an algorithm for each layer."""
+    if not isinstance(settings, dict):
+        return settings
+    changed = {"quant_algo": "W4A16_NVFP4"} if settings.get("quant_algo") == "NVFP4" else {}
+    return {key: _with_wide_activations(value) for key, value in settings.items()} | changed
 
 
 def _cache_dtype(model: Description) -> str:

@@ -8,8 +8,8 @@ from typing import NoReturn
 from muster import versions
 from muster.chat.dependencies import dependencies
 from muster.engine import cli
-from muster.engine.base.errors import Code, EngineError, as_engine_error, printable
-from muster.vllm_engine import environment
+from muster.engine.base.errors import Code, EngineError, as_engine_error, log, printable
+from muster.vllm_engine import environment, installation
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -21,15 +21,13 @@ def _parser() -> argparse.ArgumentParser:
     installed = commands.add_parser("installed", help="Print as JSON which of these Python packages are installed")
     installed.add_argument("packages", nargs="+")
     commands.add_parser("cards", help="Print as JSON which GPUs PyTorch can use")
-    commands.add_parser("check", help="Exit with code 78 if packages are missing or unsuitable; print any conflict")
+    commands.add_parser("check", help="Exit with code 78 if the engine cannot start; print what to install")
     return parser
 
 
 def _dispatch(argv: list[str]) -> None:
     environment.prepare()
     arguments = _parser().parse_args(argv)
-    if arguments.command == "check":
-        dependencies.report()
     if arguments.command == "installed":
         cli.print_installed(arguments.packages)
     elif arguments.command == "cards":
@@ -38,9 +36,21 @@ def _dispatch(argv: list[str]) -> None:
         print(json.dumps(list_cards(opens=False)))
     elif arguments.command == "serve":
         _serve(arguments.fd)
-    elif unmet := _unmet():
+    else:
+        _check()
+
+
+def _check() -> None:
+    if unmet := _unmet():
+        dependencies.report()
         print(versions.conflict(unmet))
         raise EngineError(Code.UNSUPPORTED, f"cannot start the vLLM engine: {versions.unmet(unmet, 'vllm')}")
+    if problem := installation.missing_tools():  # Without a report, the parent asks again the next time.
+        print(problem)
+        raise EngineError(Code.UNSUPPORTED, f"cannot start the vLLM engine: {problem}")
+    dependencies.report()
+    if problem := installation.missing_kernels():
+        log(problem)
 
 
 def _unmet() -> list[versions.Range]:
@@ -49,7 +59,7 @@ def _unmet() -> list[versions.Range]:
 
 
 def _serve(fd: int) -> NoReturn:
-    if problem := versions.unmet(_unmet(), "vllm"):
+    if problem := versions.unmet(_unmet(), "vllm") or installation.missing_tools():
         _refuse_loads(fd, problem)
     gc.disable()  # Imports take twice as long with it.
     try:

@@ -2,18 +2,24 @@
 
 import contextlib
 import itertools
+from collections import deque
 from collections.abc import Iterator
+from concurrent.futures import Future
 from typing import Any, ClassVar
 
 from vllm import EngineArgs, LLMEngine, SamplingParams
 from vllm.inputs import tokens_input
 from vllm.sampling_params import RequestOutputKind
-from vllm.v1.executor import Executor
 
 from muster.engine.scoring.sequences import Tokens
+from muster.vllm_engine.cache_size import executor_class
 from muster.vllm_engine.hooks.readers import Pass
 from muster.vllm_engine.hooks.scheduler import AsyncPrefixScheduler, PrefixScheduler
 from muster.vllm_engine.hooks.worker import Extension, Processor, Work
+from muster.vllm_engine.placement import Budget
+
+# vLLM's queues to and from a worker hold 10 messages each, and a step sends 3. If both filled up, it would hang.
+_MAX_PENDING_EXCHANGES = 4
 
 
 def configure(arguments: dict[str, Any]) -> Any:
@@ -30,18 +36,6 @@ def configure(arguments: dict[str, Any]) -> Any:
     return config
 
 
-def _executor_class(config: Any) -> type:
-    class BoundedExecutor(Executor.get_class(config)):  # type: ignore[misc]
-        def determine_available_memory(self) -> list[int]:
-            """Limits the KV cache to a full batch of the longest texts. One more covers vLLM's reserved block."""
-            workers = self.get_kv_cache_layer_configs()
-            text_bytes = max(sum(one.max_memory_usage_bytes(config) for one in layers.values()) for layers in workers)
-            limit = (config.scheduler_config.max_num_seqs + 1) * text_bytes
-            return [min(available, limit) for available in super().determine_available_memory()]
-
-    return BoundedExecutor
-
-
 class Driver:
     """Submits the passes that the workers' readers ask for. After an exception it must not be used again."""
 
@@ -53,10 +47,10 @@ class Driver:
         while cls._running:
             cls._running.pop().engine_core.shutdown()
 
-    def __init__(self, config: Any, tokenizer: Any, vocabulary: int) -> None:
+    def __init__(self, config: Any, budget: Budget, tokenizer: Any, vocabulary: int) -> None:
         scheduling = config.scheduler_config
         scheduling.scheduler_cls = AsyncPrefixScheduler if scheduling.async_scheduling else PrefixScheduler
-        self._vllm = LLMEngine(config, _executor_class(config), log_stats=False)
+        self._vllm = LLMEngine(config, executor_class(config, budget), log_stats=False)
         self._running.append(self._vllm)
         self._vllm.collective_rpc("muster_attach", args=(tokenizer, vocabulary))
         self.max_input: int = config.model_config.max_model_len - 1
@@ -69,15 +63,18 @@ class Driver:
         self._added: dict[int, Work] = {}
         self._dropped: list[int] = []
         self._requests: dict[int, str] = {}  # The id of each task's current pass.
+        self._passes: dict[int, int] = {}  # How many passes each open task has submitted.
+        self._pending: deque[tuple[Future[Any], set[str]]] = deque()  # Exchanges, and the requests that had ended.
 
     def add(self, work: Work) -> int:
         """Returns the key under which `step` reports the result."""
         key = next(self._numbers)
-        self._added[key] = work
+        self._added[key], self._passes[key] = work, 0
         return key
 
     def drop(self, key: int) -> None:
         self._dropped.append(key)
+        self._passes.pop(key, None)
 
     def running_texts(self) -> int:
         """Any thread may call it."""
@@ -85,13 +82,10 @@ class Driver:
         return sum(request.sampling_params.extra_args["is_text"] for request in list(running))
 
     def step(self) -> dict[int, Any]:
-        """New work takes part in this step if the batch has room."""
-        results = self._exchange([]) if self._added or self._dropped else {}
+        """On one card, new work takes part in this step if the batch has room."""
+        results = self._exchange(set()) if self._added or self._dropped else {}
         if self._requests:
-            ended = {output.request_id for output in self._vllm.step()}
-            results |= self._exchange([key for key, request in self._requests.items() if request in ended])
-            if ended and not ended.isdisjoint(self._requests.values()):
-                raise RuntimeError("a request ended before it had a result")
+            results |= self._exchange({output.request_id for output in self._vllm.step()})
         return results
 
     def run(self, work: Work) -> Any:
@@ -109,18 +103,40 @@ class Driver:
         self._salt = None
         self._vllm.collective_rpc("muster_restore")
 
-    def _exchange(self, finished: list[int]) -> dict[int, Any]:
+    def _exchange(self, ended: set[str]) -> dict[int, Any]:
+        """Sends the news to the workers, and handles the replies that have arrived.
+
+        With several cards, a reply follows the results of all queued steps, so waiting for it would leave the cards
+        idle. vLLM collects it with the result of a later step.
+        """
         for key in self._dropped:
             self._abort(key)
+        finished = [key for key, request in self._requests.items() if request in ended]
         news, self._added, self._dropped = (self._added, self._dropped, finished, self.tolerance), {}, []
-        events, self.generated_tokens = self._vllm.collective_rpc("muster_exchange", args=news)[-1]
+        reply = self._vllm.model_executor.collective_rpc("muster_exchange", args=news, non_block=True)
+        self._pending.append((reply, ended))
+        results = {}
+        while self._pending and (self._pending[0][0].done() or self._must_wait()):
+            results |= self._receive(*self._pending.popleft())
+        return results
+
+    def _must_wait(self) -> bool:
+        return len(self._pending) > _MAX_PENDING_EXCHANGES or not self._vllm.has_unfinished_requests()
+
+    def _receive(self, reply: Future[Any], ended: set[str]) -> dict[int, Any]:
+        events, self.generated_tokens = reply.result()[-1]
         results = {}
         for key, event in events.items():
+            if key not in self._passes:  # It was dropped while the reply was in flight.
+                continue
             self._abort(key)
             if isinstance(event, Pass):
                 self._submit(key, event)
             else:
                 results[key] = event
+                del self._passes[key]
+        if ended and not ended.isdisjoint(self._requests.values()):
+            raise RuntimeError("a request ended before it had a result")
         return results
 
     def _submit(self, key: int, request: Pass) -> None:
@@ -132,7 +148,8 @@ class Driver:
             output_kind=RequestOutputKind.FINAL_ONLY,
             extra_args={"first_read": request.first_read, "is_text": request.is_text},
         )
-        self._requests[key] = f"{key}-{next(self._numbers)}"
+        self._requests[key] = f"{key}-{self._passes[key]}"
+        self._passes[key] += 1
         tokens = tokens_input(list(request.tokens), cache_salt=self._salt)
         self._vllm.add_request(self._requests[key], tokens, settings, priority=0 if request.is_check else 1)
 

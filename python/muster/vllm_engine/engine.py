@@ -5,6 +5,7 @@ from typing import Any
 
 import torch
 import vllm
+from vllm.distributed import cleanup_dist_env_and_memory
 
 from muster.engine import self_check
 from muster.engine.backend import Backend, Outcomes, Task
@@ -14,7 +15,7 @@ from muster.engine.model import cards, devices
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.probe import PROBE_TEXT, probe_tokens
 from muster.engine.scoring.sequences import Branch, Sequence, Tokens, distribute, to_branches
-from muster.vllm_engine import arguments, compile_cache, placement, preflight, reference
+from muster.vllm_engine import arguments, cache_size, compile_cache, installation, placement, preflight, reference
 from muster.vllm_engine.driver import Driver, configure
 
 _PROBE_TOKENS = 320
@@ -97,15 +98,18 @@ class VllmEngine(Backend):
 
     def _start(self) -> None:
         options, model = self._options, self.description
-        self._placement()  # Refuses a model that is too large before any weights are read.
-        preflight.require_dtype(model.dtype, devices.gpu_count() if self.device == "cuda" else 0)
+        count = devices.gpu_count() if self.device == "cuda" else 0
+        preflight.require_dtype(model.dtype, model.config.get_text_config(), count)
+        compile_cache.use_for(options.model_directory)
+        config, budget = self._configure()  # Refuses a model that is too large before any weights are read.
+        arguments.check_positions(config.model_config, self.max_input)
+        if problem := installation.missing_kernels():
+            arguments.check_experts(config.model_config, problem)
+            log(problem)
         tokens = probe_tokens(self.encoder.encode(PROBE_TEXT), self.vocabulary, min(_PROBE_TOKENS, self.max_input) + 1)
         text = Sequence(tokens[:-1], tokens[1:])
         expected = (preflight.run_in_child if self._is_spread else preflight.run)(options, model, self.device, text)
-        compile_cache.use_for(options.model_directory)
-        config = configure(arguments.for_model(options, model, self.max_input) | self._placement())
-        arguments.check_positions(config.model_config, self.max_input)
-        self._driver: Driver = Driver(config, model.tokenizer, self.vocabulary)
+        self._driver: Driver = self._start_driver(cache_size.fitting_texts(config, budget))
         room = f"vLLM has room for {self._driver.max_input} of the model's {self.max_input} positions"
         if self._driver.max_input < len(text.tokens):
             raise GpuFault(f"out of memory: {room}")
@@ -114,11 +118,26 @@ class VllmEngine(Backend):
             log(room)
         self._driver.tolerance = reference.checked_tolerance(self._driver, model, text, expected)
         notes = expected.notes if expected else [*model.notes, _NO_REFERENCE]
-        self.note = "; ".join(notes + devices.dtype_notes(model.dtype, self.device))
+        self.note = "; ".join(notes + arguments.notes(model) + devices.dtype_notes(model.dtype, self.device))
 
-    def _placement(self) -> dict[str, Any]:
+    def _start_driver(self, texts: int) -> Driver:
+        tokenizer = self.description.tokenizer
+        try:
+            return Driver(*self._configure(max_num_seqs=texts), tokenizer, self.vocabulary)
+        except cache_size.TooFewBlocks as error:
+            texts = error.texts
+            log(f"{error}; loading again for {texts} texts at once")
+        cleanup_dist_env_and_memory()  # Until here, the traceback held the model.
+        return Driver(*self._configure(max_num_seqs=texts), tokenizer, self.vocabulary)
+
+    def _configure(self, **changes: int) -> tuple[Any, placement.Budget]:
+        for_machine, budget = self._placement()
+        for_model = arguments.for_model(self._options, self.description, self.max_input)
+        return configure(for_model | for_machine | changes), budget
+
+    def _placement(self) -> tuple[dict[str, Any], placement.Budget]:
         if self.device == "cpu":
-            return placement.CPU_ARGUMENTS
+            return placement.for_cpu()
         model, found = self.description, cards.list_cards(opens=not self._is_spread)
         return placement.for_cards(model.config.get_text_config(), arguments.weight_bytes(model), found)
 

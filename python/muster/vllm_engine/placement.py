@@ -1,31 +1,50 @@
 """vLLM's engine arguments for this machine's cards and memory."""
 
+from dataclasses import dataclass
 from typing import Any
 
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.model import cards
 
-# vLLM does not count muster's sampling, nor the CUDA context that each further process creates.
-_SAMPLING_BYTES, _PROCESS_BYTES = 1_500_000_000, 1_000_000_000
+_SAMPLING_BYTES = 1_500_000_000  # vLLM does not count muster's sampling.
+_CPU_CACHE_BYTES = 1 << 30
 _GPU_BATCH = {"max_num_batched_tokens": 4096, "max_num_seqs": 256}
-CPU_ARGUMENTS: dict[str, Any] = {"kv_cache_memory_bytes": 1 << 30, "max_num_batched_tokens": 512, "max_num_seqs": 32}
+_CPU_BATCH = {"max_num_batched_tokens": 512, "max_num_seqs": 32}
 
 
-def for_cards(config: Any, size_bytes: int, found: cards.Cards) -> dict[str, Any]:
+@dataclass(frozen=True)
+class Budget:
+    """The memory of each card before vLLM starts."""
+
+    free_bytes: int
+    cache_bytes: int  # An estimate of what the weights leave.
+
+    def claim(self, measured_bytes: int) -> int:
+        """What vLLM may use if it finds `measured_bytes` free. On unified memory, it counts the host's margin too."""
+        return max(0, min(self.free_bytes, measured_bytes) - _SAMPLING_BYTES)
+
+
+def for_cpu() -> tuple[dict[str, Any], Budget]:
+    return _CPU_BATCH | {"kv_cache_memory_bytes": _CPU_CACHE_BYTES}, Budget(0, _CPU_CACHE_BYTES)
+
+
+def for_cards(config: Any, size_bytes: int, found: cards.Cards) -> tuple[dict[str, Any], Budget]:
     """Uses all cards. vLLM divides the weights evenly, so the fullest card sets the limit."""
     problems = [f"{card['name']}: {card['problem']}" for card in found["cards"] if card["problem"]]
     if problem := found["problem"] or "; ".join(problems):
         raise EngineError(Code.FAILED, f"vLLM has no GPU to compute on: {problem}")
     count = len(found["cards"])
-    room = count * min(cards.room(card["free_bytes"]) for card in found["cards"])
+    free_bytes = min(card["free_bytes"] for card in found["cards"])
+    room = count * cards.room(free_bytes)
     if size_bytes > room:
         raise EngineError(
             Code.FAILED,
             f"vLLM needs {size_bytes / 1e9:.1f} GB for the weights; the GPUs have room for {room / 1e9:.1f} GB",
         )
-    reserve = _SAMPLING_BYTES + (_PROCESS_BYTES if count > 1 else 0)
-    share = min((card["free_bytes"] - reserve) / card["total_bytes"] for card in found["cards"])
-    return _GPU_BATCH | _parallelism(config, count) | {"gpu_memory_utilization": share}
+    # vLLM starts with the weights' share. Each worker claims the rest once NCCL's buffers exist.
+    share = size_bytes / count / max(card["total_bytes"] for card in found["cards"])
+    budget = Budget(free_bytes, free_bytes - _SAMPLING_BYTES - size_bytes // count)
+    return _GPU_BATCH | _parallelism(config, count) | {"gpu_memory_utilization": share}, budget
 
 
 def _parallelism(config: Any, count: int) -> dict[str, Any]:

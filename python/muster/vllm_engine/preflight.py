@@ -2,6 +2,7 @@
 
 import multiprocessing
 from concurrent.futures import ProcessPoolExecutor
+from typing import Any
 
 import torch
 
@@ -18,8 +19,10 @@ from muster.vllm_engine.reference import Reference
 _SAMPLED_SHAPE = (4, 4096)
 
 
-def require_dtype(dtype: str, count: int) -> None:
+def require_dtype(dtype: str, config: Any, count: int) -> None:
     """vLLM would refuse too, but only after transformers has loaded the model. This opens none of the cards."""
+    if count and dtype == "float32" and getattr(config, "linear_key_head_dim", None):
+        raise EngineError(Code.FAILED, "vLLM cannot compute gated delta layers in float32; use dtype=bfloat16")
     for index in range(count if dtype == "bfloat16" and not torch.version.hip else 0):
         card = torch.cuda.get_device_properties(index)
         if card.major < 8:

@@ -147,6 +147,15 @@ class Cards(PoolTest):
         self.lend([{"free_bytes": WORKING_BYTES + 1000}])
         self.assertRegex(self.ask(2), "uses native on the CPU .it needs .* of GPU memory")
 
+    def test_a_local_run_reports_unused_cards_at_the_start_and_below_the_table(self) -> None:
+        cards = StandInCards(self.path("cards"), [{"problem": "the driver is too old"}])
+        job = ("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "1", "--num_fewshot", "0")
+        done = self.muster("run", "--local", *job, env=cards.env)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        reason = "cannot use GPU 0: the driver is too old"
+        self.assertIn(reason, done.stderr)
+        self.assertRegex(" ".join(done.stdout.split()), f"tinyHellaswag.*uses native on the CPU .*{reason}")
+
     def test_a_device_number_counts_the_visible_cards(self) -> None:
         cards = StandInCards(self.path("cards"), [{}] * 4)
         env = cards.env | {"CUDA_VISIBLE_DEVICES": "2,3"}

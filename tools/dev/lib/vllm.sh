@@ -8,6 +8,7 @@ vllm_environment() {
   say "installing the vLLM engine (downloads several GB)"
   run python3 -m venv --clear $VLLM
   run $VLLM/bin/python -m pip install -q --no-compile "./python[vllm]" "$(pin vllm)"
+  run $VLLM/bin/vllm download-kernels || say "some kernels are missing; run '$VLLM/bin/vllm download-kernels' later"
   run install -m 755 python/launcher.sh $VLLM/bin/muster-engine-vllm
 }
 
@@ -34,5 +35,6 @@ vllm_test_environment() {
 setup_vllm_tests() {
   setup_transformers
   if [ -x $VLLM/bin/muster-engine-vllm ]; then setup_vllm; return; fi
+  debian python3-dev gcc  # The engine does not start without them.
   once vllm/tests "$(pin vllm) $(cksum < python/constraints.txt)" vllm_test_environment
 }

@@ -139,7 +139,7 @@ def _load_config(options: Options) -> Any:
         directory, gguf_file=options.gguf_file, trust_remote_code=False, local_files_only=True
     )
     quantization = quantization_of(config)
-    if quantization is not None and not AutoHfQuantizer.supports_quant_method(quantization):
+    if quantization is not None and not needs_vllm(config) and not AutoHfQuantizer.supports_quant_method(quantization):
         # transformers would read the quantized numbers as if they were the weights.
         raise EngineError(Code.UNSUPPORTED, f"{directory}: transformers does not know this quantization_config")
     attention = os.environ.get("MUSTER_ATTENTION") or "sdpa"
@@ -168,6 +168,11 @@ def quantization_of(config: Any) -> Any:
     return getattr(config, "quantization_config", None) or getattr(
         config.get_text_config(), "quantization_config", None
     )
+
+
+def needs_vllm(config: Any) -> bool:
+    """Whether the weights are in a format of NVIDIA's ModelOpt, such as NVFP4, which transformers cannot load."""
+    return bool((quantization_of(config) or {}).get("quant_method") == "modelopt")
 
 
 def _auto_class(config: Any) -> Any:

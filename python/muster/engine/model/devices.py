@@ -77,7 +77,7 @@ def cache_bytes(used: Collection[torch.device], held: int = 0) -> int:
         return _MAX_CPU_CACHE_BYTES if free is None else min(_MAX_CPU_CACHE_BYTES, (free + held) // 2)
     # Each layer's cache is on that layer's card, so the fullest card sets the limit.
     cuda = torch.cuda
-    least = min(cuda.mem_get_info(one)[0] + cuda.memory_reserved(one) - cuda.memory_allocated(one) for one in used)
+    least = min(cards.free_bytes_of(one) + cuda.memory_reserved(one) - cuda.memory_allocated(one) for one in used)
     return int(_GPU_CACHE_SHARE * (least * len(used) + held))
 
 

@@ -11,7 +11,7 @@ from muster.engine.base.errors import Code, EngineError, as_engine_error
 from muster.engine.base.options import Options
 from muster.engine.model import devices
 from muster.engine.model.adapter import apply_adapter
-from muster.engine.model.description import Description, head_note, quantization_of
+from muster.engine.model.description import Description, head_note, needs_vllm, quantization_of
 from muster.engine.model.unused_tensors import unused_in_gguf, unused_notes
 
 _SLACK_PARAMETERS = 100_000_000
@@ -29,6 +29,8 @@ class LoadedModel:
 
 def load_model(options: Options, description: Description) -> LoadedModel:
     """With device "auto", any failure on the GPUs leads to an attempt on the CPU."""
+    if needs_vllm(description.config):  # transformers would read the quantized numbers as if they were the weights.
+        raise EngineError(Code.UNSUPPORTED, f"{options.model_directory}: ModelOpt's weights need the vLLM engine")
     devices.use_full_precision()
     _check_size(options, description)
     if options.device == "cpu":

@@ -11,13 +11,15 @@ from muster.vllm_engine.hooks.readers import Reader, TextReader
 
 _HEAD_ROWS = 128  # Positions whose logits exist at once.
 
-# One request of a batch: its id, which starts with its task's key and a hyphen, its first position, and its length.
+# One request of a batch: its id, its first position, and its length. The id starts with "KEY-NUMBER", where NUMBER
+# counts the earlier passes of the task KEY.
 Span = tuple[str, int, int]
 
 
 @dataclass
 class _Open:
     reader: Reader
+    number: int
     position: int  # Whose logits are needed next.
     generating: Continuation | None = None
 
@@ -25,7 +27,8 @@ class _Open:
 class OpenPasses:
     """Uses each position once, although vLLM splits inputs and computes preempted requests again.
 
-    An event is a task's next Pass or its result. A task ignores all batches until its event has been taken.
+    An event is a task's next Pass or its result. A task ignores the requests of its earlier passes, which run on
+    until the driver has received the event.
 
     A step's tokens stay on the device, and are read once the next forward pass has been queued. The stop rules
     therefore run while the device computes, and a text that has ended takes part in one more pass.
@@ -33,7 +36,7 @@ class OpenPasses:
 
     def __init__(self) -> None:
         self._open: dict[int, _Open] = {}
-        self._between_passes: dict[int, Reader] = {}
+        self._between_passes: dict[int, tuple[Reader, int]] = {}  # With the number of the next pass.
         self.generated_tokens = 0
         self._due: dict[int, Continuation] = {}  # By key, the texts whose next token this batch predicts.
         self._due_rows: list[int] = []
@@ -41,7 +44,7 @@ class OpenPasses:
         self._unread: tuple[dict[int, Continuation], NextTokens] | None = None
 
     def add(self, key: int, reader: Reader) -> None:
-        self._between_passes[key] = reader
+        self._between_passes[key] = reader, 0
 
     def drop(self, key: int) -> None:
         self._open.pop(key, None)
@@ -52,7 +55,7 @@ class OpenPasses:
         if self._unread and not self._unread[0].keys().isdisjoint(finished):
             self._read_tokens()
         readers, self._between_passes = self._between_passes, {}
-        return {key: self._start_pass(key, reader) for key, reader in readers.items()}
+        return {key: self._start_pass(key, reader, number) for key, (reader, number) in readers.items()}
 
     def observe(
         self, spans: Iterable[Span], hidden: torch.Tensor, head: Callable[[torch.Tensor], torch.Tensor]
@@ -62,8 +65,8 @@ class OpenPasses:
         offset = 0
         for row, (request, position, length) in enumerate(spans):
             offset += length
-            key = int(request.partition("-")[0])
-            if (task := self._open.get(key)) is None:
+            key, number = map(int, request.split("-")[:2])
+            if (task := self._open.get(key)) is None or task.number != number:
                 continue
             missing, text = position + length - task.position, task.generating
             if missing > (1 if text else length):
@@ -106,16 +109,17 @@ class OpenPasses:
             if text.has_ended and key in self._open:
                 self._end_pass(key)
 
-    def _start_pass(self, key: int, reader: Reader) -> object:
+    def _start_pass(self, key: int, reader: Reader, number: int) -> object:
         request = reader.next_pass()
         if request is None:
             return reader.result()
         if request.first_read is not None:
-            self._open[key] = _Open(reader, request.first_read)
+            self._open[key] = _Open(reader, number, request.first_read)
         else:
             assert isinstance(reader, TextReader)
-            self._open[key] = _Open(reader, len(request.tokens) - 1, reader.row)
+            self._open[key] = _Open(reader, number, len(request.tokens) - 1, reader.row)
         return request
 
     def _end_pass(self, key: int) -> None:
-        self._between_passes[key] = self._open.pop(key).reader
+        task = self._open.pop(key)
+        self._between_passes[key] = task.reader, task.number + 1

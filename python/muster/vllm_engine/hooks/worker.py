@@ -3,6 +3,7 @@
 from typing import Any, ClassVar
 
 import torch
+from vllm.compilation.wrapper import remove_bytecode_hooks
 from vllm.distributed import get_pp_group
 from vllm.model_executor.layers.vocab_parallel_embedding import ParallelLMHead, VocabParallelEmbedding
 from vllm.v1.worker.gpu.sample.logits_processor import LogitsProcessor
@@ -13,6 +14,7 @@ from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.sequences import Branch, Tokens
 from muster.vllm_engine.hooks.open_passes import OpenPasses
 from muster.vllm_engine.hooks.readers import LogitsReader, ScoreReader, TextReader
+from muster.vllm_engine.placement import Budget
 
 Work = Prompt | Branch | Tokens  # Bare tokens ask for their logits.
 
@@ -34,6 +36,16 @@ class Extension:
     """vLLM mixes this class into its worker's, so all names have a prefix."""
 
     model_runner: Any
+    init_snapshot: Any
+    requested_memory: int
+
+    def muster_claim_memory(self, budget: Budget) -> None:
+        """vLLM took the snapshot after it had connected the cards, which costs several GB on some machines."""
+        self.requested_memory = budget.claim(self.init_snapshot.free_memory)
+
+    def muster_release(self) -> None:
+        """These hooks keep a compiled model in memory. vLLM removes them only after a complete start."""
+        remove_bytecode_hooks(self.model_runner.get_model())
 
     def muster_attach(self, tokenizer: Any, vocabulary: int) -> None:
         """Shows each forward pass to the readers. A logits processor sees only the last position of an input."""
