@@ -10,7 +10,7 @@ from vllm import ModelRegistry
 from vllm.v1.executor import Executor
 from vllm.v1.kv_cache_interface import MambaSpec
 
-from muster.vllm_engine.placement import Budget
+from muster.vllm_engine.hooks.budget import Budget
 
 
 class TooFewBlocks(Exception):

@@ -13,10 +13,10 @@ from vllm.sampling_params import RequestOutputKind
 
 from muster.engine.scoring.sequences import Tokens
 from muster.vllm_engine.cache_size import executor_class
+from muster.vllm_engine.hooks.budget import Budget
 from muster.vllm_engine.hooks.readers import Pass
 from muster.vllm_engine.hooks.scheduler import AsyncPrefixScheduler, PrefixScheduler
 from muster.vllm_engine.hooks.worker import Extension, Processor, Work
-from muster.vllm_engine.placement import Budget
 
 # vLLM's queues to and from a worker hold 10 messages each, and a step sends 3. If both filled up, it would hang.
 _MAX_PENDING_EXCHANGES = 4

@@ -17,6 +17,7 @@ from muster.engine.scoring.probe import PROBE_TEXT, probe_tokens
 from muster.engine.scoring.sequences import Branch, Sequence, Tokens, distribute, to_branches
 from muster.vllm_engine import arguments, cache_size, compile_cache, installation, placement, preflight, reference
 from muster.vllm_engine.driver import Driver, configure
+from muster.vllm_engine.hooks.budget import Budget
 
 _PROBE_TOKENS = 320
 _NO_REFERENCE = "vLLM was not compared with transformers, which could not load these quantized weights"
@@ -130,12 +131,12 @@ class VllmEngine(Backend):
         cleanup_dist_env_and_memory()  # Until here, the traceback held the model.
         return Driver(*self._configure(max_num_seqs=texts), tokenizer, self.vocabulary)
 
-    def _configure(self, **changes: int) -> tuple[Any, placement.Budget]:
+    def _configure(self, **changes: int) -> tuple[Any, Budget]:
         for_machine, budget = self._placement()
         for_model = arguments.for_model(self._options, self.description, self.max_input)
         return configure(for_model | for_machine | changes), budget
 
-    def _placement(self) -> tuple[dict[str, Any], placement.Budget]:
+    def _placement(self) -> tuple[dict[str, Any], Budget]:
         if self.device == "cpu":
             return placement.for_cpu()
         model, found = self.description, cards.list_cards(opens=not self._is_spread)

@@ -1,27 +1,14 @@
 """vLLM's engine arguments for this machine's cards and memory."""
 
-from dataclasses import dataclass
 from typing import Any
 
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.model import cards
+from muster.vllm_engine.hooks.budget import SAMPLING_BYTES, Budget
 
-_SAMPLING_BYTES = 1_500_000_000  # vLLM does not count muster's sampling.
 _CPU_CACHE_BYTES = 1 << 30
 _GPU_BATCH = {"max_num_batched_tokens": 4096, "max_num_seqs": 256}
 _CPU_BATCH = {"max_num_batched_tokens": 512, "max_num_seqs": 32}
-
-
-@dataclass(frozen=True)
-class Budget:
-    """The memory of each card before vLLM starts."""
-
-    free_bytes: int
-    cache_bytes: int  # An estimate of what the weights leave.
-
-    def claim(self, measured_bytes: int) -> int:
-        """What vLLM may use if it finds `measured_bytes` free. On unified memory, it counts the host's margin too."""
-        return max(0, min(self.free_bytes, measured_bytes) - _SAMPLING_BYTES)
 
 
 def for_cpu() -> tuple[dict[str, Any], Budget]:
@@ -43,7 +30,7 @@ def for_cards(config: Any, size_bytes: int, found: cards.Cards) -> tuple[dict[st
         )
     # vLLM starts with the weights' share. Each worker claims the rest once NCCL's buffers exist.
     share = size_bytes / count / max(card["total_bytes"] for card in found["cards"])
-    budget = Budget(free_bytes, free_bytes - _SAMPLING_BYTES - size_bytes // count)
+    budget = Budget(free_bytes, free_bytes - SAMPLING_BYTES - size_bytes // count)
     return _GPU_BATCH | _parallelism(config, count) | {"gpu_memory_utilization": share}, budget
 
 

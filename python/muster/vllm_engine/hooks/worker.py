@@ -12,9 +12,9 @@ from muster.engine.generation.continuation import Continuation
 from muster.engine.model import devices
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.sequences import Branch, Tokens
+from muster.vllm_engine.hooks.budget import Budget
 from muster.vllm_engine.hooks.open_passes import OpenPasses
 from muster.vllm_engine.hooks.readers import LogitsReader, ScoreReader, TextReader
-from muster.vllm_engine.placement import Budget
 
 Work = Prompt | Branch | Tokens  # Bare tokens ask for their logits.
 
