@@ -1,0 +1,118 @@
+"""The pool's side of the llama engine: which arithmetic a job gets, and which machines and cards compute it."""
+
+import json
+import os
+import shlex
+import shutil
+import signal
+import unittest
+from pathlib import Path
+
+from tests.llama.models import quantize, write_model
+from tests.support.descendants import flags_of, processes_with
+from tests.support.programs import WITH_LLAMA
+from tests.support.stand_in_engine import PROGRAM, StandInEngine
+from tests.support.test_cases import HubPoolTest
+from tests.support.waiting import eventually
+
+REQUESTS = [
+    {"kind": "loglikelihood", "context": "The cat", "continuation": " sat"},
+    {"kind": "generate_until", "context": "The cat", "max_tokens": 16},
+]
+
+
+class PackedPool(HubPoolTest):
+    reuse = True
+
+    def setUp(self):
+        super().setUp()
+        self.model = str(quantize(write_model(self.path("f32.gguf")), self.path("m-Q8_0.gguf"), "Q8_0"))
+
+    def lend(self, *flags, env, program=None):
+        worker = self.start("worker", "--role=compute", "--threads=1", *flags, env=self.env | env, program=program)
+        self.workers.append(worker)
+        self.server.wait_for("worker .* joined", len(self.workers))
+        return worker
+
+    def with_stand_ins(self):
+        """A copy of muster whose engines compute nothing, and the environment that it needs."""
+        folder = Path(self.path("bin"))
+        folder.mkdir()
+        self.script("muster-engine", f'echo "$MUSTER_LLAMA_CARDS" >> "$0.cards"; exec {shlex.quote(str(PROGRAM))} "$@"')
+        return shutil.copy2(self.program, folder), StandInEngine(self.path("engine")).env
+
+    def script(self, name, line):
+        Path(self.path("bin", name)).write_text(f"#!/bin/sh\n{line}\n")
+        os.chmod(self.path("bin", name), 0o755)
+
+    def ask(self, *flags):
+        """The dtype, the votes and reuse of the answers, and the messages."""
+        items = (json.dumps({"task": one["kind"], "doc_id": 0, "requests": [one]}) for one in REQUESTS)
+        done = self.muster("ask", "--llm_name", self.model, "--json", *flags, typed="\n".join(items))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        events = [json.loads(line) for line in done.stdout.splitlines()]
+        answers = {(one["votes"], one["reused"]) for one in events if one["type"] == "answer"}
+        return events[-1]["model"]["dtype"], answers, done.stderr
+
+    def gguf_check(self, env, *flags):
+        checks = json.loads(self.muster("doctor", "--json", *flags, env=env).stdout)["checks"]
+        return next(f"{one['status']}: {one['detail']}: {one['fix']}" for one in checks if one["name"] == "gguf")
+
+    def test_a_file_is_expanded_until_a_worker_has_the_engine(self):
+        self.start_pool([["--role=storage"]] * 2)
+        program, env = self.with_stand_ins()
+        self.lend(program=program, env=env | {"MUSTER_TRANSFORMERS_ENGINE": str(PROGRAM)})
+        dtype, _, said = self.ask("--redundancy=1")
+        self.assertEqual(dtype, "float32")
+        self.assertIn("no worker has the llama engine", said)
+
+        for _ in range(2):
+            self.lend(env=WITH_LLAMA | {"LLAMA_LENDER": self.folder})
+        self.assertEqual(self.ask("--redundancy=1")[:2], ("packed", {(1, False)}))
+        self.assertEqual(self.ask("--redundancy=2", "--force")[:2], ("packed", {(2, False)}))
+        self.assertEqual(self.ask("--redundancy=1", "--model_args=dtype=float32")[0], "float32")
+
+        engines = [pid for pid in processes_with("LLAMA_LENDER=" + self.folder) if "serve" in flags_of(pid)]
+        self.assertEqual(len(engines), 2)
+        os.kill(engines[0], signal.SIGKILL)
+        Path(self.path("quiz.jsonl")).write_text('{"question": "2 + 2?", "choices": ["4", "five"], "answer": 0}\n')
+        done = self.muster("run", "--llm_name", self.model, "--tasks", self.path("quiz.jsonl"), "--redundancy=2")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("llama.cpp computed", done.stdout + done.stderr)
+        self.assertTrue(all(worker.alive() for worker in self.workers))
+
+    def test_a_file_that_does_not_fit_is_not_downloaded(self):
+        self.hub.others["lab/gguf"] = {"m-Q8_0.gguf": Path(self.model).read_bytes()}
+        self.start_pool([["--role=storage"]] * 2, env=self.env)
+        self.lend("--memory=1GB", env=WITH_LLAMA)
+        run = self.begin_run("--llm_name", "lab/gguf:Q8_0", "--tasks", "tinyHellaswag", "--limit", "1")
+        run.wait_for("will be expanded")
+        self.lend("--memory=1500500KB", env=WITH_LLAMA)
+        run = self.begin_run("--llm_name", "lab/gguf:Q8_0", "--tasks", "tinyHellaswag", "--limit", "1")
+        run.wait_for("needs 1.5 GB of memory")
+        self.assertEqual(list(Path(self.path("hf")).rglob("*.gguf")), [])
+
+    def test_vulkan_cards_need_no_other_driver_or_engine(self):
+        self.start_pool([["--role=storage"]] * 2)
+        self.assertRegex(self.gguf_check(WITH_LLAMA), "backends: .*CPU.*confinement")
+        self.assertRegex(self.gguf_check({}, "--engine=llama"), "^failed: .*not installed")
+        self.program, env = self.with_stand_ins()
+        env = env | {"MUSTER_LLAMA_LIBRARY": self.path("bin")}
+        for name in ("libllama.so", "libggml-vulkan.so"):
+            Path(self.path("bin", name)).touch()
+        self.script("muster-engine-llama", "exit 1")
+        self.lend(env=env).wait_for("the llama engine does not run")
+
+        cards = [{"name": "Radeon", "free_bytes": gigabytes * 10**9} for gigabytes in (8, 1, 12)]
+        listed = {"backends": ["Vulkan", "CPU"], "confinement": ["Landlock"], "cards": cards}
+        self.script("muster-engine-llama", "echo " + shlex.quote(json.dumps(listed)))
+        self.assertRegex(self.gguf_check(env), r"^ok: .*Vulkan.*Radeon \(8.0 GB free\)")
+        self.assertRegex(self.gguf_check(env, "--device=cuda:0"), "^warning: .*GGML_VK_VISIBLE_DEVICES")
+        self.lend(env=env).wait_for("computing on 2 x Radeon")
+        self.assertEqual(self.ask("--redundancy=1")[0], "packed")
+        given = Path(self.path("bin", "muster-engine.cards"))
+        eventually(lambda: set(given.read_text().split()) == {"0", "2"}, "a usable card has no engine")
+
+
+if __name__ == "__main__":
+    unittest.main()
