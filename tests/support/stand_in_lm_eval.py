@@ -69,7 +69,8 @@ def reply_to(step, request, folder):
     if step == "list":
         return {"tasks": ["quiz"], "groups": ["exam"], "tags": []}
     if step == "resolve":
-        return {"tasks": tasks, "kinds": [KINDS.get(task, "generate_until") for task in tasks]}
+        files = [os.path.join(os.environ["NLTK_DATA"], "task.yaml")] if "cacheable" in tasks else None
+        return {"tasks": tasks, "kinds": [KINDS.get(task, "generate_until") for task in tasks], "depends_on": files}
     if step == "render":
         return {"prompts": [json.dumps(messages) for messages in request["conversations"]]}
     if step == "build":

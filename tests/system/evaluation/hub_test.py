@@ -141,6 +141,10 @@ class Hub(HubPoolTest):
         self.forget_daemons()
         self.start_pool([], env={**env, "SSL_CERT_FILE": certificate})
         self.accepted()
+        self.forget_daemons()
+        # The bundle's own directory is tried first, and has no hashed files.
+        self.start_pool([], env={**env, "SSL_CERT_FILE": certificate, "SSL_CERT_DIR": os.path.dirname(certificate)})
+        self.accepted()
 
     def test_a_token_opens_a_private_model(self):
         self.hub.token = "hf_right"
