@@ -3,17 +3,25 @@ import gc
 import pytest
 
 from muster.engine import environment
+from muster.transformers_import import import_transformers
 
 environment.prepare()  # Before anything imports transformers.
 gc.disable()
+import_transformers()
 
 import tiny  # noqa: E402
 from torch.utils import collect_env  # noqa: E402
 
 gc.freeze()
+gc.set_threshold(100_000)
 gc.enable()
 # lm-eval asks for this after each evaluation, and it takes over a second.
 collect_env.get_pretty_env_info = lambda: "the test machine"
+
+
+def pytest_collection_finish() -> None:
+    """The engine collects garbage for each model. That need not visit the libraries that the tests have imported."""
+    gc.freeze()
 
 
 @pytest.fixture(autouse=True)

@@ -19,6 +19,7 @@ from muster.engine import environment
 from muster.engine.base.errors import Code, EngineError, as_engine_error, log
 from muster.engine.base.options import DEVICES, DTYPES, MODEL_OPTIONS, Options
 from muster.engine.cores import set_process_name
+from muster.transformers_import import import_transformers
 
 
 class Parser(argparse.ArgumentParser):
@@ -125,6 +126,7 @@ def _dispatch(argv: list[str]) -> None:
         return
     # vLLM installs this package, which transformers would prefer to tokenizer.json.
     sys.modules["mistral_common"] = None  # type: ignore[assignment]
+    import_transformers()
     from muster.engine import commands, serve
     from muster.engine.engine import Engine
 

@@ -16,6 +16,7 @@ from muster.serve.inputs.errors import ApiError, FatalError
 from muster.serve.inputs.settings import Json, ModelSettings
 from muster.tasks import process
 from muster.tasks.errors import TaskError
+from muster.transformers_import import import_transformers
 
 _Arguments = ParamSpec("_Arguments")
 _Result = TypeVar("_Result")
@@ -91,6 +92,7 @@ def _serve() -> None:
     replies = os.fdopen(os.dup(sys.stdout.fileno()), "wb")
     os.dup2(sys.stderr.fileno(), sys.stdout.fileno())  # A library may print.
     process.prepare()
+    import_transformers()
     from transformers import AutoTokenizer  # noqa: F401
 
     codec = None
