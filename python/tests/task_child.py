@@ -1,6 +1,7 @@
 """Runs steps of muster-lm-eval for tests. As a script, it imports the libraries once and forks for each step."""
 
 import contextlib
+import gc
 import http.server
 import json
 import os
@@ -91,16 +92,21 @@ def start(folder, data):
 
 
 def _serve():
+    from muster import lm_eval_adapter
     from muster.tasks import cli, process
 
     process.prepare()
     import evaluate  # noqa: F401
     import nltk
 
-    from muster.tasks import building, scoring, template  # noqa: F401
+    from muster.tasks import building, catalog, scoring, steps, template  # noqa: F401
 
     nltk.download = lambda *_: False
     template._renderer()
+    # These depend only on the installation, and would take most of a short step's time. Each fork has its own copy.
+    index, problem = catalog.stock_index(), lm_eval_adapter.problem()
+    catalog.stock_index, lm_eval_adapter.problem = lambda: index, lambda: problem
+    gc.freeze()  # A collection in a fork would copy the whole heap.
     for step, folder, before in map(json.loads, sys.stdin):
         if (pid := os.fork()) == 0:
             os.dup2(2, 1)
