@@ -1,4 +1,5 @@
 """A local HTTP server that behaves like the Hugging Face Hub: it has one small model, and fails as a test says."""
+import functools
 import hashlib
 import http.server
 import json
@@ -20,6 +21,18 @@ DATA_RESOLVE = re.compile(r"/datasets/(?P<name>[^/]+/[^/]+)/(?P<kind>resolve|cdn
 
 def is_large(path):
     return path.endswith((".safetensors", ".bin", ".gguf", ".parquet"))
+
+
+@functools.cache
+def model_file(name):
+    with open(os.path.join(NEOX, name), "rb") as file:
+        return file.read()
+
+
+@functools.lru_cache(maxsize=4)
+def sha256_of(content):
+    """Each listing has the digest of the same large file."""
+    return hashlib.sha256(content).hexdigest()
 
 
 class FakeHub:
@@ -48,8 +61,7 @@ class FakeHub:
         self.data_sets, self.data_trouble, self.data_requests = {}, None, []
         self.revisions, self.rate_limits, self.page_size = {"step1000", "refs/pr/3"}, [], 1000
         for name in ("config.json", "tokenizer.json", "tokenizer_config.json", LARGE):
-            with open(os.path.join(NEOX, name), "rb") as file:
-                self.files[name] = file.read()
+            self.files[name] = model_file(name)
         hub = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -66,7 +78,7 @@ class FakeHub:
         if tls:
             self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server.server_port}"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        threading.Thread(target=self.server.serve_forever, args=[0.05], daemon=True).start()  # stop() waits for a poll.
 
     def stop(self):
         self.over.set()
@@ -156,7 +168,7 @@ class FakeHub:
                 continue
             entry = {"type": "file", "path": path, "size": len(content), "oid": "2" * 40}
             if is_large(path):
-                digest = "*" * 64 if is_masked else hashlib.sha256(content).hexdigest()
+                digest = "*" * 64 if is_masked else sha256_of(bytes(content))
                 entry["lfs"] = {"oid": digest, "size": len(content)}
             else:
                 entry["oid"] = hashlib.sha1(b"blob %d\0" % len(content) + content).hexdigest()
