@@ -106,7 +106,9 @@ link_environment() {  # FOLDER
 
 # cached_environment NAME WORDS PIP_ARGUMENT...: makes build/deps/NAME a Python environment with these packages.
 cached_environment() {
-  cache_entry "$1" "$2 $(python3 -Sc 'import sys; print(sys.base_prefix, sys.version)')" install_environment "${@:3}"
+  local interpreter=
+  [ -n "$DRY" ] || interpreter=$(python3 -Sc 'import sys; print(sys.base_prefix, sys.version)')
+  cache_entry "$1" "$2 $interpreter" install_environment "${@:3}"
   [ -x "$DEPS/$1/bin/python" ] || run rm -f "$DEPS/$1.stamp"
   once "$1" "$ENTRY" run link_environment "$DEPS/$1"
 }
