@@ -92,6 +92,18 @@ class PackedPool(HubPoolTest):
         run.wait_for("needs 1.5 GB of memory")
         self.assertEqual(list(Path(self.path("hf")).rglob("*.gguf")), [])
 
+    def test_a_file_that_crashes_the_load_fails_the_job_and_not_the_worker(self):
+        self.start_pool([["--role=storage"]] * 2)
+        program, _ = self.with_stand_ins()
+        shutil.copy2(self.program + "-engine-llama", self.path("bin"))
+        self.script("muster-engine", 'echo start >> "$0.starts"; ulimit -c 0; kill -SEGV $$')
+        worker = self.lend(program=program, env=WITH_LLAMA)
+        done = self.run_tiny(self.model, "--redundancy=1")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("llama.cpp crashed while it loaded the file", done.stderr)
+        self.assertEqual(Path(self.path("bin", "muster-engine.starts")).read_text(), "start\n")
+        self.assertTrue(worker.alive())
+
     def test_vulkan_cards_need_no_other_driver_or_engine(self):
         self.start_pool([["--role=storage"]] * 2)
         self.assertRegex(self.gguf_check(WITH_LLAMA), "backends: .*CPU.*confinement")

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <vector>
 
+#include <sys/wait.h>
+#include <thread>
 #include "base/byte_size.h"
 #include "base/frame.h"
 #include "wire/model/model_needs.h"
@@ -57,6 +59,21 @@ Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
   if (limits.low_priority) lower_priority(child->pid());
   return std::unique_ptr<EngineChild>(
       new EngineChild(*std::move(child), std::move(own_end), limits));
+}
+
+// The process is not reaped, because the destructor still needs its id.
+bool EngineChild::has_crashed() const {
+  for (int tries = 0; tries < 100; ++tries) {
+    siginfo_t info{};
+    if (::waitid(P_PID, static_cast<id_t>(process_.pid()), &info, WEXITED | WNOHANG | WNOWAIT) != 0)
+      break;
+    if (info.si_pid != 0) {
+      return info.si_code != CLD_EXITED &&
+             (info.si_status == SIGABRT || info.si_status == SIGSEGV || info.si_status == SIGFPE);
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  return false;
 }
 
 Status EngineChild::check_memory() const {

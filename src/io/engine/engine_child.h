@@ -41,6 +41,11 @@ class EngineChild {
   // `wake_fd` is readable. kFailed if the child has exited or sent an invalid frame.
   Result<std::optional<Json>> receive(std::chrono::milliseconds timeout, int wake_fd);
 
+  // After receive() has failed: whether an assertion, a bad address or a division ended the
+  // process, rather than another program or the kernel's lack of memory. Waits for at most a
+  // second.
+  [[nodiscard]] bool has_crashed() const;
+
   // kFailed if the child has allocated more than its limit.
   [[nodiscard]] Status check_memory() const;
   // Whether it has low priority, and other programs have kept it from running since the last call.

@@ -311,7 +311,18 @@ void EngineGroup::receive(Copy& copy) {
     }
     if (!copy.child) return;
   }
-  if (!next) on_failure(copy, next.error());
+  if (next) return;
+  if (blames_file() && copy.child->has_crashed())
+    return on_failure(copy,
+                      {Code::kUnsupported,
+                       "llama.cpp crashed while it loaded the file; download or convert it again"});
+  on_failure(copy, next.error());
+}
+
+// Whether a crash or a stall is most likely due to the model's file. The job then fails once other
+// machines confirm it, instead of trying again forever. On GPUs, the driver is as likely a cause.
+bool EngineGroup::blames_file() const {
+  return engine_ == kLlamaEngine.name && !on_gpu_ && !is_loaded_;
 }
 
 Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
@@ -416,9 +427,9 @@ Status EngineGroup::watch(Copy& copy, Clock::duration elapsed) {
       copy.load_deadline = watched_at_ + settings_.max_load_stall;
   }
   if (!copy.is_ready && watched_at_ > copy.load_deadline) {
-    return fail(Code::kFailed, "the engine made no progress loading the model for " +
-                                   std::to_string(settings_.max_load_stall.count() / 60) +
-                                   " minutes");
+    return fail(blames_file() ? Code::kUnsupported : Code::kFailed,
+                "the engine made no progress loading the model for " +
+                    std::to_string(settings_.max_load_stall.count() / 60) + " minutes");
   }
   if (!std::exchange(copy.has_worked, false) && !starves && copy.is_ready && is_loaded_) return {};
   std::set<uint64_t> leases;

@@ -142,6 +142,7 @@ class EngineGroup {
   void receive(Copy& copy);
   Status on_load_reply(Copy& copy, const Json& reply);
   void on_item_message(Copy& copy, const Json& message, std::optional<Status>& files);
+  [[nodiscard]] bool blames_file() const;
   void watch();
   Status watch(Copy& copy, Clock::duration elapsed);
   void on_failure(Copy& copy, const Error& error, std::optional<uint64_t> item = {});

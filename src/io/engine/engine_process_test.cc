@@ -559,6 +559,7 @@ TEST_F(EngineProcessTest, APackedLoadThatCrashesOrHangsCostsOneChild) {
   load("hangs");
   const auto hung = wait<roles::ModelLoaded>().numeric_class;
   ASSERT_FALSE(hung);
+  EXPECT_EQ(hung.error().code, Code::kUnsupported);
   EXPECT_TRUE(hung.error().message.starts_with("the engine made no progress loading"));
 }
 
