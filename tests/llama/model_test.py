@@ -83,8 +83,9 @@ class GgufModels(HubPoolTest):
 
     def test_the_coordinator_and_the_plugin_render_the_files_template(self):
         self.start_pool([[]], env={"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM})
+        Path(self.path("go")).touch()  # The stand-in logs each build, and then waits for this file.
         for model in (str(self.first), "lab/quants:Q8_0"):
-            self.run_job("--tasks", "quiz", "--apply_chat_template", "--redundancy", "1", model=model)
+            self.run_job("--tasks", "build_waits", "--apply_chat_template", "--redundancy", "1", model=model)
         steps = map(json.loads, Path(self.path("steps")).read_text().splitlines())
         sources = [step["tokenizer"] for step in steps if step["step"] == "build"]
         self.assertNotIn(self.folder, json.dumps(sources))

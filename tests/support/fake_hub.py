@@ -169,7 +169,7 @@ class FakeHub:
             entry = {"type": "file", "path": path, "size": len(content), "oid": "2" * 40}
             if is_large(path):
                 digest = "*" * 64 if is_masked else sha256_of(bytes(content))
-                entry["lfs"] = {"oid": digest, "size": len(content)}
+                entry["lfs"] = {"oid": digest, "size": len(content), "pointerSize": 130}
             else:
                 entry["oid"] = hashlib.sha1(b"blob %d\0" % len(content) + content).hexdigest()
             entries.append(entry)
