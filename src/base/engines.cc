@@ -2,7 +2,7 @@
 
 #include <system_error>
 
-#include "base/disk/llama_library.h"
+#include "base/llama_library.h"
 #include "base/python_program.h"
 
 namespace muster {

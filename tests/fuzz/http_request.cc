@@ -1,6 +1,6 @@
 // What comes over a status port: what it asks for lies in its first line, begins with a slash and
 // has nothing that ends a word; the fields behind that line do not change it.
-#include "base/http_request.h"
+#include "base/http/http_request.h"
 #include "base/check.h"
 #include "target.h"
 

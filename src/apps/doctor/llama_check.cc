@@ -6,8 +6,8 @@
 
 #include "apps/doctor/checks.h"
 #include "base/byte_size.h"
-#include "base/disk/llama_library.h"
 #include "base/engines.h"
+#include "base/llama_library.h"
 #include "engine/cores/gpus.h"
 #include "io/engine/card_list.h"
 

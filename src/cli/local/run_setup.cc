@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "base/digest.h"
-#include "base/disk/llama_library.h"
 #include "base/engines.h"
+#include "base/llama_library.h"
 
 namespace muster::cli {
 namespace {

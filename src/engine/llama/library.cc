@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/disk/llama_library.h"
+#include "base/llama_library.h"
 #include "engine/llama/confinement.h"
 
 namespace muster::engine::llama {

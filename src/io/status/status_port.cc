@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/guarded.h"
-#include "base/http_request.h"
+#include "base/http/http_request.h"
 #include "io/listening_socket.h"
 
 namespace muster::io {

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/http_request.h"
+#include "base/http/http_request.h"
 #include "io/status/health_pages.h"
 
 namespace muster::io {

@@ -1,5 +1,5 @@
 // What is asked of a status port, by machines that check on daemons and by whoever else comes by.
-#include "base/http_request.h"
+#include "base/http/http_request.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "base/disk/llama_library.h"
+#include "base/llama_library.h"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,4 +1,4 @@
-#include "base/http_request.h"
+#include "base/http/http_request.h"
 
 namespace muster {
 namespace {
