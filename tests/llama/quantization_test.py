@@ -1,0 +1,56 @@
+"""A sweep of GGUF files shows what each one loses against the first."""
+
+import json
+import unittest
+from pathlib import Path
+from xml.etree import ElementTree
+
+from tests.llama.models import quantize, write_model
+from tests.support.programs import WITH_LLAMA
+from tests.support.test_cases import PoolTest
+
+
+class QuantizationCost(PoolTest):
+    def setUp(self):
+        super().setUp()
+        self.environment |= WITH_LLAMA
+        self.original = str(write_model(self.path("f32.gguf")))
+        rows = [{"context": f"{n}{chr(65 + n)}", "choices": list("abcdefgh"), "gold": n % 8} for n in range(48)]
+        Path(self.path("quiz.jsonl")).write_text("".join(json.dumps(row) + "\n" for row in rows))
+
+    def test_a_pools_table_and_plot_agree_with_compare(self):
+        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=WITH_LLAMA)
+        small = quantize(write_model(self.path("other.gguf"), seed=2), self.path("a<b&c.gguf"))
+        models = ("--llm_name", self.original, str(small))
+        done = self.muster("run", *models, "--tasks", self.path("quiz.jsonl"), "-o", self.path("out"))
+        self.assert_fails(done, 0, "plot written to")
+        self.assertNotIn("not only the weights", done.stderr)
+        self.assertRegex(done.stdout, r"^\| *Model *\| *quiz *\|votes\| *Job *\|State\|\n")
+
+        (plot,) = Path(self.path("out")).glob("summary_*.svg")
+        base, row = json.loads(plot.with_suffix(".json").read_text())["quantization"]["tasks"][0]["models"]
+        (paired,) = json.loads(self.muster("compare", base["job"], row["job"], "--json").stdout)["tasks"]
+        paired["flipped"] = (paired["counts"]["only_a"] + paired["counts"]["only_b"]) / 48
+        self.assertGreater(paired["flipped"], 0)
+        for key in ("difference", "low", "high", "flipped"):
+            self.assertAlmostEqual(row[key], paired[key], msg=key)
+        self.assertEqual((row["bytes"], row["dtype"]), (small.stat().st_size, "packed"))
+        self.assertIn(f"|{row['low']:+.4f} to {row['high']:+.4f}|{row['flipped']:7.1%}|", done.stdout)
+        self.assertIn(row["model"], list(ElementTree.parse(plot).getroot().itertext()))
+
+    def test_a_local_sweep_warns_of_another_tokenizer_and_survives_a_damaged_file(self):
+        def edit(writer):
+            writer.add_chat_template("{{ messages[0].content }}")
+            writer.add_add_bos_token(True)
+
+        write_model(self.original, edit=lambda writer: writer.add_add_bos_token(False))
+        write_model(self.path("q-edited.gguf"), edit=edit)
+        Path(self.path("q-cut.gguf")).write_bytes(b"GGUF")
+        models = ("--llm_name", self.original, self.path("q-*.gguf"))
+        done = self.muster("run", "--local", *models, "--tasks", self.path("quiz.jsonl"))
+        self.assert_fails(done, 1, "also the chat template and the BOS token (added instead of not added)")
+        self.assertRegex(done.stdout, r"q-edited\.gguf .*●")
+
+
+if __name__ == "__main__":
+    unittest.main()
