@@ -114,6 +114,7 @@ class Gradings(ChatPoolTest):
         file = self.write("long.csv", "response,target\n" + "word " * 50 + ",Paris\n")
         (line,) = self.lines("score", file, "--scorer", f"judge:{judge}")
         self.assertEqual((line["correct"], line["reason"]), (None, "the text exceeds the judge's context"))
+        self.assertNotRegex(self.succeed("score", file, "--scorer", f"judge:{judge}").stderr, "cross-checked|settled")
 
 
 if __name__ == "__main__":
