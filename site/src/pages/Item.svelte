@@ -64,6 +64,7 @@
   {#snippet missing(problem)}<Missing {problem} what="item" asked="{task} {number}" />{/snippet}
   {#snippet children(data)}
     {@const grade = grade_behind(query.verdict, data.grade)}
+    {@const has_short_target = /^.{1,80}$/.test(data.target ?? '')}
     <header class="stack tight">
       <h1><bdi>{data.task}</bdi> item {data.number}</h1>
       <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.sample}<span>document {data.sample.document}, sample {data.sample.index + 1} of {data.sample.count}</span>{/if}{#if data.uploaded && !session.is_local}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null && !session.is_local}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
@@ -73,6 +74,7 @@
       {:else}
         <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{:else if data.failure !== undefined}<Cell look="failed" size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
       {/if}
+      {#if has_short_target}<section aria-label="Target"><span class="second">Target:</span> <bdi class="strong">{data.target}</bdi></section>{/if}
     </header>
     {#if data.failure}<section class="card" aria-labelledby="cause-title"><h2 id="cause-title">Cause</h2><LongText text={data.failure} /></section>{/if}
     {#if data.text_status && data.text_status !== 'shown'}<p class="card second">{kNoText[data.text_status]}</p>
@@ -84,7 +86,7 @@
     {#if data.grade?.program}<section class="card" aria-labelledby="program-title"><h2 id="program-title">Program that was run</h2><LongText text={data.grade.program} /></section>{/if}
     {#if data.continuations?.length}<Continuations item={data} />{/if}
     {#if data.choices.length > 0}<Choices item={data} />{/if}
-    {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><LongText text={data.target} /></section>{/if}
+    {#if data.target !== undefined && !has_short_target}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><LongText text={data.target} /></section>{/if}
     {#if data.sample && data.samples}<Samples item={data} place={data.sample} samples={data.samples} verdict={query.verdict} />{/if}
     {#if data.metrics.length > 0 && (data.scored_by || data.sample)}<ItemMetrics item={data} />{/if}
     {#if data.settled && (!session.is_local || data.vote_count.wanted > 1)}<VoteList item={data} />{/if}

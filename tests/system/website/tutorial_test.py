@@ -73,7 +73,7 @@ class Tutorial(ChatPoolTest):
         for text, (row, reply) in zip(seen["wrong"], MISTAKES["first"].items(), strict=True):
             self.assertIn(f"{ROWS[row]['question']} {ROWS[row]['answer']} {reply} Wrong", text)
         self.assertEqual(seen["found"], [f"0 {ROWS[0]['question']} Canberra It is <b>Sydney</b>. Wrong"])
-        self.assertRegex(seen["item"], rf"user {re.escape(ROWS[0]['question'])}.*<b>Sydney</b>.*{ROWS[0]['answer']}")
+        self.assertRegex(seen["item"], rf"Target: Canberra .*user {re.escape(ROWS[0]['question'])}.*<b>Sydney</b>")
         expected = [
             r"0 .*Only B correct.*first Wrong.*<b>Sydney</b>.*second Correct.*Canberra",
             r"4 .*Only B correct.*Volga.*Danube",

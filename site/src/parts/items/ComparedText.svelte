@@ -33,7 +33,7 @@
     {/if}
     {#if text.finished_thinking === false}<p class="second">There is no answer, because the thinking never ended.</p>
     {:else if text.marked.before + text.marked.answer + text.marked.after === ''}<p class="second">The text is empty.</p>
-    {:else}<pre class="text-block" dir="auto"><MarkedAnswer text={text.marked} /></pre>{/if}
+    {:else}<pre class="text-block" dir="auto"><MarkedAnswer text={text.marked} right={grade && grade.cause === 'right'} /></pre>{/if}
     {#if remark !== ''}<p class="second small-text" dir="auto">{remark}</p>{/if}
     {#if text.ending === 'limit'}<p class="second small-text">The text reached the token limit.</p>{/if}
   {:else}<p class="second small-text">Text not shown</p>{/if}

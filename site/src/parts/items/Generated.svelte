@@ -46,7 +46,7 @@
   {:else if generation.text === ''}<p class="second">The text is empty.</p>
   {:else if generation.text !== null}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre class="text-block" dir="auto" tabindex="0"><MarkedAnswer text={shown} /></pre>
+    <pre class="text-block" dir="auto" tabindex="0"><MarkedAnswer text={shown} right={grade?.cause === 'right'} /></pre>
     {#if is_shortened}<p class="row small-text"><span class="second">Showing a part of {counted(generation.text.length, 'character')}.</span><button class="small" onclick={() => (shows_all = true)}>Show the whole text</button></p>{/if}
     {#if grade?.marked?.answer}<p class="second small-text">Underlined: the answer that {grade.scorer === undefined ? 'lm-eval’s metric' : 'muster_acc'} found.</p>{/if}
   {/if}

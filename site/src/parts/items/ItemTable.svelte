@@ -9,7 +9,7 @@
   import Definition from '../display/Definition.svelte';
   import Cell from './Cell.svelte';
   import { with_filter } from './filters.ts';
-  import { grade_behind } from './grades.ts';
+  import { grade_behind, whole_words } from './grades.ts';
   import MarkedAnswer from './MarkedAnswer.svelte';
   import Pips from './Pips.svelte';
   import Verdict from './Verdict.svelte';
@@ -25,7 +25,7 @@
   const remarks = (item: Row) => [
     ...(item.columns ?? []).filter(({ value }) => value !== '').map(({ name, value }) => `${name}: ${value}`),
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
-    ...(item.ending === 'limit' || item.finished_thinking === false ? [ending(item)] : []),
+    ...(item.ending === 'limit' || item.finished_thinking === false ? [(item.ending ? 'answer ended by the ' : '') + ending(item)] : []),
     ...(item.parent === undefined ? [] : [`continues item ${item.parent}`]),
     ...(item.tool_result === undefined ? [] : [`tool result: ${item.tool_result}`]),
   ].join(' · ');
@@ -61,7 +61,7 @@
         <td class="answer">
           <span class={['lines', has_reasons && item.grade?.reason && !item.match && 'single']} dir="auto">
             {#if item.match?.in === 'answer'}<MarkedAnswer text={item.match.marked} />
-            {:else if item.text}<MarkedAnswer text={item.text} />
+            {:else if item.text}<MarkedAnswer text={whole_words(item.text)} right={item.credit === undefined ? item.right : null} />
             {:else}{item.failure ?? choice_words(item.chosen, item.chosen_text) ?? item.answer ?? (kind === 'generate' ? kNone : nats(item.loglikelihood ?? null))}{/if}
           </span>
           {#if has_reasons && item.grade?.reason}<span class="lines single caption" dir="auto">Reason: {item.grade.reason}</span>{/if}

@@ -29,3 +29,8 @@ export function verdict_words(right: boolean | null, grade?: Schemas['Grade'], c
   if (grade && grade.cause !== 'right' && grade.cause !== 'wrong_answer') return kCauseWords[grade.cause];
   return right === null ? '' : right ? 'Correct' : 'Wrong';
 }
+
+// The server cuts an excerpt by bytes. This drops the short word that each cut may have split.
+export function whole_words({ before, answer, after }: Schemas['MarkedText']): Schemas['MarkedText'] {
+  return { before: before.replace(/^…\S{0,15}\s/, '… '), answer: answer.replace(/\s\S{0,15}…$/, ' …'), after };
+}

@@ -1,5 +1,6 @@
 <script lang="ts">
   // The progress of a run that is not done, or why it ended early.
+  import Command from '../controls/Command.svelte';
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted, rate } from '../../lib/format.ts';
   import { linked } from '../../lib/linked.ts';
@@ -44,8 +45,10 @@
     <p><Linked parts={linked(data.reason, data.tasks, (task, number) => item_path(data.job, data.run, task, number))} /></p>
     <p class="second small-text">{what_is_left(data)}</p>
   {:else if data.unfinished}
+    {@const [progress, command] = data.reason.split(/(?<=^[^:]*resume it with:) /)}
     <p class="big">{data.unfinished === 'running' ? 'Running' : 'Interrupted'}</p>
-    <p class="second" style:overflow-wrap="anywhere">This run is {data.reason}</p>
+    <p class="second">This run is {progress}{command ? '' : '.'}</p>
+    {#if command}<Command {command} />{/if}
   {:else if data.state === 'cancelled'}
     <p class="big">Cancelled</p>
     <p class="second">{['', 'cancelled'].includes(data.reason) ? '' : data.reason + '. '}{what_is_left(data)}</p>
