@@ -4,7 +4,7 @@ import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
 import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
-import { model_sweeps } from './answers_sweeps.ts';
+import { checkpoint_table, model_sweeps } from './answers_sweeps.ts';
 import { account } from './answers_account.ts';
 
 export interface Reply { status: number; body?: unknown; type?: string; headers?: Record<string, string> }
@@ -140,6 +140,7 @@ const kAnswers: Record<string, Ask> = {
   listModels: (_p, q, _b, s) => model_page(q, s),
   getModel: (p, q, _b, s) => model_detail(p, q, s),
   getModelSweeps: (p, q) => model_sweeps(p, q),
+  getCheckpoints: (_p, _q, _b, s) => checkpoint_table(s),
   listTasks: () => ok({ ...fx.task_list(), has_lm_eval: true }),
   searchLmEvalTasks: (_p, q) => {
     const word = (q.get('q') ?? '').toLowerCase().replace(/[\s_*-]/g, '');

@@ -23,3 +23,19 @@ export function model_sweeps({ organisation, name }: Record<string, string>, que
   const perplexity = series(3, doubling, 'step*', { task: 'wikitext', metric: 'word_perplexity', higher_is_better: false, chance: null, n: 62, documents: 62 });
   return ok({ items: query.has('job') ? [limited] : [series(1, every(10_000, 14), 'step*'), limited, perplexity] });
 }
+
+// Six checkpoints on three tasks. The last checkpoint lacks its perplexity.
+export function checkpoint_table(scenario: fx.Scenario): Reply {
+  const steps = every(500, scenario.jobs === 'none' ? 0 : 6);
+  const all = steps.length === 0 ? [] : [
+    series(1, steps, 'checkpoint-*'),
+    series(2, steps, 'checkpoint-*', { task: 'own_questions', metric: 'muster_acc', filter: 'contains', n: 25, documents: 25, chance: null }),
+    series(3, steps.slice(0, -1), 'checkpoint-*', { task: 'wikitext', metric: 'word_perplexity', higher_is_better: false, chance: null, n: 62, documents: 62 }),
+  ];
+  const columns = all.map(({ task, metric, filter, shots, n, higher_is_better }) => ({ task, metric, filter, shots, n, higher_is_better, settings_label: '' }));
+  const rows = steps.map((step, i) => ({
+    model: { ...fx.model(13), name: `checkpoint-${step}`, label: `./runA/checkpoint-${step}` },
+    cells: all.flatMap(({ points }, column) => points.slice(i, i + 1).map(({ value, interval }) => ({ column, job: fx.hex(step, 16), run: 1, value, interval, notes: [] }))),
+  }));
+  return ok({ columns, rows, series: all, has_muster_acc: all.length > 0, is_complete: true });
+}

@@ -7,10 +7,10 @@ import { exam_row, kSubjects, type Row, story_row } from './invented_rows.ts';
 export type Schemas = components['schemas'];
 type Machine = Schemas['Machine'];
 
-export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes' }
+export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes'; unfinished: '' | 'running' | 'interrupted' }
 // The pictures in docs/ show a small pool that runs only muster's real tasks, without the tests' hostile names and odd items.
 export const kIsShowcase = process.argv.includes('--pictures');
-export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no' };
+export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no', unfinished: '' };
 
 const kShots: Record<string, number> = kIsShowcase ? { tinyHellaswag: 10 } : { mmlu: 5 };
 export const shots_of = ({ task }: { task: string }) => kShots[task] ?? 0;
@@ -253,6 +253,7 @@ export function job_of(fixture: JobFixture, scenario: Scenario): Schemas['Job'] 
     settled, total: fixture.begun ? total : null, requests: fixture.begun ? total * 4 : null, votes_wanted: 2, adaptive: false, items_per_s: per_s, seconds_left: per_s && settled / total > 0.05 ? (total - settled) / per_s : null,
     accepted_at_ms: fixture.accepted, ended_at_ms: fixture.ended, by: fixture.by === null || scenario.user === 'none' ? null : { name: kPeople[fixture.by]! }, mine: scenario.user !== 'none' && fixture.by === 0,
     scores: fixture.state === 'done' && !is_upload(fixture) ? outermost.flatMap((task) => score_of(fixture, task).filter((value) => value.main)) : [],
+    ...(fixture.state === 'cancelled' && scenario.unfinished !== '' && { unfinished: scenario.unfinished, reason: `incomplete, with ${settled} of ${total} answers${scenario.unfinished === 'running' ? ' so far' : '; resume it with: cd ~/training && muster run --local --llm_name runA/checkpoint-500 --tasks tinyMMLU'}` }),
     ...(fixture.state === 'done' && is_upload(fixture) && { upload_scores: outermost.flatMap((task) => score_of(fixture, task)) }),
   };
 }
@@ -280,6 +281,7 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
     command: is_upload(fixture) ? '' : `muster run --llm_name ${job.model.name} --tasks ${job.selection!.join(',')}${fixture.limit ? ` --limit ${fixture.limit}` : ''}`,
     runs: Array.from({ length: fixture.run }, (_, i) => ({ run: fixture.run - i, state: i === 0 ? fixture.state : 'cancelled', accepted_at_ms: fixture.accepted - i * kHour })),
     reasons: fixture.state === 'done' && fixture.by === null ? 0 : 4, can_cancel: !is_over && (scenario.user === 'operator' || job.mine),
+    ...(job.mine && is_upload(fixture) && { can_change: true, can_publish: true }),
     task_details: fixture.tasks.map((task) => {
       const { right, wrong, disagreed, below, ties } = counts_in(fixture, task);
       return {

@@ -27,13 +27,13 @@ function scenario_of(request: http.IncomingMessage): fx.Scenario {
   return scenario as unknown as fx.Scenario;
 }
 
-function serve_file(pathname: string, response: http.ServerResponse) {
+function serve_file(pathname: string, base: string, response: http.ServerResponse) {
   const file = path.join(kDist, path.normalize(pathname));
   const is_file = file.startsWith(kDist) && fs.existsSync(file) && fs.statSync(file).isFile();
   const name = is_file ? file : path.join(kDist, 'index.html');
   const status = is_file || kPages.some((pattern) => pattern.test(pathname)) ? 200 : 404;
   response.writeHead(status, { 'Content-Type': kTypes[path.extname(name).slice(1)] ?? 'application/octet-stream', 'Content-Security-Policy': kPolicy, 'X-Content-Type-Options': 'nosniff', 'Referrer-Policy': 'same-origin', 'Cache-Control': is_file && pathname.startsWith('/assets/') ? 'public, max-age=31536000, immutable' : 'no-cache' });
-  response.end(fs.readFileSync(name));
+  response.end(is_file ? fs.readFileSync(name) : fs.readFileSync(name, 'utf8').replace('name="base" content="', `$&${base}`));
 }
 
 function problem(status: number, slug: string, title: string, detail: string): Reply {
@@ -113,7 +113,9 @@ export function start(port: number): Promise<http.Server> {
   const server = http.createServer((request, response) => {
     if (line.is_cut) return;
     const url = new URL(request.url ?? '/', 'http://stand-in');
-    if (!url.pathname.startsWith('/api/v1')) return serve_file(url.pathname, response);
+    const base = url.pathname.startsWith('/viewer/') ? '/viewer' : '';  // Below a base, the pages are those of `muster view`.
+    url.pathname = url.pathname.slice(base.length);
+    if (!url.pathname.startsWith('/api/v1')) return serve_file(url.pathname, base, response);
     api(request, url, response).catch((error: unknown) => {
       if (request.destroyed || response.destroyed) return;  // The page went away.
       faults.push(`${request.method} ${url.pathname}: ${String(error)} ${(error as Error).stack ?? ''}`);

@@ -30,7 +30,7 @@ const wrong: string[] = [];
 // Of the page's first screens; an open dialog or popover belongs to the window as it is. In a window as high as that,
 // since a whole-page screenshot loses large canvases.
 async function picture(page: Page, view: View, look: Look) {
-  if (!flag('--pictures') && !/keys|cancel|remove|pardon|menu|definition/.test(view.name)) {
+  if (!flag('--pictures') && !/keys|cancel|publish|remove|pardon|menu|definition/.test(view.name)) {
     const height = await page.evaluate(() => document.documentElement.scrollHeight);
     await page.setViewportSize({ width: look.width, height: Math.min(Math.max(height, look.height), 2400) });
     await page.waitForTimeout(80);
