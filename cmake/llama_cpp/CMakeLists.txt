@@ -8,6 +8,14 @@ set(LLAMA_OPENSSL OFF)
 set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
 set(CMAKE_INSTALL_RPATH "$ORIGIN")
 add_compile_options(-w)
+
+# Debian 12's Vulkan headers predate layer settings, which ggml uses only to configure the validation layer.
+if(GGML_VULKAN)
+  set(backend "${CMAKE_CURRENT_SOURCE_DIR}/source/ggml/src/ggml-vulkan/ggml-vulkan.cpp")
+  file(READ "${backend}" text)
+  string(REGEX REPLACE "\n[^\n]*vk::LayerSetting[^;]*;|, &layer_setting_info" "" text "${text}")
+  file(WRITE "${backend}" "${text}")
+endif()
 add_subdirectory(source EXCLUDE_FROM_ALL)
 
 # The kernels keep -O3. These targets describe graphs or read flags, and compile much sooner with less.
