@@ -38,9 +38,7 @@ def compare_hellaswag(bin_directory: Path, threads: int, items: int, folder: Pat
     theirs = usage_of(llama_cpp.hellaswag_command(work, MODEL, folder), folder)
     for name, (seconds, gigabytes) in (("llama engine", ours), ("llama-perplexity", theirs)):
         show(f"  {name:18}{seconds:7.1f} CPU s{gigabytes:7.2f} GB")
-    show(
-        f"  the engine takes {ours[0] / theirs[0]:.2f} times the CPU time and {ours[1] / theirs[1]:.2f} times the memory"
-    )
+    show(f"  it takes {ours[0] / theirs[0]:.2f} times the CPU time and {ours[1] / theirs[1]:.2f} times the memory")
 
 
 def compare_generation(bin_directory: Path, threads: int, name: str) -> None:

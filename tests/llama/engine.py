@@ -3,6 +3,8 @@
 import os
 import socket
 import subprocess
+from pathlib import Path
+from typing import Any
 
 import cbor2
 
@@ -12,7 +14,7 @@ from tests.support.programs import ENGINE, WITH_LLAMA
 class Engine:
     """`ready` is the reply to `load`. A GGUF file gets the llama engine, and a directory the native one."""
 
-    def __init__(self, model, env=None, **options):
+    def __init__(self, model: Path | str, env: dict[str, str] | None = None, **options: object) -> None:
         self.connection, theirs = socket.socketpair()
         command = [
             ENGINE,
@@ -55,12 +57,12 @@ class Engine:
         self.send({"type": "score", "items": [{"id": at, "requests": [one]} for at, one in enumerate(requests)]})
         return sorted((self.receive() for _ in requests), key=lambda reply: reply["id"])
 
-    def ask(self, requests):
+    def ask(self, requests: list[Any]) -> list[Any]:
         """One result per request."""
         replies = self.replies(requests)
         assert all(reply["type"] == "scores" for reply in replies), [reply.get("message") for reply in replies]
         return [reply["results"][0] for reply in replies]
 
 
-def generate(context, tokens, **settings):
+def generate(context: str, tokens: int, **settings: object) -> dict[str, object]:
     return {"kind": "generate", "context": context, "until": [], "max_gen_toks": tokens, **settings}

@@ -109,7 +109,7 @@ class QuantizeSettings(ctypes.Structure):
 SILENCE = ctypes.CFUNCTYPE(None)(lambda: None)
 
 
-def quantize(source, target, name="Q4_K_M"):
+def quantize(source: Path | str, target: Path | str, name: str = "Q4_K_M") -> Path:
     library = ctypes.CDLL(WITH_LLAMA["MUSTER_LLAMA_LIBRARY"] + "/libllama.so")
     library.llama_log_set(SILENCE, None)
     library.llama_model_quantize_default_params.restype = QuantizeSettings

@@ -41,9 +41,7 @@ class Vulkan(unittest.TestCase):
                 largest = max(
                     abs(a[0] - b[0]) / (1 + a[2]) for a, b in zip(gpu.ask(pairs), cpu.ask(pairs), strict=True)
                 )
-                print(
-                    f"difference {largest:.4f}; tolerances {gpu.ready['tolerance']:.4f} and {cpu.ready['tolerance']:.4f}"
-                )
+                print(f"the largest difference is {largest:.4f}, and the tolerance {tolerance:.4f}")
                 self.assertTrue(0 < largest <= tolerance)
                 [text] = gpu.ask([prompt])
                 self.assertEqual(cpu.ask([prompt | {"drafts": [text["token_ids"]]}])[0]["draft"], 0)

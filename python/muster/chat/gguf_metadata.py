@@ -117,7 +117,7 @@ class _HeaderReader:
         self._bytes_left -= size
         self._require(self._bytes_left >= 0)
         taken = self._stream.read(size)
-        if len(taken) < size and getattr(self._stream, "length", 0):
+        if len(taken) < size and getattr(self._stream, "length", None):
             raise ConnectionError("the Hub's response ended early")
         self._require(len(taken) == size)
         return taken
@@ -158,7 +158,7 @@ def _open_on_hub(source: GgufSource, token: str | None) -> Iterator[tuple[IO[byt
         raise ConnectionError("the Hub gave no URL for it")
     request = urllib.request.Request(location, headers={"Range": f"bytes=0-{_MAX_HEADER_BYTES - 1}"})
     if location.startswith(hub.constants.ENDPOINT + "/"):  # No other host may get the token.
-        for header, value in hub.utils.build_hf_headers(token=token).items():
+        for header, value in hub.utils.build_hf_headers(token=token).items():  # type: ignore[attr-defined]
             request.add_unredirected_header(header, value)
     with urllib.request.urlopen(request, timeout=_TIMEOUT_SECONDS) as response:
         yield response, commit

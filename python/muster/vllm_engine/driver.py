@@ -115,7 +115,7 @@ class Driver:
         news, self._added, self._dropped = (self._added, self._dropped, finished, self.tolerance), {}, []
         reply = self._vllm.model_executor.collective_rpc("muster_exchange", args=news, non_block=True)
         self._pending.append((reply, ended))
-        results = {}
+        results: dict[int, Any] = {}
         while self._pending and (self._pending[0][0].done() or self._must_wait()):
             results |= self._receive(*self._pending.popleft())
         return results

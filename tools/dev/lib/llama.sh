@@ -35,9 +35,9 @@ llama_build() {
     compile_llama "${@:2}"
 }
 
-# setup_llama [BACKEND]: the programs of this checkout find the libraries in build/deps/llama.
+# setup_llama BACKEND: the programs of this checkout find the libraries in build/deps/llama.
 setup_llama() {
-  local backend=${1:-cpu} flags=()
+  local backend=$1 flags=()
   [ "$backend" != vulkan ] || debian "${VULKAN_PACKAGES[@]}"
   [ "$backend" = cpu ] || flags=("-DGGML_${backend^^}=ON")
   llama_build llama llama "${flags[@]}"
@@ -45,7 +45,7 @@ setup_llama() {
 
 # A second set of libraries for the tests. Only ggml's depend on the backend.
 setup_llama_vulkan() {
-  setup_llama
+  setup_llama cpu
   debian "${VULKAN_PACKAGES[@]}"
   llama_build llama-vulkan ggml -DGGML_VULKAN=ON
   run cp -P $DEPS/llama/libllama.so* $DEPS/llama-vulkan

@@ -41,6 +41,6 @@ convert_to_gguf() {  # FOLDER MODEL TYPE [QUANTIZATION...]
 
 # Needs the test models and the transformers engine.
 setup_llama_tests() {
-  setup_llama
+  setup_llama cpu
   TQDM_DISABLE=1 cached_files $DEPS/smol-gguf "$LLAMA_CPP" convert_to_gguf build/models/SmolLM2-135M-Instruct F32
 }
