@@ -93,6 +93,12 @@ class Values(Case):
                     self.assertLessEqual(engine.computed_tokens - before, 3 * 47 + (150 if lease < 3 else 0))
                     self.assert_scored_as_alone(pairs[lease::5], results[lease::5])
 
+    def test_the_last_prefix_of_a_lease_stays_cached(self):
+        with Engine(write_model(self.path)) as engine:
+            engine.ask([("<|begin|>", "x"), (letters(1, 100), "x")])  # Their tokens sort the other way.
+            engine.ask([(letters(1, 100) + "z", "x")])
+            self.assertEqual(engine.computed_tokens, 102)
+
     def test_a_full_cache_changes_no_score(self):
         chance = random.Random(1)
         for kind in ARCHITECTURES:

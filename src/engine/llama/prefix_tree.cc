@@ -23,7 +23,7 @@ size_t first_output_of(Sequences sequences) {
 
 // Neighbours start in one branch if they share a token that both have to compute.
 PrefixTree::PrefixTree(Context& context, Sequences sequences)
-    : context_(&context), last_(sequences.back()) {
+    : context_(&context), last_(sequences.back()), last_of_caller_(std::ranges::max(sequences)) {
   std::vector<Context::Match> cached;
   for (const Sequence* sequence : sequences)
     cached.push_back(context.find(sequence->tokens.first(sequence->first_output)));
@@ -71,11 +71,12 @@ void PrefixTree::split(Branch branch, std::vector<Branch>& open) {
   }
   if (done < shared_length(branch.sequences)) return open.push_back(branch);
   Sequences rest = branch.sequences;
-  // Attention gets slower with each cached token. Scored sequences come sorted, so the next group
-  // shares the most with this one's last.
+  // Attention gets slower with each cached token. Groups are sorted by tokens and calls by text, so
+  // the next one shares the most with the last sequence in one of those orders.
   bool is_needed_later = false;
   for (; !rest.empty() && rest.front()->tokens.size() == done; rest = rest.subspan(1)) {
-    is_needed_later |= rest.front()->may_grow || rest.front() == last_;
+    is_needed_later |=
+        rest.front()->may_grow || rest.front() == last_ || rest.front() == last_of_caller_;
   }
   if (rest.empty()) return context_->release(branch.slot, is_needed_later);
   if (is_needed_later) context_->save_checkpoint(branch.slot);

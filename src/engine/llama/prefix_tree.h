@@ -25,7 +25,8 @@ class PrefixTree {
     std::vector<Output> outputs;
   };
 
-  // The sequences are in lexicographic order. The context needs a slot for each distinct one.
+  // The sequences point into one array, and are in lexicographic order. The context needs a slot
+  // for each distinct one.
   PrefixTree(Context& context, std::span<const Sequence* const> sequences);
 
   // The caller computes a batch before it asks for the next. After the last, the result has no
@@ -41,7 +42,7 @@ class PrefixTree {
   void split(Branch branch, std::vector<Branch>& open);
 
   Context* context_;
-  const Sequence* last_;
+  const Sequence *last_, *last_of_caller_;
   std::vector<Branch> branches_;
 };
 
