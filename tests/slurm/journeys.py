@@ -53,7 +53,7 @@ class Journeys(HubPoolTest):
         self.wait_for_empty_queue()
 
     def logs(self):
-        return [log.read_text() for log in self.state.glob("**/worker-*/log*")]
+        return [log.read_text() for log in self.state.glob("**/worker-*/log*") if log.suffix != ".part"]
 
     def run_on_slurm(self, workers, *flags, **more):
         return self.begin_run("--slurm", str(workers), *self.address_flags, *flags, **more)
