@@ -215,7 +215,9 @@ void print_result(const TaskComparison& one, bool are_many, const char* label = 
   std::printf("\n");
   if (one.metric.empty()) return;
   std::printf("  metric: %s%s\n", printable(one.metric).c_str(),
-              one.prompts_differ ? "; the runs have the same documents but different prompts" : "");
+              one.prompts_differ
+                  ? "; the runs have the same documents but different prompts or settings"
+                  : "");
 }
 
 bool is_listed(const std::string& show, const TaskComparison& task,
