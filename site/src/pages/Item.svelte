@@ -26,6 +26,7 @@
   import { kNoText, verdict } from '../lib/item_words.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { look_by } from '../lib/marks.ts';
+  import { checkpoint_label } from '../lib/model_options.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { place } from '../lib/router.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
@@ -46,7 +47,7 @@
   const filter_words = $derived([...(query.only ? [kFilterWords[query.only]] : []), ...(query.q ? [`“${query.q}”`] : [])].join(', '));
 </script>
 
-<svelte:head><title>{task} item {number} · {item.data?.model.label ?? item.data?.model.name ?? 'muster'}</title></svelte:head>
+<svelte:head><title>{task} item {number} · {item.data ? checkpoint_label(item.data.model) : 'muster'}</title></svelte:head>
 
 <nav class="row apart no-print" aria-label="Items">
   <span class="row">

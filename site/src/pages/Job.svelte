@@ -23,6 +23,7 @@
   import { with_event } from '../lib/events.ts';
   import { counted, percent, short } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
+  import { checkpoint_label } from '../lib/model_options.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { add_to_query, settings_of_run, shots_text } from '../lib/run_settings.ts';
   import { task_names } from '../lib/task_tree.ts';
@@ -78,7 +79,7 @@
   const title = $derived.by(() => {
     const data = detail.data;
     if (!data) return `job ${short(job)} · muster`;
-    const name = data.name ?? data.model.label ?? data.model.name;
+    const name = data.name ?? checkpoint_label(data.model);
     return data.state === 'running' && !data.open ? `${percent(data.settled, data.total)} ${name}` : `${data.unfinished ?? kJobWords[data.state]}: ${name} · muster`;
   });
   const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored' || task.scores.length > 0) ?? false);
@@ -150,7 +151,7 @@
     </div>
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
-      <p><bdi>{data.model.label ?? data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
+      <p><bdi>{checkpoint_label(data.model)}</bdi> on {task_names(data)}, run {data.run}.</p>
       <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers and the scores of complete tasks remain viewable. A new run reuses the saved answers.`}</p>
     </Confirm>
   {/snippet}

@@ -22,7 +22,7 @@
 <nav class="row small-text no-print" aria-label="Answers that changed">
   {#if listed.length > 0}
     <span class="second no-wrap">Answers that changed:</span>
-    {#each listed as other (run_word(other.job, other.run))}<a class="cut" href={path(other)} dir="auto">{run_label(other)}</a>{/each}
+    {#each listed as other (run_word(other.job, other.run))}<a class="cut" href={path(other)} title={run_label(other)} dir="auto">{run_label(other)}</a>{/each}
     {#if alike.length > kMaxListed || others.data?.next}<a class="cut" href={carrying(`/compare?b=${own}&only=changed`, place.query, ['by'])}>another run…</a>{/if}
   {/if}
 </nav>

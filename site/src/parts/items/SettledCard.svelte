@@ -1,6 +1,7 @@
 <script lang="ts">
   // The newest settled item: a question, what the model finds likeliest, and who agrees. The one thing no other site has.
   import type { Schemas } from '../../lib/api.ts';
+  import { checkpoint_label } from '../../lib/model_options.ts';
   import { now } from '../../lib/now.svelte.ts';
   import { agreement, item_path, settled_title } from '../../lib/words.ts';
   import ChoiceMark from './ChoiceMark.svelte';
@@ -11,7 +12,7 @@
 
 <section class="card" aria-live="off">
   <div class="row apart baseline"><h2>{settled_title(item.at_ms, now.ms)}</h2><span class="small-text second"><When ms={item.at_ms} /></span></div>
-  <p class="small-text second cut"><a href={item_path(item.job, item.run, item.task, item.number)}>{item.task} item {item.number}</a> · <span title={item.model.label ?? item.model.name} dir="auto">{item.model.label ?? item.model.name}</span></p>
+  <p class="small-text second cut"><a href={item_path(item.job, item.run, item.task, item.number)}>{item.task} item {item.number}</a> · <span title={checkpoint_label(item.model)} dir="auto">{checkpoint_label(item.model)}</span></p>
   <p class="question" dir="auto">{item.question}</p>
   <ol class="plain-list">
     {#each item.choices.slice(0, 6) as choice, i (i)}

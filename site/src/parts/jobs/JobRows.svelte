@@ -2,7 +2,7 @@
   // Jobs as a list that is read on a phone as on a wide screen: a state, a model, what it does or why not.
   import type { Schemas } from '../../lib/api.ts';
   import { counted, score } from '../../lib/format.ts';
-  import { checkpoint_label, with_options } from '../../lib/model_options.ts';
+  import { checkpoint_label, gguf_file, with_options } from '../../lib/model_options.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { about, span } from '../../lib/time.ts';
@@ -49,7 +49,7 @@
       <div class="what">
         <a class="cut name" href={run_path(job.job, job.run)} title={job.name ?? with_options(of_one ? task_names(job, 20) : checkpoint_label(job.model), job.model)} dir="auto" data-row>{job.name ?? subject(job)}</a>
         {#if job.name !== undefined}<span class="second cut tasks" dir="auto">{subject(job)}</span>{/if}
-        {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}{checkpoint_label(job.model).includes('@') ? ` (${job.model.revision})` : ''}</span>
+        {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}{checkpoint_label(job.model).endsWith(`@${job.model.revision}`) ? ` (${job.model.revision})` : ''} {gguf_file(job.model)}</span>
         {:else}<span class="second cut tasks" title={task_names(job, 20)}>{asked(job)}</span>{/if}
         {#if job.private}<span class="second small-text">private</span>{/if}
       </div>

@@ -2,6 +2,7 @@
   // The owner's buttons on a run's page: rename, publish, make private and remove.
   import { DELETE, PATCH, answer, type Schemas } from '../../lib/api.ts';
   import { Form } from '../../lib/form.svelte.ts';
+  import { checkpoint_label } from '../../lib/model_options.ts';
   import { go } from '../../lib/router.svelte.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { task_names } from '../../lib/task_tree.ts';
@@ -42,7 +43,7 @@
   }
 </script>
 
-{#snippet which()}<p>{#if detail.name !== undefined}<strong><bdi>{detail.name}</bdi></strong>:{/if} <bdi>{detail.model.label ?? detail.model.name}</bdi> on {task_names(detail)}, run {detail.run}.</p>{/snippet}
+{#snippet which()}<p>{#if detail.name !== undefined}<strong><bdi>{detail.name}</bdi></strong>:{/if} <bdi>{checkpoint_label(detail.model)}</bdi> on {task_names(detail)}, run {detail.run}.</p>{/snippet}
 
 <button onclick={() => { open(() => renaming?.showModal()); }}>Rename</button>
 {#if is_over && detail.can_publish && !detail.private && !session.is_local}<button onclick={() => { open(() => publishing?.ask()); }}>{detail.published ? 'Withdraw texts' : 'Publish texts'}</button>{/if}

@@ -3,7 +3,7 @@
   // not kept: another pair need not have it in common.
   import { untrack } from 'svelte';
   import { GET, answer, type Schemas } from '../../lib/api.ts';
-  import { with_options } from '../../lib/model_options.ts';
+  import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { local } from '../../lib/time.ts';
   import { run_word } from '../../lib/words.ts';
@@ -35,7 +35,7 @@
   }
   // One model may have many runs: of other weights, in other numbers, of fewer items.
   const label = ({ model, limit, accepted_at_ms, ...job }: Schemas['Job']) =>
-    `${job.name === undefined ? '' : `${job.name} · `}${model.label ?? model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
+    `${job.name === undefined ? '' : `${job.name} · `}${checkpoint_label(model)} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
 </script>
 
 <div class="picker">

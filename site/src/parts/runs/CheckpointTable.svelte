@@ -2,7 +2,7 @@
   // Checkpoints by tasks. A score opens its run, and two selected scores lead to the answers that changed.
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted, range, score } from '../../lib/format.ts';
-  import { checkpoint_label, with_options } from '../../lib/model_options.ts';
+  import { checkpoint_label, further_options, with_options } from '../../lib/model_options.ts';
   import { place } from '../../lib/router.svelte.ts';
   import { axis_of } from '../../lib/scale.ts';
   import { metric_and_shots, run_path } from '../../lib/words.ts';
@@ -28,7 +28,7 @@
     return cells.length === 0 ? [] : [{ ...column, index, axis: axis_of(cells.flatMap((cell) => [cell.value ?? NaN, cell.interval?.low ?? NaN, cell.interval?.high ?? NaN])) }];
   }));
   // The same folder can hold different weights over time.
-  const needs_facts = ({ model }: Row) => model.options !== undefined || rows.some((other) => other.model !== model && checkpoint_label(other.model) === checkpoint_label(model));
+  const needs_facts = ({ model }: Row) => further_options(model) !== '' || rows.some((other) => other.model !== model && checkpoint_label(other.model) === checkpoint_label(model));
 
   const is_same = (a: Selected, b: Selected) => a.job === b.job && a.run === b.run && a.task === b.task;
   // A third score replaces the second, so that one baseline can be compared with several others.

@@ -6,7 +6,7 @@
   let { model, row = false, href, with_commit = false }: { model: Schemas['ModelRef']; row?: boolean; href?: string; with_commit?: boolean } = $props();
 </script>
 
-<a class="name" href={href ?? model_path(model, with_commit)} title={checkpoint_label(model)} dir="auto" data-row={row ? '' : undefined}>{#each checkpoint_label(model).split(/(?<=\/)|(?=@)/) as part, i (i)}{#if i > 0}<wbr />{/if}{part}{/each}</a>
+<a class="name" href={href ?? model_path(model, with_commit)} title={checkpoint_label(model)} dir="auto" data-row={row ? '' : undefined}>{#each checkpoint_label(model).split(/(?<=[/:])|(?=@)/) as part, i (i)}{#if i > 0}<wbr />{/if}{part}{/each}</a>
 
 <style>
   .name { display: inline-block; max-width: 100%; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; vertical-align: bottom; padding-block: 0.1rem }

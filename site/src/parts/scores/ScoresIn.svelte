@@ -2,7 +2,7 @@
   // The latest results: a model, a task, a score.
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted, range, score } from '../../lib/format.ts';
-  import { with_options } from '../../lib/model_options.ts';
+  import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { metric, run_path } from '../../lib/words.ts';
   import When from '../display/When.svelte';
   import NotesButton from './NotesButton.svelte';
@@ -12,7 +12,7 @@
 <ul class="plain-list">
   {#each jobs as job (job.job + job.run)}
     <li>
-      <a class="cut" href={run_path(job.job, job.run)} title={with_options(job.model.label ?? job.model.name, job.model)} dir="auto">{with_options(job.model.label ?? job.model.name, job.model)}</a>
+      <a class="cut" href={run_path(job.job, job.run)} title={with_options(checkpoint_label(job.model), job.model)} dir="auto">{with_options(checkpoint_label(job.model), job.model)}</a>
       {#if job.settings_label}<span class="caption cut" dir="auto" title={job.settings_label}>{job.settings_label}</span>{/if}
       {#each job.scores.slice(0, 3) as value (value.task + value.metric)}
         <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>

@@ -1,5 +1,6 @@
 // Names and links for comparing two runs.
 import type { Schemas } from '../../lib/api.ts';
+import { checkpoint_label, with_options } from '../../lib/model_options.ts';
 import { is_of_scorer, run_word } from '../../lib/words.ts';
 import { kByLmEval } from './verdict.ts';
 
@@ -18,5 +19,5 @@ export function by_metric_of(score: { metric: string }): string | null {
 
 // The run's name, or else its model's.
 export function run_label({ name, model }: Pick<Schemas['CompareSide'], 'name' | 'model'>): string {
-  return name ?? model.label ?? model.name;
+  return name ?? with_options(checkpoint_label(model), model);
 }
