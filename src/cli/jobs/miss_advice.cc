@@ -56,14 +56,12 @@ std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output,
   }
   pb::TaskResult all;
   for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
-  const pb::Miss most = *std::ranges::max_element(
-      wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
-  if (wire::count_of(most, all) == 0) return "";
+  const auto occurs = [&](pb::Miss miss) { return wire::count_of(miss, all) > 0; };
+  if (std::ranges::none_of(wire::kMisses, occurs)) return "";
   const bool is_kept = runs_are_kept();
   return "to read the misses" + (is_kept ? viewer : "") +
          (is_kept || output.log_samples ? "" : ", add -o DIR --log_samples, and then run") +
-         ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show " +
-         std::string(wire::miss_name(most));
+         ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show misses";
 }
 
 }  // namespace
