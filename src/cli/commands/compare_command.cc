@@ -53,6 +53,13 @@ std::string name_of(const RunItems& run) {
   return run.row.job() + "." + std::to_string(run.row.run());
 }
 
+std::string listed_tasks(const RunItems& run) {
+  std::string names;
+  for (const pb::TaskResult& task : run.row.result().tasks())
+    names.append(names.empty() ? "" : ",").append(task.task());
+  return names.empty() ? "none" : printable(names, 200);
+}
+
 bool is_incomplete(const RunItems& run) { return run.row.state() != pb::JOB_STATE_DONE; }
 
 Result<RunItems> stored_run(pb::ItemsReply reply) {
@@ -281,7 +288,8 @@ class ComparisonReport {
         options_.task.empty() ? "have no task in common" : "did not both run " + options_.task;
     return {Code::kFailed,
             "runs " + name_of(a_) + " and " + name_of(b_) + " " + what +
-                (options_.metric.empty() ? "" : " with the metric " + options_.metric)};
+                (options_.metric.empty() ? "" : " with the metric " + options_.metric) +
+                "; the first has " + listed_tasks(a_) + ", and the second " + listed_tasks(b_)};
   }
 
   Result<results::AnswerSource> answers_of(const RunItems& run, const std::string& name) {

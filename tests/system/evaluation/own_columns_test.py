@@ -84,11 +84,13 @@ class OwnColumns(ChatPoolTest):
         self.assertIn("counts 1 of 3 texts as right", self.out("results", "one", "--verbose"))
         hint = done.stderr.partition("to read the misses: muster ")[2].splitlines()[0]
         self.assertIn("Cusco", self.muster(*hint.split(), env=elsewhere).stdout)
+        self.assertTrue(hint.endswith(" --show misses"), hint)
         self.assertRegex(self.out("score", "one", "two", "--show", "misses"), "quiz of lab/two.*, document 2")
         self.run_model("picks", FIRST, "--tasks", self.write("picks.csv", "question,A,B,answer\nq,x,y,A\nq,x,y,B\n"))
         self.assertRegex(
             self.out("score", "picks", "--show", "misses"), r"target: +(A. x\n +answer: +B. y|B. y\n +answer: +A. x)"
         )
+        self.assert_fails(self.muster("compare", "one", "picks"), 1, "the first has quiz, and the second picks")
 
     def check_questions_without_targets(self) -> None:
         flags = ("--tasks", self.write("open.csv", "prompt,note\nFrance?,a\nPeru?,b\n"), "--repeats", "2")
