@@ -20,8 +20,9 @@ Result<Token> Access::find_token() const {
       Code::kUnavailable,
       found.error().code == Code::kNotFound
           ? "no muster server answers at " + address +
-                ", or another user started it; start a pool with 'muster up', check --ip and "
-                "--port, or pass a token with --token_file or MUSTER_TOKEN"
+                ", or another user started it and you are not logged in; start a pool with "
+                "'muster up', check --ip and --port, or pass a token with 'muster login', "
+                "--token_file or MUSTER_TOKEN"
           : "cannot use the local token of the server at " + address + ": " + found.error().message,
       found.error().code == Code::kNotFound ? Cause::kNoServer : Cause::kNone);
 }

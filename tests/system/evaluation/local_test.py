@@ -65,7 +65,7 @@ class Local(PoolTest):
         self.assertEqual({os.getpriority(os.PRIO_PROCESS, pid) for pid in self.parts()}, {os.nice(0)})
         address = next(flag for flag in worker if flag.startswith("--ip=127.0.0.1:"))
         stranger = self.muster("jobs", address, env={"XDG_STATE_HOME": self.path("stranger")})
-        self.assert_fails(stranger, 69, "pass a token")
+        self.assert_fails(stranger, 69, "pass a token with 'muster login'")
         self.assertEqual(first.stop(signal.SIGINT), 130)
         self.assertIn("run the same command to resume", first.lines[-1])
         self.assertNotIn("no effect", "\n".join(first.lines))
