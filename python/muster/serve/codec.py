@@ -80,7 +80,7 @@ class Codec:
 
     def describe(self) -> Description:
         form = self.format
-        note = f"format of calls: {form.name or 'none found'}"
+        note = f"format of calls: {form.name}" if form.name else "its chat template has no known format for tool calls"
         if not self._renderer:
             note = "it has no chat template, so only /v1/completions works"
         if form.thinking:
