@@ -53,7 +53,7 @@ await test('two zones of time: one instant, each in its own, and UTC for both', 
   for (const timezoneId of ['America/Los_Angeles', 'Asia/Kolkata']) {
     const context = await browser.newContext({ timezoneId });
     const page = await context.newPage();
-    await shown(page, run(5));
+    await shown(page, `${run(5)}?tab=details`);
     seen.push(await page.locator('main time').evaluateAll((times) => times.map((time) => {
       const [here, utc] = (time as HTMLElement).title.split(' local time, ') as [string, string];
       return { at: time.getAttribute('datetime')!.slice(0, 16), here, utc: utc.slice(0, 16) };
