@@ -6,6 +6,7 @@ import os
 import resource
 import shutil
 import signal
+import site
 import subprocess
 import sys
 import tempfile
@@ -81,6 +82,11 @@ def _module_folders() -> list[str]:
     return [os.path.abspath(path) for path in sys.path if path]
 
 
+def _linked_packages() -> list[str]:
+    """A checkout's environment consists of links, whose targets are outside it."""
+    return [str(path) for folder in site.getsitepackages() for path in Path(folder).glob("*") if path.is_symlink()]
+
+
 def _environment(folder: str) -> dict[str, str]:
     inherited = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH") if name in os.environ}
     python = {"PYTHONPATH": os.pathsep.join(_module_folders()), "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
@@ -89,7 +95,7 @@ def _environment(folder: str) -> dict[str, str]:
 
 def _bubblewrap(folder: str, readable: Iterable[str]) -> list[str]:
     command = ["bwrap", "--unshare-all", "--die-with-parent", "--cap-drop", "ALL", "--dev", "/dev"]
-    paths = [*_SYSTEM, sys.prefix, sys.base_prefix, *_module_folders(), *filter(None, readable)]
+    paths = [*_SYSTEM, sys.prefix, sys.base_prefix, *_module_folders(), *_linked_packages(), *filter(None, readable)]
     bound: list[str] = []
     for path in sorted({resolve(path) for path in paths for resolve in (os.path.abspath, os.path.realpath)}):
         if not any(path.startswith(parent + "/") for parent in bound):
