@@ -48,93 +48,78 @@ struct alignas(64) OutputGroup {
   int64_t ahead_step;
 };
 
-// Prefetches the `next` vectors. If they are adjacent, it does so in order of address, which the
-// CPU's own prefetcher then follows.
+// Prefetches the `next` vectors. If they are adjacent, it does so in four runs in order of address.
+// The CPU's own prefetcher follows those, and one run would keep too few reads in flight.
 inline void plan_prefetches(const char* const* next, Dtype dtype, OutputGroup& group) {
+  constexpr int64_t kRunVectors = kLanes / 4;
   const int64_t bytes = dtype == Dtype::kFloat32 ? 4 : 2;
   const int64_t tile_bytes = dtype == Dtype::kFloat16 ? 2 * kLanes : 4 * kLanes;
   const auto span =
       reinterpret_cast<intptr_t>(next[kLanes - 1]) - reinterpret_cast<intptr_t>(next[0]);
   const bool are_adjacent = span == (kLanes - 1) * group.depth * bytes;
-  group.ahead_step = are_adjacent ? kLanes * bytes : bytes;
+  group.ahead_step = are_adjacent ? kRunVectors * bytes : bytes;
   for (int64_t i = 0; i < kLanes; ++i) {
-    group.ahead[i] = (are_adjacent ? next[0] + i * tile_bytes : next[i]) + group.offset;
+    const int64_t place = are_adjacent ? i % kRunVectors : 0;
+    group.ahead[i] = next[i - place] + place * tile_bytes + group.offset;
   }
 }
 
-// `sums` is [kRows][kLineVectors].
-template <Dtype kType, int kRows, int64_t kStep>
-HWY_INLINE void add_word(const Vector<uint32_t>* words, const float* in, Floats* sums) {
-  constexpr int kColumns = TileShape<kType>::kWordColumns, kVectors = kLineVectors<float>;
-  MUSTER_UNROLL for (int c = 0; c < kColumns; ++c) {
+template <Dtype kType, int64_t kStep, int kRows, int kVectors>
+HWY_INLINE void add_quarter(const Quarter (&words)[kVectors], const float* in,
+                            Floats (&sums)[kRows][kVectors]) {
+  MUSTER_UNROLL for (int c = 0; c < TileShape<kType>::kQuarterColumns; ++c) {
     Floats column[kVectors];
     MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) column[v] = column_of<kType>(words[v], c);
     MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
       const Floats factor = splat(in[c * kStep + row]);
       MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
-        sums[row * kVectors + v] = fused(column[v], factor, sums[row * kVectors + v]);
+        sums[row][v] = fused(column[v], factor, sums[row][v]);
       }
     }
   }
 }
 
-template <Dtype kType, int kRows, int64_t kStep>
-HWY_INLINE void add_quarter(const StagedTile& tile, int64_t quarter, const float* in,
-                            Floats* sums) {
-  constexpr int kVectors = kLineVectors<float>;
-  constexpr int64_t kWordStep = TileShape<kType>::kWordColumns * kStep;
-  if constexpr (kVectors == 1) {
-    Vector<uint32_t> words[4];
-    read_quarter(tile, quarter, 0, words);
-    MUSTER_UNROLL for (int w = 0; w < 4; ++w) {
-      add_word<kType, kRows, kStep>(&words[w], in + w * kWordStep, sums);
-    }
-  } else {  // Registers are scarce, so eight rows take two passes.
-    constexpr int kPassRows = kRows % 4 == 0 ? 4 : kRows, kSums = kPassRows * kVectors;
-    MUSTER_NO_UNROLL for (int row = 0; row < kRows; row += kPassRows, sums += kSums) {
-      Floats part[kSums];
-      MUSTER_UNROLL for (int n = 0; n < kSums; ++n) part[n] = sums[n];
-      MUSTER_NO_UNROLL for (int w = 0; w < 4; ++w) {
-        Vector<uint32_t> words[kVectors];
-        MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
-          words[v] = hn::BitCast(Tag<uint32_t>(), load(tile.words[quarter][w] + v * kWidth<float>));
-        }
-        add_word<kType, kPassRows, kStep>(words, in + w * kWordStep + row, part);
-      }
-      MUSTER_UNROLL for (int n = 0; n < kSums; ++n) sums[n] = part[n];
-    }
-  }
-}
-
-// Adds whole tiles from column `first` on. Each is staged while its predecessor is multiplied.
-template <Dtype kType, int kRows, int64_t kStep>
-HWY_NOINLINE void add_tiles(OutputGroup& group, int64_t first, int64_t tiles) {
+// Adds the tile that starts at column `first`, for the outputs from `lane` on.
+template <Dtype kType, int64_t kStep, int kRows, int kVectors>
+HWY_INLINE void add_tile(const OutputGroup& group, int64_t lane, int64_t first,
+                         Floats (&sums)[kRows][kVectors]) {
   using Shape = TileShape<kType>;
-  const char* const* const weights = group.weights;
-  const float* in = group.in + first * kStep;
-  int64_t offset = group.offset + first * Shape::kElementBytes;
-  int64_t ahead = first * group.ahead_step;
-  const int64_t last = offset + (tiles - 1) * Shape::kBytes;
-  StagedTile staged[2], *current = &staged[0], *next = &staged[1];
-  stage_tile<kType>(weights, offset, *current);
-  Floats sums[kRows * kLineVectors<float>];
-  MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
-    MUSTER_UNROLL for (int v = 0; v < kLineVectors<float>; ++v) {
-      sums[row * kLineVectors<float> + v] = load(group.sums[row] + v * kWidth<float>);
+  const float* const in = group.in + first * kStep;
+  TileReader<kType, kVectors> tile(group.weights + lane,
+                                   group.offset + first * Shape::kElementBytes);
+  const auto add = [&](int64_t q) HWY_ATTR __attribute__((always_inline)) {
+    Quarter words[kVectors];
+    tile.read(q, words);
+    MUSTER_UNROLL for (int i = 0; i < kVectors * kWidth<float>; i += 4) {
+      prefetch(group.ahead[lane + i + q] + first * group.ahead_step);
     }
+    add_quarter<kType, kStep>(words, in + q * Shape::kQuarterColumns * kStep, sums);
+  };
+  // With more rows, the loop's overhead is small and the unrolled code is large.
+  if constexpr (kRows == 1) {  // NOLINT(bugprone-branch-clone): the pragmas differ.
+    MUSTER_UNROLL for (int64_t q = 0; q < 4; ++q) add(q);
+  } else {
+    MUSTER_NO_UNROLL for (int64_t q = 0; q < 4; ++q) add(q);
   }
-  for (; offset <= last; offset += Shape::kBytes, std::swap(current, next)) {
-    MUSTER_NO_UNROLL for (int64_t quarter = 0; quarter < 4; ++quarter) {
-      if (offset < last) stage_vectors<kType>(weights, offset + Shape::kBytes, quarter, *next);
-      MUSTER_UNROLL for (int i = 0; i < 4; ++i) prefetch(group.ahead[4 * quarter + i] + ahead);
-      add_quarter<kType, kRows, kStep>(*current, quarter, in, sums);
-      in += Shape::kQuarterColumns * kStep;
+}
+
+// Adds the columns from `first` to `end`, which are whole tiles.
+template <Dtype kType, int kRows, int64_t kStep>
+HWY_NOINLINE void add_tiles(OutputGroup& group, int64_t first, int64_t end) {
+  // If the registers cannot hold all sums beside a quarter, the outputs take several passes.
+  constexpr int kVectors = kRows * kLineVectors<float> <= kTileSums - 4 ? kLineVectors<float> : 1;
+  MUSTER_NO_UNROLL for (int64_t lane = 0; lane < kLanes; lane += kVectors * kWidth<float>) {
+    Floats sums[kRows][kVectors];
+    MUSTER_UNROLL for (int n = 0; n < kRows * kVectors; ++n) {
+      const int row = n / kVectors, v = n % kVectors;
+      sums[row][v] = load(group.sums[row] + lane + v * kWidth<float>);
     }
-    ahead += Shape::kColumns * group.ahead_step;
-  }
-  MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
-    MUSTER_UNROLL for (int v = 0; v < kLineVectors<float>; ++v) {
-      store(sums[row * kLineVectors<float> + v], group.sums[row] + v * kWidth<float>);
+    for (int64_t k = first; k < end; k += TileShape<kType>::kColumns) {
+      add_tile<kType, kStep>(group, lane, k, sums);
+    }
+    MUSTER_UNROLL for (int n = 0; n < kRows * kVectors; ++n) {
+      const int row = n / kVectors, v = n % kVectors;
+      store(sums[row][v], group.sums[row] + lane + v * kWidth<float>);
     }
   }
 }
@@ -192,11 +177,10 @@ void add_columns(OutputGroup& group) {
   const int64_t begin = group.depth * Shape::kElementBytes % kConflictBytes == 0
                             ? static_cast<int64_t>(-address % Shape::kBytes) / Shape::kElementBytes
                             : 0;
-  const int64_t tiles = (group.depth - begin) / Shape::kColumns;
-  const int64_t end = begin + tiles * Shape::kColumns;
+  const int64_t end = group.depth - (group.depth - begin) % Shape::kColumns;
   alignas(64) float buffer[Shape::kColumns * kLanes];
   if (begin > 0) add_edge<kRows, kStep>(group, read_edge<kType>(group, 0, buffer), 0, begin);
-  if (tiles > 0) add_tiles<kType, kRows, kStep>(group, begin, tiles);
+  if (begin < end) add_tiles<kType, kRows, kStep>(group, begin, end);
   if (end < group.depth) {
     add_edge<kRows, kStep>(group, read_edge<kType>(group, end, buffer), end, group.depth);
   }

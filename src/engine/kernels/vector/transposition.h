@@ -16,15 +16,11 @@ struct TileShape {
   static constexpr int64_t kWordColumns = kType == Dtype::kBFloat16 ? 2 : 1;
   static constexpr int64_t kWordBytes = kWordColumns * kElementBytes;
   static constexpr int64_t kColumns = kLanes * kWordColumns, kBytes = kLanes * kWordBytes;
-  static constexpr int64_t kQuarterColumns = kColumns / 4;
+  static constexpr int64_t kQuarterColumns = kColumns / 4, kQuarterBytes = kBytes / 4;
 };
 
-// With AVX-512, half of the transposition is done: words[q][i] holds quarter q of the vectors i,
-// i + 4, i + 8 and i + 12, so the other half needs only shuffles within 128 bits. Otherwise
-// words[q][i] is word 4 q + i of all vectors.
-struct alignas(64) StagedTile {
-  float words[4][4][kLanes];
-};
+// Four consecutive words of kWidth<float> vectors, each of which has a lane.
+using Quarter = Vector<uint32_t>[4];
 
 template <Dtype kType, typename WordTag>
 HWY_INLINE auto load_words(WordTag tag, const char* from) {
@@ -40,8 +36,14 @@ HWY_INLINE auto load_words(WordTag tag, const char* from) {
   }
 }
 
+template <Dtype kType, typename WordTag>
+HWY_INLINE auto load_halves(WordTag tag, const char* lower, const char* upper) {
+  const hn::Half<WordTag> half;
+  return hn::Combine(tag, load_words<kType>(half, upper), load_words<kType>(half, lower));
+}
+
 // Transposes each block of 128 bits of four vectors.
-HWY_INLINE void transpose_blocks(Vector<uint32_t> (&words)[4]) {
+HWY_INLINE void transpose_blocks(Quarter& words) {
   const Tag<uint32_t> singles;
   const Tag<uint64_t> doubles;
   Vector<uint64_t> pairs[2][2];
@@ -56,66 +58,70 @@ HWY_INLINE void transpose_blocks(Vector<uint32_t> (&words)[4]) {
   }
 }
 
-// Stages four vectors, which are part i of four. It reads each vector's words at once, because the
-// rows of a matrix often share one cache set and evict each other.
+// Reads `count` quarters, which must be even with AVX-512. Block b of 128 bits in quarters[q][i]
+// comes from vector 4 b + i, so transpose_blocks() completes each quarter.
 template <Dtype kType>
-HWY_INLINE void stage_vectors(const char* const* vectors, int64_t offset, int64_t i,
-                              StagedTile& tile) {
-  constexpr int64_t kWordBytes = TileShape<kType>::kWordBytes;
+HWY_INLINE void read_blocks(const char* const* vectors, int64_t offset, int count,
+                            Quarter* quarters) {
   const Tag<float> tag;
+  const Tag<uint32_t> bits;
+  MUSTER_UNROLL for (int i = 0; i < 4; ++i) {
+    MUSTER_UNROLL for (int q = 0; q < count; q += HWY_TARGET == HWY_AVX3 ? 2 : 1) {
+      const int64_t at = offset + q * TileShape<kType>::kQuarterBytes;
 #if HWY_TARGET == HWY_AVX3
-  const hn::Half<Tag<float>> half;
-  vectors += i;
-  MUSTER_UNROLL for (int q = 0; q < 4; q += 2) {
-    const int64_t at = offset + kWordBytes * 4 * q;
-    const Floats low = hn::Combine(tag, load_words<kType>(half, vectors[4] + at),
-                                   load_words<kType>(half, vectors[0] + at));
-    const Floats high = hn::Combine(tag, load_words<kType>(half, vectors[12] + at),
-                                    load_words<kType>(half, vectors[8] + at));
-    // The even and the odd blocks of 128 bits. Highway 1.0 has no such operation.
-    store(Floats{_mm512_maskz_shuffle_f32x4(0xFFFF, low.raw, high.raw, 0x88)}, tile.words[q][i]);
-    store(Floats{_mm512_maskz_shuffle_f32x4(0xFFFF, low.raw, high.raw, 0xDD)},
-          tile.words[q + 1][i]);
-  }
+      const auto low = load_halves<kType>(tag, vectors[i] + at, vectors[i + 4] + at).raw;
+      const auto high = load_halves<kType>(tag, vectors[i + 8] + at, vectors[i + 12] + at).raw;
+      // The even and the odd blocks of 128 bits. Highway 1.0 has no such operation.
+      const Floats blocks{_mm512_maskz_shuffle_f32x4(0xFFFF, low, high, 0x88)};
+      const Floats odd_blocks{_mm512_maskz_shuffle_f32x4(0xFFFF, low, high, 0xDD)};
+      quarters[q + 1][i] = hn::BitCast(bits, odd_blocks);
+#elif HWY_TARGET == HWY_AVX2
+      const Floats blocks = load_halves<kType>(tag, vectors[i] + at, vectors[i + 4] + at);
 #else
-  const char* const from[4] = {vectors[4 * i] + offset, vectors[4 * i + 1] + offset,
-                               vectors[4 * i + 2] + offset, vectors[4 * i + 3] + offset};
-  MUSTER_UNROLL for (int64_t q = 0; q < 4; q += kWidth<float> / 4) {
-    Vector<uint32_t> words[4];
-    MUSTER_UNROLL for (int v = 0; v < 4; ++v) {
-      words[v] = hn::BitCast(Tag<uint32_t>(), load_words<kType>(tag, from[v] + 4 * q * kWordBytes));
-    }
-    transpose_blocks(words);
-    MUSTER_UNROLL for (int w = 0; w < 4; ++w) {
-      const Floats word = hn::BitCast(tag, words[w]);
-#if HWY_TARGET == HWY_AVX2
-      const hn::Half<Tag<float>> half;
-      hn::Store(hn::LowerHalf(half, word), half, tile.words[q][w] + 4 * i);
-      hn::Store(hn::UpperHalf(half, word), half, tile.words[q + 1][w] + 4 * i);
-#else
-      store(word, tile.words[q][w] + 4 * i);
+      const Floats blocks = load_words<kType>(tag, vectors[i] + at);
 #endif
+      quarters[q][i] = hn::BitCast(bits, blocks);
     }
   }
-#endif
 }
 
-template <Dtype kType>
-HWY_NOINLINE void stage_tile(const char* const* vectors, int64_t offset, StagedTile& tile) {
-  for (int64_t i = 0; i < 4; ++i) stage_vectors<kType>(vectors, offset, i, tile);
-}
-
-// The four words of one quarter, for the vectors from `lane` on.
-HWY_INLINE void read_quarter(const StagedTile& tile, int64_t quarter, int64_t lane,
-                             Vector<uint32_t> (&words)[4]) {
-  MUSTER_UNROLL for (int w = 0; w < 4; ++w) {
-    words[w] = hn::BitCast(Tag<uint32_t>(), load(tile.words[quarter][w] + lane));
+// Reads a tile of kParts x kWidth<float> vectors, one quarter at a time.
+//
+// The rows of a matrix often share one cache set. As many as it holds go straight into registers.
+// The others would be evicted between two quarters, so they are copied first.
+template <Dtype kType, int kParts>
+class TileReader {
+ public:
+  HWY_INLINE TileReader(const char* const* vectors, int64_t offset)
+      : vectors_(vectors), offset_(offset) {
+    MUSTER_UNROLL for (int part = 0; part < kCopiedParts; ++part) {
+      read_blocks<kType>(vectors + part * kWidth<float>, offset, 4, copies_[part]);
+    }
   }
-  if constexpr (HWY_TARGET == HWY_AVX3) transpose_blocks(words);
-}
+
+  HWY_INLINE void read(int64_t quarter, Quarter (&words)[kParts]) const {
+    const int64_t at = offset_ + quarter * TileShape<kType>::kQuarterBytes;
+    MUSTER_UNROLL for (int part = 0; part < kParts; ++part) {
+      if (part < kCopiedParts) {
+        MUSTER_UNROLL for (int w = 0; w < 4; ++w) words[part][w] = copies_[part][quarter][w];
+      } else {
+        read_blocks<kType>(vectors_ + part * kWidth<float>, at, 1, &words[part]);
+      }
+      transpose_blocks(words[part]);
+    }
+  }
+
+ private:
+  static constexpr int kCacheWays = 8, kCopiedParts = kParts - kCacheWays / kWidth<float>;
+
+  Quarter copies_[kParts][4];
+  const char* const* vectors_;
+  int64_t offset_;
+};
 
 template <Dtype kType>
-HWY_INLINE Floats column_of(Vector<uint32_t> word, int64_t column) {
+HWY_INLINE Floats column_of(const Quarter& quarter, int64_t column) {
+  const Vector<uint32_t> word = quarter[column / TileShape<kType>::kWordColumns];
   if constexpr (kType != Dtype::kBFloat16) return hn::BitCast(Tag<float>(), word);
   return hn::BitCast(Tag<float>(),
                      column % 2 == 0 ? hn::ShiftLeft<16>(word) : hn::And(word, splat(0xFFFF0000U)));
@@ -125,15 +131,13 @@ HWY_INLINE Floats column_of(Vector<uint32_t> word, int64_t column) {
 template <Dtype kType>
 HWY_NOINLINE void transpose_tile(const char* const* vectors, int64_t offset, float* out) {
   constexpr int64_t kColumns = TileShape<kType>::kQuarterColumns;
-  StagedTile tile;
-  stage_tile<kType>(vectors, offset, tile);
-  for (int64_t quarter = 0; quarter < 4; ++quarter) {
-    for (int64_t lane = 0; lane < kLanes; lane += kWidth<float>) {
-      Vector<uint32_t> words[4];
-      read_quarter(tile, quarter, lane, words);
+  for (int64_t lane = 0; lane < kLanes; lane += kWidth<float>) {
+    TileReader<kType, 1> tile(vectors + lane, offset);
+    MUSTER_UNROLL for (int64_t q = 0; q < 4; ++q) {
+      Quarter words[1];
+      tile.read(q, words);
       MUSTER_UNROLL for (int64_t c = 0; c < kColumns; ++c) {
-        store(column_of<kType>(words[c * 4 / kColumns], c),
-              out + (quarter * kColumns + c) * kLanes + lane);
+        store(column_of<kType>(words[0], c), out + (q * kColumns + c) * kLanes + lane);
       }
     }
   }
