@@ -11,6 +11,7 @@ from pathlib import Path
 from tests.llama.models import quantize, write_model
 from tests.support.descendants import flags_of, processes_with
 from tests.support.programs import WITH_LLAMA
+from tests.support.stand_in_driver import NO_DEVICE, make_driver
 from tests.support.stand_in_engine import PROGRAM, StandInEngine
 from tests.support.test_cases import HubPoolTest
 from tests.support.waiting import eventually
@@ -103,6 +104,27 @@ class PackedPool(HubPoolTest):
         self.assertIn("llama.cpp crashed while it loaded the file", done.stderr)
         self.assertEqual(Path(self.path("bin", "muster-engine.starts")).read_text(), "start\n")
         self.assertTrue(worker.alive())
+
+    @unittest.skipIf(os.path.exists("/dev/kfd"), "this machine has AMD's driver")
+    def test_a_vulkan_backend_without_cards_warns_only_if_a_card_is_expected(self):
+        self.start_pool([], coordinator=False)
+        self.program, env = self.with_stand_ins()
+        env = env | {"MUSTER_LLAMA_LIBRARY": self.path("bin"), "LD_LIBRARY_PATH": self.path("bin")}
+        for name in ("libllama.so", "libggml-vulkan.so"):
+            Path(self.path("bin", name)).touch()
+        listed = {"backends": ["Vulkan", "CPU"], "confinement": ["Landlock"], "cards": []}
+        self.script("muster-engine-llama", "echo " + shlex.quote(json.dumps(listed)))
+        for driver, device, expected in (
+            ({"init": NO_DEVICE}, "auto", ("ok", "ok")),
+            ({"init": NO_DEVICE}, "cuda", ("failed", "warning")),
+            ({}, "auto", ("warning", "warning")),
+        ):
+            with self.subTest(driver=driver, device=device):
+                make_driver(self.path("bin"), **driver)
+                report = json.loads(self.muster("doctor", "--json", "--device", device, env=env).stdout)
+                checks = {one["name"]: one for one in report["checks"]}
+                self.assertEqual((checks["gpu"]["status"], checks["gguf"]["status"]), expected)
+                self.assertIn("/dev/dri", checks["gguf"]["fix"])
 
     def test_vulkan_cards_need_no_other_driver_or_engine(self):
         self.start_pool([["--role=storage"]] * 2)

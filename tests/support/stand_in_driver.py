@@ -5,6 +5,7 @@ import subprocess
 from .system_programs import require_c_compiler
 
 NAME = "Stand-in GPU"
+NO_DEVICE = 100  # The result of cuInit on a machine without a card.
 SOURCE = f"""
 #include <stdio.h>
 int cuInit(unsigned flags) {{ return INIT; }}

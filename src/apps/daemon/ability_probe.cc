@@ -143,7 +143,8 @@ std::string AbilityProbe::update_card_lists(const std::stop_token& stop) {
     if (one.list.cards.empty() && !one.list.runtime.empty())
       one.list_again_at = now + kRetryWithoutCards;
     // AMD's driver also serves the graphics of ordinary processors.
-    if (!gpus && !is_required && !has_own_backends) one.list.problem.clear();
+    const bool expects_cards = has_own_backends ? asks_engines : gpus.has_value();
+    if (!expects_cards && !is_required) one.list.problem.clear();
   }
   if (gpus || sees_cards) return is_engine_named_ ? "" : version_conflicts();
   const bool is_fault = is_required || gpus.error().code != Code::kNotFound;

@@ -39,10 +39,12 @@ std::string backend_install_advice(const std::string& backend, const std::string
 }
 
 // For an engine that lists no card.
-void add_llama_gpu_advice(const io::CardList& list, Check& check) {
+void add_llama_gpu_advice(const io::CardList& list, bool is_gpu_required, Check& check) {
   std::error_code error;
   if (!llama_gpu_backends().empty()) {
-    check.outcome = kWarning;
+    // The container image has the Vulkan backend on every machine, with or without a card.
+    if (is_gpu_required || engine::find_gpus() || engine::has_amd_driver())
+      check.outcome = kWarning;
     check.fix = list.problem +
                 "; Vulkan needs a driver such as mesa-vulkan-drivers and access to /dev/dri, and "
                 "integrated GPUs are not used";
@@ -73,7 +75,8 @@ Check check_llama_engine(const WorkerOptions& options) {
             kLlamaEngine.local_advice()};
   }
   Check check{"gguf", kOk, describe_llama(list)};
-  if (list.cards.empty() && options.device != "cpu") add_llama_gpu_advice(list, check);
+  if (list.cards.empty() && options.device != "cpu")
+    add_llama_gpu_advice(list, options.device == "cuda", check);
   if (std::count(list.confinement.begin(), list.confinement.end(), "Landlock") == 0) {
     check.outcome = kWarning;
     check.fix.append(check.fix.empty() ? "" : "; ")

@@ -11,7 +11,7 @@ from tests.support.evaluation import score_command
 from tests.support.processes import free_port
 from tests.support.programs import NEOX
 from tests.support.stand_in_cards import BATCH_TEXTS, FREE_BYTES, Card, StandInCards, items_text
-from tests.support.stand_in_driver import NAME, make_driver
+from tests.support.stand_in_driver import NAME, NO_DEVICE, make_driver
 from tests.support.status import metrics
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
@@ -19,7 +19,6 @@ from tests.support.waiting import eventually
 # A job waits for --quorum_wait before it takes values from another numeric class.
 JOB = ("--llm_name", NEOX, "--redundancy", "1", "--quorum_wait", "1")
 WORKING_BYTES = 1_500_000_000
-NO_DEVICE = 100  # Of cuInit.
 
 
 def is_running(pid: str) -> bool:

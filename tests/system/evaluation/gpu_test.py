@@ -8,11 +8,11 @@ import unittest
 from tests.support.evaluation import score_command, write_requests
 from tests.support.programs import NEOX, WITH_TRANSFORMERS
 from tests.support.stand_in_cards import StandInCards
-from tests.support.stand_in_driver import NAME, make_driver
+from tests.support.stand_in_driver import NAME, NO_DEVICE, make_driver
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
-NO_DEVICE, MISMATCH = 100, 803  # Of cuInit.
+MISMATCH = 803  # Of cuInit.
 
 
 class Gpu(PoolTest):
