@@ -95,7 +95,7 @@ services:
     deploy: {replicas: 0}
     volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
 
-  # A worker for GGUF files. It is built and started only by name: docker-compose up -d llama-worker
+  # A worker for GGUF files. It is built and started only by name: docker-compose up -d --scale llama-worker=2 llama-worker
   llama-worker:
     <<: *worker
     image: muster-worker-llama:0.5.0

@@ -10,12 +10,14 @@ import unittest
 
 from tests.containers.docker import CHECKOUT, FOR_GGUF, FOR_GPUS, Docker
 from tests.containers.table import LIMIT, SMOL_THERE, expected_values, say, values_of
-from tests.support.programs import BIN, MODELS
+from tests.support.evaluation import scores_alone
+from tests.support.programs import BIN, MODELS, SMOL
 from tests.support.stand_in_driver import NAME, make_driver
 from tests.support.waiting import eventually, until
 
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
 GKE_DRIVER = "/usr/local/nvidia/lib64"
+GGUF_FILES = os.path.join(os.path.dirname(MODELS), "deps/smol-gguf")
 IMAGES = ("muster:0.5.0", "muster-worker:0.5.0", "muster-sql:0.5.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS, FOR_GGUF)
 docker = None
 
@@ -155,9 +157,8 @@ class Images(ContainerTest):
         self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in (for_cpus, for_gpus)), delta=2e-4)
 
     def test_that_for_gguf_files_runs_one_confined(self):
-        files = os.path.join(os.path.dirname(MODELS), "deps/smol-gguf")
         flags = ("--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL", "--security-opt", "no-new-privileges", "--network", "none",
-                 "-v", f"{MODELS}:/models:ro", "-v", f"{files}:/gguf:ro")
+                 "-v", f"{MODELS}:/models:ro", "-v", f"{GGUF_FILES}:/gguf:ro")
         # ggml lists Mesa's software device only if it is named.
         inside = json.loads(self.shell(FOR_GGUF, "GGML_VK_VISIBLE_DEVICES=0 muster-engine-llama cards", *flags).stdout)
         outside = json.loads(subprocess.check_output([os.path.join(BIN, "muster-engine-llama"), "cards"]))
@@ -237,6 +238,19 @@ class WholePool(ContainerTest):
         self.compose("up", "-d")
         self.assertIn("done", self.on_server("jobs").stdout)
         self.assertTrue(until(lambda: self.states() == whole), "not all came back")
+
+    def test_two_llama_workers_run_a_shared_gguf_file(self):
+        self.compose("up", "-d")
+        self.compose("up", "-d", "--scale", "llama-worker=2", "llama-worker")
+        eventually(lambda: self.states() == ["coordinator", *["idle"] * 4, "storage", "storage"], "not all machines joined")
+        doctor = self.compose("exec", "-T", "llama-worker", "muster", "doctor", "--json", "--ip", "server", check=False)
+        [check] = [one for one in json.loads(doctor.stdout)["checks"] if one["name"] == "gguf"]
+        self.assertIn("backends: Vulkan, CPU", check["detail"])
+        done = self.compose("run", "--rm", "-T", "-v", f"{GGUF_FILES}:/gguf:ro", "run", "--llm_name", "/gguf/F32.gguf", "--share_weights",
+                            "--tasks", "tinyHellaswag", "--num_fewshot", "0", "--limit", str(LIMIT), seconds=600)
+        say(done.stdout)
+        self.assertIn("llama.cpp computed", done.stdout + done.stderr)
+        self.assertEqual(values_of(done.stdout), [f"{value:.4f}" for value in scores_alone(SMOL, "tinyHellaswag", LIMIT)])
 
     @staticmethod
     def of_the_pool():
