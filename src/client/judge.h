@@ -15,7 +15,7 @@
 
 namespace muster::client {
 
-// Grades responses with a language model (docs/reference/gradings.md). Each set of responses is one
+// Grades responses with a language model (docs/reference/answers.md). Each set of responses is one
 // private upload, so the pool's votes and reuse apply, and only its submitter can read it.
 class Judge {
  public:

@@ -1,4 +1,4 @@
-"""A function's or a judge's verdicts are kept with their run (docs/reference/gradings.md)."""
+"""A function's or a judge's verdicts are kept with their run (docs/reference/answers.md)."""
 
 import json
 import unittest

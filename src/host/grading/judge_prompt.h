@@ -6,7 +6,7 @@
 
 #include "host/grading/grader.h"
 
-// What a judge model is asked, and how its reply is read (docs/reference/gradings.md).
+// What a judge model is asked, and how its reply is read (docs/reference/answers.md).
 namespace muster::host {
 
 // The prompts for one rubric share their beginning. `rubric` may be empty.

@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "wire/pb.h"
 
-// The gradings that are kept with a run (docs/reference/gradings.md). A view overlays one on its
+// The gradings that are kept with a run (docs/reference/answers.md). A view overlays one on its
 // copy of the run, and then reads muster_acc and the grades as it reads those of the pool.
 namespace muster::wire {
 
