@@ -38,6 +38,8 @@ std::string to_string(Cause cause) {
       return "unreadable token";
     case Cause::kRemovedByOperator:
       return "removed by operator";
+    case Cause::kRemovedByOwner:
+      return "removed by owner";
     case Cause::kBadSigningRequest:
       return "bad signing request";
     case Cause::kGatedData:

@@ -28,6 +28,7 @@ enum class Cause : uint8_t {
   kWrongClock,
   kUnreadableToken,
   kRemovedByOperator,
+  kRemovedByOwner,
   kBadSigningRequest,
   kGatedData,         // The user may not read the text of a gated task.
   kUnreadableConfig,  // The native engine cannot read a model's config.json.

@@ -100,7 +100,8 @@ struct ScoreItems {
 // Withdraw these items. An answer that is in flight may still arrive.
 struct StopScoring {
   std::vector<uint64_t> ids;
-  bool ends_loan = false;  // The machine is no longer lent, so no further items are expected.
+  bool ends_loan = false;    // The machine is no longer lent, so no further items are expected.
+  bool ends_engine = false;  // Also cancels any load, drops all items, and frees all memory.
 };
 using Command = std::variant<PinModel, FreezeRequests, ReadAppended, Evaluate, SpillTexts,
                              LoadModel, UnloadModel, PrefetchModel, ScoreItems, StopScoring,
@@ -238,7 +239,8 @@ struct About {
 };
 // A sentence for the console of the process.
 struct Note {
-  enum class Level { kInfo, kWarning } level = Level::kInfo;
+  // kDetail is for a step that recurs many times in a job, such as a lease on a worker.
+  enum class Level { kInfo, kWarning, kDetail } level = Level::kInfo;
   std::string text;
   About about;
 };
@@ -263,6 +265,9 @@ struct Effects {
   }
   void note(std::string text, About about = {}) {
     notes.push_back({Note::Level::kInfo, std::move(text), std::move(about)});
+  }
+  void detail(std::string text, About about = {}) {
+    notes.push_back({Note::Level::kDetail, std::move(text), std::move(about)});
   }
   void warn(std::string text, About about = {}) {
     notes.push_back({Note::Level::kWarning, std::move(text), std::move(about)});
