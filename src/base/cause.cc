@@ -58,6 +58,24 @@ std::string to_string(Cause cause) {
       return "model changed";
     case Cause::kReplyHeld:
       return "reply held";
+    case Cause::kNoFreeMachine:
+      return "no free machine";
+    case Cause::kLoadingModel:
+      return "loading model";
+    case Cause::kMachineUnable:
+      return "machine unable";
+    case Cause::kChoosingClass:
+      return "choosing class";
+    case Cause::kBetweenLeases:
+      return "between leases";
+    case Cause::kPreparingRun:
+      return "preparing run";
+    case Cause::kReadingRecords:
+      return "reading records";
+    case Cause::kSavingAnswers:
+      return "saving answers";
+    case Cause::kNoStorage:
+      return "no storage";
     case Cause::kCommandRunning:
       return "command running";
     case Cause::kCommandInterrupted:

@@ -38,6 +38,15 @@ enum class Cause : uint8_t {
   kCacheTooSmall,     // A request exceeds the KV cache of sound cards.
   kModelChanged,      // The files of a loaded model were overwritten.
   kReplyHeld,         // An open job's answer lacks votes, and no voter is trusted or the user's.
+  kNoFreeMachine,     // No machine is lent to the job, and none is free.
+  kLoadingModel,      // Its text may add the progress after a colon.
+  kMachineUnable,     // Its text names a machine, and gives the error after a colon.
+  kChoosingClass,     // The job has no reference class yet.
+  kBetweenLeases,     // Machines are ready, and none holds a lease.
+  kPreparingRun,      // The run is being sealed on the storage nodes.
+  kReadingRecords,    // Earlier records are read from the storage nodes.
+  kSavingAnswers,     // The storage nodes or the server have yet to store them.
+  kNoStorage,         // No storage node is available or responding.
   // Of a snapshot of a local run.
   kCommandRunning,
   kCommandInterrupted,

@@ -21,7 +21,7 @@ constexpr size_t kMostLeaseItems = 64;
 constexpr size_t kMaxLeasesOfWorker = 1024, kMaxLeasesOfOlderWorker = 64, kMaxEngineTexts = 1024;
 constexpr size_t kMostClasses = 8;  // Numeric classes of a job.
 constexpr size_t kMaxCards = 16;    // GPUs of one worker.
-constexpr size_t kMaxTimelineRows = 64, kMaxTimelineSlots = 128;
+constexpr size_t kMaxTimelineRows = 64, kMaxTimelineSlots = 128, kMaxInterruptions = 32;
 constexpr size_t kMaxNotes = 12, kMaxTextBytes = 500;
 
 // The bound of one field of the wire's messages: of its bytes (0: not a string) and of how many
