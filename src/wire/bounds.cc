@@ -94,6 +94,7 @@ const std::vector<Bound> kListedBounds = {
     name("JobRequest.username"),
     binary("JobRequest.manifest"),
     binary("JobRequest.manifest_without_columns"),
+    {"JobRequest.prompt_template", 8192},
     list("JobRequest.kinds", kKinds),
     task_name("JobRequest.groups", kMaxJobGroups),
     list("JobRequest.features", kFeatures),
