@@ -83,6 +83,7 @@ struct UnloadModel {
   pb::ModelPin model;
 };
 // Obtains a model's files in the background, so that a later LoadModel is quick. It has no answer.
+// It cancels the previous one, which is all that it does without a model.
 struct PrefetchModel {
   pb::ModelPin model;
 };
