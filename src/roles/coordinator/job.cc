@@ -490,6 +490,7 @@ void Job::report(Instant now, Effects& effects) {
   if (phase_ == Phase::kEvaluating)
     said.mutable_activity()->set_items_done(items_done(situation(), redundancy()));
   if (phase_ != Phase::kFlushing) said.mutable_activity()->set_phase(shown_phase());
+  if (phase_ == Phase::kRunning) work_log_.report_timeline(now, said);
   report_.add_events(now, said);
   // Until it gets this request, the server takes a waiting reason for a stalled build, and admits
   // another job.
@@ -508,14 +509,16 @@ pb::Activity::Phase Job::shown_phase() const {
 
 WaitReason Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kFreezing || phase_ == Phase::kEvaluating) return {retry_.reason()};
-  if (phase_ == Phase::kFlushing) return {kItemsNotStored};
+  if (phase_ == Phase::kFlushing) return {kItemsNotStored, Cause::kSavingAnswers};
   if (!pages_.failure().empty()) return {pages_.failure()};
   if (!journal_.has_stores())
-    return {"no storage node is available; start one with 'muster worker'"};
-  if (journal_.is_cut_off(now)) return {"no storage node is responding"};
-  if (phase_ == Phase::kSealing) return {"preparing the run on the storage nodes"};
-  if (phase_ == Phase::kReading) return {"reading the run's records from the storage nodes"};
-  if (chunks_.is_unheard()) return {kItemsNotStored};
+    return {"no storage node is available; start one with 'muster worker'", Cause::kNoStorage};
+  if (journal_.is_cut_off(now)) return {"no storage node is responding", Cause::kNoStorage};
+  if (phase_ == Phase::kSealing)
+    return {"preparing the run on the storage nodes", Cause::kPreparingRun};
+  if (phase_ == Phase::kReading)
+    return {"reading the run's records from the storage nodes", Cause::kReadingRecords};
+  if (chunks_.is_unheard()) return {kItemsNotStored, Cause::kSavingAnswers};
   if (!is_closing_ && !quorum_waits_.waiting_reason().text.empty())
     return quorum_waits_.waiting_reason();
   if (std::string reason = item_failures_.waiting_reason(); !reason.empty())

@@ -1,6 +1,7 @@
 #include "roles/coordinator/results/timeline.h"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 
 namespace muster::roles::coordinator {
@@ -32,24 +33,30 @@ Duration Timeline::busy_time(const std::string& machine) const {
   return std::accumulate(row->second.busy.begin(), row->second.busy.end(), Duration());
 }
 
-pb::Timeline Timeline::finish(Instant now, const Situation& s) {
-  std::map<std::string, uint32_t> answers = answers_by_machine(s.items);
+pb::Timeline Timeline::so_far(Instant now, const Situation& s,
+                              std::map<std::string, uint32_t> answers) {
   pb::Timeline timeline;
   timeline.set_machines(static_cast<uint32_t>(answers.size()));
+  extend_to(now);
+  for (const auto& [name, count] : answers) rows_.try_emplace(name);
   std::vector<std::string> names;
+  names.reserve(rows_.size());
   for (const auto& [name, row] : rows_) names.push_back(name);
-  for (const std::string& name : names) set_busy(now, name, false);
-  std::stable_sort(names.begin(), names.end(),
-                   [&](const auto& a, const auto& b) { return answers[a] > answers[b]; });
+  if (!answers.empty())
+    std::ranges::stable_sort(names, std::greater(),
+                             [&](const auto& name) { return answers[name]; });
+  for (const std::string& name : names) set_busy(now, name, rows_.at(name).busy_since.has_value());
   names.resize(std::min(names.size(), kMaxTimelineRows));
 
+  timeline.set_length_ms((now - start_) / milliseconds(1));
   timeline.set_slot_ms(static_cast<uint32_t>(slot_ / milliseconds(1)));
   const auto slots = static_cast<size_t>((now - start_) / slot_) + 1;
   for (const std::string& name : names) {
     pb::MachineWork& work = *timeline.add_rows();
     work.set_machine(name);
     work.set_answers(answers[name]);
-    work.set_failures(s.machines.known().at(name).failed_leases);
+    if (const auto known = s.machines.known().find(name); known != s.machines.known().end())
+      work.set_failures(known->second.failed_leases);
     for (size_t i = 0; i < slots; ++i)
       work.mutable_busy()->push_back(static_cast<char>(100 * rows_.at(name).busy[i] / slot_));
   }

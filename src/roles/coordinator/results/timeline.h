@@ -20,8 +20,10 @@ class Timeline {
   void set_busy(Instant now, const std::string& machine, bool is_busy);
 
   [[nodiscard]] Duration busy_time(const std::string& machine) const;
-  // Ends all leases. The result has no `limit`.
-  pb::Timeline finish(Instant now, const Situation& situation);
+  // The timeline until `now`, without a `limit`. `answers` is from answers_by_machine(), or empty.
+  // A machine that answered under an earlier assignment gets a row too.
+  pb::Timeline so_far(Instant now, const Situation& situation,
+                      std::map<std::string, uint32_t> answers);
 
  private:
   struct Row {

@@ -15,7 +15,8 @@ TEST_F(TimelineTest, KeepsEachMachinesTimeWhenTheSlotsGrow) {
   timeline.set_busy(now, "a1", true);
   timeline.set_busy(now + milliseconds(1000), "a1", false);
   timeline.set_busy(now + milliseconds(1200), "b1", true);
-  const pb::Timeline out = timeline.finish(now + seconds(100), situation());
+  const pb::Timeline out =
+      timeline.so_far(now + seconds(100), situation(), answers_by_machine(items));
   EXPECT_EQ(out.slot_ms(), 800u);
   EXPECT_EQ(out.machines(), 1u);
   ASSERT_EQ(out.rows_size(), 2);
@@ -25,6 +26,18 @@ TEST_F(TimelineTest, KeepsEachMachinesTimeWhenTheSlotsGrow) {
   EXPECT_EQ(out.rows(1).busy(), (std::string{100, 25} + std::string(124, 0)));
   EXPECT_EQ(out.rows(1).failures(), 1u);
   EXPECT_EQ(timeline.busy_time("a1"), seconds(1));
+}
+
+TEST_F(TimelineTest, AReportEndsNoLeaseAndEarlierAnswersGetARow) {
+  ready({"a1"});
+  Timeline timeline(now);
+  timeline.set_busy(now, "a1", true);
+  EXPECT_EQ(timeline.so_far(now + seconds(1), situation(), {}).length_ms(), 1000);
+  const pb::Timeline out = timeline.so_far(now + seconds(2), situation(), {{"gone", 7}});
+  EXPECT_EQ(timeline.busy_time("a1"), seconds(2));
+  ASSERT_EQ(out.rows_size(), 2);
+  EXPECT_EQ(out.rows(0).machine(), "gone");
+  EXPECT_EQ(out.rows(0).answers(), 7U);
 }
 
 }  // namespace

@@ -35,12 +35,19 @@ pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& rele
   return activity;
 }
 
+void WorkLog::report_timeline(Instant now, pb::JobProgress& progress) {
+  constexpr Duration kInterval = seconds(2);
+  if (now < timeline_due_) return;
+  timeline_due_ = now + kInterval;
+  *progress.mutable_timeline() = timeline_.so_far(now, situation_, {});
+}
+
 // Copies can finish the job before a hung machine's lease expires, so it is named here.
 void WorkLog::add_timeline(Instant now, Instant started, pb::JobResult& result) {
   pb::Timeline& timeline = *result.mutable_timeline();
-  timeline = timeline_.finish(now, situation_);
-  timeline.set_limit(bottlenecks_.longest());
   const auto answers = answers_by_machine(situation_.items);
+  timeline = timeline_.so_far(now, situation_, answers);
+  timeline.set_limit(bottlenecks_.longest());
   for (const auto& [machine, known] : situation_.machines.known()) {
     if (answers.contains(machine) || situation_.standings.is_quarantined(machine)) continue;
     if (2 * timeline_.busy_time(machine) <= now - started) continue;

@@ -27,6 +27,8 @@ class WorkLog {
   void on_leases_changed(Instant now, const std::string& machine);
   // The figures of a running job. A new bottleneck also becomes an event of the report.
   pb::Activity activity(Instant now, const std::vector<std::string>& released);
+  // Adds the timeline so far to a report every few seconds, so that it outlasts this assignment.
+  void report_timeline(Instant now, pb::JobProgress& progress);
   // Called once, at the end. The job began to lease items at `started`.
   void add_timeline(Instant now, Instant started, pb::JobResult& result);
 
@@ -37,6 +39,7 @@ class WorkLog {
   Timeline timeline_;
   Bottlenecks bottlenecks_;
   TokenRate token_rate_;
+  Instant timeline_due_{};
 };
 
 }  // namespace muster::roles::coordinator

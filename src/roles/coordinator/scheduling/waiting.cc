@@ -16,17 +16,25 @@ constexpr const char* kQueuedVoters =
 
 // What the machines that are here do before they are ready, or why they cannot be; somebody at
 // work: nothing.
-std::string waiting_for_the_model(const Situation& s) {
+WaitReason waiting_for_the_model(const Situation& s) {
   std::string unable, preparing;
-  bool all_ready = true;
+  bool all_ready = true, has_failed = false;
   for (const auto& [name, machine] : s.machines.lent()) {
     all_ready &= machine.ready;
+    has_failed |= machine.failures > 0;
     if (!machine.ready && !machine.preparing.empty()) preparing = ": " + machine.preparing;
     if (!machine.unable.empty()) unable = "machine " + short_id(name) + ": " + machine.unable;
   }
-  if (all_ready && s.items.rules().classes.empty()) return "choosing the reference class";
-  if (all_ready) return "machines are pausing after a failed attempt";
-  return unable.empty() ? "machines are loading the model" + preparing : unable;
+  if (!all_ready && !unable.empty()) return {unable, Cause::kMachineUnable};
+  if (!all_ready) return {"machines are loading the model" + preparing, Cause::kLoadingModel};
+  if (s.items.rules().classes.empty())
+    return {"choosing the reference class", Cause::kChoosingClass};
+  if (has_failed) return {"machines are pausing after a failed attempt", Cause::kBetweenLeases};
+  const bool has_taker = std::ranges::any_of(
+      s.machines.lent(), [&](const auto& entry) { return is_useful(s, entry.first); });
+  return {has_taker ? "machines are between two leases"
+                    : "waiting for another machine, because its own can add no further vote",
+          Cause::kBetweenLeases};
 }
 
 // By a machine whose votes count, or one that is not known any more.
@@ -138,13 +146,14 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
     return {s.machines.supply.nobody_can(), Cause::kNoSuitableMachine};
   if (lent.empty() && !backoffs.empty()) {
     const auto& [name, entry] = *backoffs.begin();
-    return {"machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later"};
+    return {"machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later",
+            Cause::kMachineUnable};
   }
   if (stuck && s.owners.is_lone_worker() && only_lacks_further_votes(s)) return {};
   if (lent.empty() && !stuck && awaits_queued_voter(s)) return {kQueuedVoters};
   if (lent.empty() && stuck && only_lacks_further_votes(s))
     return {kTooFewVoters, Cause::kTooFewVoters};
-  if (lent.empty()) return {"no machine is free to compute"};
+  if (lent.empty()) return {"no machine is free to compute", Cause::kNoFreeMachine};
   if (class_is_lost) {
     return {"waiting for a machine of class " + s.items.rules().classes.back() +
             ", which is the reference class"};
@@ -152,12 +161,12 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (!s.leases.empty() || (s.items.can_grow() && !is_idle && is_between_leases(s))) return {};
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });
-  if (some_cannot || is_idle) return {waiting_for_the_model(s)};
+  if (some_cannot || is_idle) return waiting_for_the_model(s);
   if (s.items.progress().open() == 0) {
-    return {"waiting for the storage nodes to store the settled items"};
+    return {"waiting for the storage nodes to store the settled items", Cause::kSavingAnswers};
   }
   if (stuck) return {kTooFewVoters, Cause::kTooFewVoters};
-  return {waiting_for_the_model(s)};
+  return waiting_for_the_model(s);
 }
 
 }  // namespace muster::roles::coordinator

@@ -156,6 +156,7 @@ TEST_F(WaitingTest, ForTheModel) {
 
 TEST_F(WaitingTest, ForAPauseAfterAFailure) {
   ready({"a1"});
+  EXPECT_EQ(reason(), "machines are between two leases") << "nothing has failed";
   machines.back_off(now, "a1");
   EXPECT_EQ(reason(), "machines are pausing after a failed attempt");
   arrive({"b1"});
