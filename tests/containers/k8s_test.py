@@ -15,7 +15,7 @@ from tests.containers.table import LIMIT, expected_values, say, values_of
 from tests.support.programs import BIN, MODELS, SMOL
 from tests.support.waiting import eventually
 
-IMAGES = ("muster:0.5.0", "muster-worker:0.5.0", "muster-sql:0.5.0")
+IMAGES = ("muster:0.6.0", "muster-worker:0.6.0", "muster-sql:0.6.0")
 SCRIPT = os.path.join(TREE, "tests/containers/kubernetes.sh")
 INSIDE = "MUSTER_TEST_NODE"  # A folder, in the process that runs on the node.
 FOLDER = os.environ.get(INSIDE, "")
