@@ -25,9 +25,11 @@
 #include "io/listening_socket.h"
 #include "io/mesh/mesh_server.h"
 #include "io/unix_time.h"
+#include "io/uptime_file.h"
 #include "io/weights/weight_store.h"
 #include "roles/server/server.h"
 #include "wire/release.h"
+#include "wire/runs/waiting_words.h"
 
 namespace muster::apps {
 namespace {
@@ -258,9 +260,16 @@ Status serve_pool(const ServerOptions& options) {
   };
   LogConsole console;
   host::Driver driver("", {.net = &mesh, .console = &console, .database = database.get()});
+  roles::server::ServerOptions role = role_options(options, *database, tokens, authority);
+  roles::server::ServerState state = database->take_state();
+  const io::UptimeFile uptime(daemon->folder() / "uptime", state.pool_epoch, role.started_at_ms);
+  role.outage = uptime.outage();
+  if (role.outage && !role.outage->was_stopped()) {
+    spdlog::warn("the previous server ended unexpectedly, and the pool was down for {}",
+                 wire::time_span_text(role.outage->to_ms() - role.outage->from_ms()));
+  }
   driver.add_role(pb::ROLE_SERVER, std::make_unique<roles::server::Server>(
-                                       role_options(options, *database, tokens, authority),
-                                       database->take_state(), io::Loop::now()));
+                                       std::move(role), std::move(state), io::Loop::now()));
   if (options.insecure) {
     spdlog::warn("--insecure: anyone on this machine can join the pool and act as an operator");
   } else {
@@ -279,8 +288,8 @@ Status serve_pool(const ServerOptions& options) {
       address_of_database.is_postgres() ? daemon->folder() : address_of_database.file(), loop);
   daemon->run(
       driver,
-      [state = database.get()] {
-        return std::string(state->is_reachable() ? "" : "the database is unavailable");
+      [opened_database = database.get()] {
+        return std::string(opened_database->is_reachable() ? "" : "the database is unavailable");
       },
       [&] {
         const auto refused = mesh.refused();

@@ -235,6 +235,7 @@ void Calls::on_get_status(Instant now, const pb::Envelope& call, Effects& effect
   status.set_copies_wanted(options_.storage_nodes);
   status.set_runs_packed(can_run_packed_jobs(pool_));
   status.set_disk_used(disk_used_);
+  if (options_.outage) *status.mutable_outage() = *options_.outage;
   effects.send.push_back({std::move(reply)});
 }
 

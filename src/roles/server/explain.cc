@@ -11,7 +11,10 @@
 #include "roles/server/lending/suitability.h"
 #include "roles/server/state/leaving.h"
 #include "wire/failure.h"
+#include "wire/runs/unfinished_run.h"
+#include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
+#include "wire/wide_job.h"
 
 namespace muster::roles::server {
 namespace {
@@ -23,13 +26,18 @@ std::string items_of(const pb::JobRow& row) {
 
 std::string limited_by(const std::string& limit) { return limit.empty() ? "" : "; " + limit; }
 
-std::string explain_running(const Situation& pool, const JobTable::Job& job) {
+std::string explain_running(const Situation& pool, const JobTable::Job& job,
+                            const wire::JobViewer& viewer) {
   const pb::JobRow& row = job.row;
   if (row.run() == 0) return "waits for the database: the job is accepted once it is stored";
   if (!job.cannot_write.empty()) return "waits: " + job.cannot_write;
   if (row.coordinator().empty() && !job.is_queued())
     return "waits for a coordinator: none is connected";
-  if (!row.reason().empty()) return "waits: " + row.reason();
+  if (!row.reason().empty()) {
+    pb::JobRow shown = wire::without_tasks(row);
+    wire::hide_jobs_ahead(viewer, shown);
+    return "waits: " + wire::reason_with_queue(shown);
+  }
   return "running: " + items_of(row) + ", " + std::to_string(pool.loans.lent(row.job()).size()) +
          " machines lent" + limited_by(row.activity().limit());
 }
@@ -37,6 +45,7 @@ std::string explain_running(const Situation& pool, const JobTable::Job& job) {
 std::string explain_over(const pb::JobRow& row) {
   if (row.state() == pb::JOB_STATE_DONE)
     return "done: " + items_of(row) + limited_by(row.result().timeline().limit());
+  if (wire::is_snapshot(row)) return row.reason();
   return row.state() == pb::JOB_STATE_FAILED ? "failed: " + row.reason() : "cancelled";
 }
 
@@ -192,7 +201,7 @@ pb::WhyReply explain(const Situation& pool, const Reasons& reasons, const std::s
   if (jobs.empty()) return nothing_named(what, found);
   reply.set_what(*jobs.begin());
   if (const JobTable::Job* job = pool.jobs.find(reply.what())) {
-    reply.set_now(explain_running(pool, *job));
+    reply.set_now(explain_running(pool, *job, viewer));
     if (!found) reply.set_now(reply.now() + "; " + cannot_read(found.error()));
     reasons.list_job(reply.what(), reply);
     return reply;

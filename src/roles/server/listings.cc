@@ -76,9 +76,9 @@ pb::Machine describe(const Situation& pool, const WhyIdle& why, const std::strin
   const Nodes::Node* node = pool.nodes.find(machine);
   out.set_state(node == nullptr ? "away" : state_of(pool, machine, *node, viewer));
   if (node != nullptr) describe_node(pool, *node, out);
-  if (out.has_hardware() && !viewer.sees_all) out.mutable_hardware()->clear_host();
   pool.standings.describe(out);
   pool.sightings.describe(out);
+  if (out.has_hardware() && !viewer.sees_all) out.mutable_hardware()->clear_host();
   if (node == nullptr) return out;
   out.clear_last_seen_ms();  // Of one that leaves the row has it already.
   if (!node->store_problem.empty()) {

@@ -8,6 +8,7 @@
 #include "roles/server/state/client_replies.h"
 #include "roles/server/state/job_row.h"
 #include "roles/server/state/partial_scores.h"
+#include "roles/server/state/work_history.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
@@ -15,6 +16,7 @@
 #include "wire/model/model_needs.h"
 #include "wire/records/record_batch.h"
 #include "wire/route.h"
+#include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
 #include "wire/task_options.h"
 #include "wire/visibility.h"
@@ -42,6 +44,24 @@ pb::Envelope with_words(pb::Envelope answer, const std::string& why) {
 }  // namespace
 
 // ---- Who coordinates.
+
+void Runs::note_restart(Instant now, const std::optional<pb::Outage>& outage, Effects& effects) {
+  for (const std::string& id : parts_.jobs.live()) {
+    const pb::JobRow& row = parts_.jobs.at(id).row;
+    pb::WorkHistory& history = parts_.jobs.history(id);
+    if (outage) {
+      const int64_t from_ms = std::max(outage->from_ms(), row.accepted_at_ms());
+      note_event(now, row, "",
+                 std::string("the server was ") + (outage->was_stopped() ? "stopped" : "down") +
+                     " for " + wire::time_span_text(outage->to_ms() - from_ms),
+                 effects);
+      begin_interruption(history, pb::Interruption::SERVER_DOWN, from_ms);
+      end_interruption(history, outage->to_ms());
+    }
+    if (!row.assignments().empty())
+      begin_interruption(history, pb::Interruption::COORDINATOR_LOST, start_.at_ms);
+  }
+}
 
 void Runs::assign(Instant now, Effects& effects) {
   std::erase_if(to_reread_,
@@ -87,6 +107,7 @@ std::string Runs::next_coordinator(Instant now, const JobTable::Job& job) const 
 void Runs::assign_to(Instant now, const JobTable::Job& job, const std::string& coordinator,
                      uint64_t epoch, Effects& effects) {
   pb::JobRow row = assigned(job.row, coordinator, epoch);
+  end_interruption(parts_.jobs.history(row.job()), start_.unix_ms(now));
   effects.note(
       "job " + short_id(row.job()) + " is assigned to coordinator " + short_id(coordinator),
       {.job = row.job(), .machine = coordinator});
@@ -130,6 +151,8 @@ void Runs::lose_coordinator(Instant now, const std::string& id, const std::strin
   const JobTable::Job& job = parts_.jobs.at(id);
   const std::string machine = parts_.jobs.lose_coordinator(now, id, instance);
   parts_.loans.stop_wanting(id);
+  begin_interruption(parts_.jobs.history(id), pb::Interruption::COORDINATOR_LOST,
+                     start_.unix_ms(now));
   note_event(now, job.row, machine, "coordinator lost: " + why, effects);
   parts_.watchers.tell(job.row, "coordinator lost, waiting", effects);
   if (!job.tenure.is_hopeless() || job.is_writing) return;
@@ -222,6 +245,10 @@ void Runs::on_progress(Instant now, const std::string& from, const pb::JobProgre
   }
   if (parts_.jobs.note_progress(row.job(), progress)) parts_.watchers.tell_progress(row, effects);
   parts_.notices.note_reason(now, start_.unix_ms(now), row, row.reason());
+  if (!progress.has_timeline()) return;
+  note_timeline(parts_.jobs.history(row.job()), row.epoch(), progress.timeline(),
+                start_.unix_ms(now));
+  parts_.jobs.checkpoint(now, start_.unix_ms(now), row.job(), effects);
 }
 
 void Runs::on_finish(Instant now, const std::string& from, const pb::Finish& finish,
@@ -239,11 +266,14 @@ void Runs::on_finish(Instant now, const std::string& from, const pb::Finish& fin
   }
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_finished()->mutable_key() = finish.key();
-  parts_.jobs.write({finished(job->row, finish, start_.unix_ms(now)),
-                     {std::move(answer)},
-                     {},
-                     {finish.tallies().begin(), finish.tallies().end()}},
-                    effects);
+  pb::JobRow row = finished(job->row, finish, start_.unix_ms(now));
+  if (finish.result().has_timeline() && (row.has_result() || row.partial().has_timeline())) {
+    *(row.has_result() ? row.mutable_result() : row.mutable_partial())->mutable_timeline() =
+        whole_timeline(job->history, row, finish.result().timeline(), row.ended_at_ms());
+  }
+  parts_.jobs.write(
+      {std::move(row), {std::move(answer)}, {}, {finish.tallies().begin(), finish.tallies().end()}},
+      effects);
 }
 
 void Runs::on_report_charge(Instant now, const std::string& from, const pb::ReportCharge& report,
@@ -314,6 +344,7 @@ std::optional<Runs::Settled> Runs::settle(Instant now, const Stored& stored, Eff
     return std::nullopt;
   }
   const std::string& id = settled->change.row.job();
+  if (settled->change.is_checkpoint) return Settled{id};
   if (settled->outcome == Outcome::kDone) return Settled{id, on_committed(now, *settled, effects)};
   on_failed(*settled, stored.why, effects);
   return Settled{id};

@@ -50,6 +50,8 @@ class Runs {
 
   // ---- Who coordinates.
 
+  // Records in the runs that an earlier server left that they were interrupted. Called once.
+  void note_restart(Instant now, const std::optional<pb::Outage>& outage, Effects& effects);
   // Gives runs that nobody coordinates to somebody, and says so again until he speaks.
   void assign(Instant now, Effects& effects);
   // The coordinators of these jobs are to read their records again, under a new epoch. A

@@ -26,10 +26,9 @@ void note_missing(Instant now, int64_t started_at_ms, const Standings& standings
                   Sightings& sightings, Notices& notices) {
   for (const pb::Sighting& missing : sightings.missing()) {
     const std::string& machine = missing.machine();
-    if (!is_sent_away(standings, machine)) {
-      notices.note_silent(now, started_at_ms, machine, missing.owner());
-    }
-    sightings.note_left(started_at_ms, machine);
+    const bool is_lost = !is_sent_away(standings, machine);
+    if (is_lost) notices.note_silent(now, started_at_ms, machine, missing.owner());
+    sightings.note_left(started_at_ms, machine, is_lost);
   }
 }
 
@@ -78,6 +77,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
 
 Effects Server::step(Instant now, const Event& event) {
   Effects effects;
+  if (!std::exchange(has_stepped_, true)) runs_.note_restart(now, options_.outage, effects);
   const bool was_in_grace = std::exchange(in_grace_, start_.in_grace(now));
   if (was_in_grace != in_grace_ || may_change_lending(event)) loans_.note_change();
   std::visit(
@@ -123,6 +123,7 @@ Effects Server::step(Instant now, const Event& event) {
   runs_.assign(now, effects);
   open_jobs_.keep(now, effects);
   lender_.lend(now, effects);
+  update_places(now, effects);
   end_drains(now, effects);
   send_to_stale(now, is_tick, effects);
   nodes_.wake(now, effects);
@@ -292,6 +293,18 @@ void Server::advance_queue(Instant now, Effects& effects) {
   }
 }
 
+// Like advance_queue(), it needs no timer.
+void Server::update_places(Instant now, Effects& effects) {
+  if (now < places_due_) return;
+  places_due_ = now + kQueueInterval;
+  const auto places = queue_places(situation());
+  for (const std::string& id : jobs_.live()) {
+    const auto place = places.find(id);
+    if (jobs_.set_place(id, place == places.end() ? nullptr : &place->second))
+      watchers_.tell_progress(jobs_.at(id).row, effects);
+  }
+}
+
 // Last, when it is known what is written.
 void Server::tell_by_mail(Instant now, Effects& effects) {
   const int64_t now_ms = start_.unix_ms(now);
@@ -339,7 +352,8 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
   nodes_.join(now, machine, joined.hello, joined.holder);
   if (coordinates && is_certified) mark_coordinators_stale();
   notices_.note_joined(now, start_.unix_ms(now), machine, coordinates, comes_back, effects);
-  sightings_.note_joined(start_.unix_ms(now), machine, joined.holder.owner());
+  sightings_.note_joined(start_.unix_ms(now), machine, joined.holder.owner(),
+                         joined.hello.hardware().host());
   view_.note_back(now, machine);
   loans_.join(machine, !may_compute(situation(), machine, *nodes_.find(machine)));
   const std::string& host = joined.hello.hardware().host();
@@ -356,7 +370,7 @@ void Server::on_left(Instant now, const std::string& machine, const std::string&
   const bool as_told =
       was_leaving || is_sent_away(standings_, machine) || !tokens_.may_be_here(node->holder);
   notices_.note_left(now, start_.unix_ms(now), machine, *node, as_told);
-  sightings_.note_left(start_.unix_ms(now), machine);
+  sightings_.note_left(start_.unix_ms(now), machine, /*is_lost=*/!as_told);
   if (was_leaving) {
     effects.note("machine " + short_id(machine) + " has left", {.machine = machine});
   } else {

@@ -63,6 +63,7 @@ class Server final : public Role {
   void on_revised(Instant now, const Revisions::Settled& settled, Effects& effects);
   void on_clock_set(Instant now, int64_t now_ms);
   void advance_queue(Instant now, Effects& effects);
+  void update_places(Instant now, Effects& effects);
   void tell_by_mail(Instant now, Effects& effects);
 
   // ---- Who is there, and goes.
@@ -103,7 +104,8 @@ class Server final : public Role {
   ServerOptions options_;
   Start start_;
   bool in_grace_ = true;  // At the last step.
-  Instant queue_due_{};
+  bool has_stepped_ = false;
+  Instant queue_due_{}, places_due_{};
   WriteIds write_ids_;
 
   Tokens tokens_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct ServerOptions {
   std::string link_secret{};                 // As in pb::PoolRow.
   // The pool came with one worker. Jobs wait for a second one only after another has joined.
   bool has_own_worker = false;
+  std::optional<pb::Outage> outage{};  // The time since the previous server ended, if it is known.
 };
 
 // What the server had written when it stopped. A new pool starts with nothing.

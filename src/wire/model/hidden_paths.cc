@@ -12,6 +12,7 @@
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/waiting_words.h"
 
 namespace muster::wire {
 namespace {
@@ -108,6 +109,8 @@ pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
   const bool sees_paths = may_see_paths(viewer, job);
   hide_private_options(viewer, job);
   hide_other_submitters(viewer, job);
+  hide_jobs_ahead(viewer, job);
+  job.clear_history();
   if (sees_paths) return job;
   const pb::ModelPin whole = job.model();
   hide_paths(job);

@@ -1,12 +1,15 @@
 #include "roles/server/lending/job_queue.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
+#include <tuple>
 #include <vector>
 
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/suitability.h"
+#include "wire/failure.h"
 #include "wire/route.h"
 
 namespace muster::roles::server {
@@ -102,6 +105,46 @@ std::map<std::string, WaitReason> queued_jobs(const Situation& pool) {
     }
   }
   return queued;
+}
+
+std::map<std::string, pb::QueuePlace> queue_places(const Situation& pool) {
+  constexpr size_t kMaxNamedAhead = 3;
+  const auto machines_of = [&](const pb::JobRow* job) {
+    return pool.loans.lent(job->job()).size();
+  };
+  JobRows running;
+  std::vector<std::tuple<size_t, int64_t, std::string>> waiting;
+  for (const auto& [researcher, jobs] : jobs_by_researcher(pool)) {
+    size_t share = 0;  // The researcher's machines, if each earlier waiting job had got one.
+    for (const pb::JobRow* job : jobs) share += machines_of(job);
+    for (const pb::JobRow* job : jobs) {
+      const Cause cause = wire::waiting_cause(*job);
+      if (machines_of(job) > 0) {
+        running.push_back(job);
+      } else if (cause == Cause::kQueued || cause == Cause::kNoFreeMachine) {
+        waiting.emplace_back(share++, job->accepted_at_ms(), job->job());
+      }
+    }
+  }
+  std::map<std::string, pb::QueuePlace> places;
+  if (running.empty() && waiting.size() < 2) return places;  // No other job is in the way.
+  std::ranges::sort(waiting);
+  std::ranges::stable_sort(running, std::greater(), machines_of);
+  pb::QueuePlace place;
+  place.set_running(static_cast<uint32_t>(running.size()));
+  running.resize(std::min(running.size(), kMaxNamedAhead));
+  for (const pb::JobRow* job : running) {
+    pb::JobAhead& ahead = *place.add_ahead();
+    ahead.set_job(job->job());
+    ahead.set_researcher(job->researcher());
+    ahead.set_model(job->model().name());
+    ahead.set_is_private(job->request().is_private());
+  }
+  for (const auto& [share, accepted_at_ms, job] : waiting) {
+    place.set_place(place.place() + 1);
+    places[job] = place;
+  }
+  return places;
 }
 
 }  // namespace muster::roles::server

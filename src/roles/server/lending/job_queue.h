@@ -27,4 +27,9 @@ constexpr size_t kMaxSpareSweepJobs = 8;
 // The cost is at most the number of jobs times the number of nodes.
 [[nodiscard]] std::map<std::string, WaitReason> queued_jobs(const Situation& pool);
 
+// The jobs that have no machine because of other jobs, with their places. As in lending, the
+// researcher with the fewest machines comes first, and then the earlier job. A later submission of
+// another researcher can therefore change a place. It costs a sort of the jobs.
+[[nodiscard]] std::map<std::string, pb::QueuePlace> queue_places(const Situation& pool);
+
 }  // namespace muster::roles::server

@@ -40,6 +40,31 @@ class JobQueueTest : public testing::Test {
   int64_t submitted_ = 0;
 };
 
+TEST_F(JobQueueTest, TheResearcherWithTheFewestMachinesIsNextInTheQueue) {
+  const auto waiting_of = [](const char* researcher) {
+    return [researcher](pb::JobRow& row) {
+      row.set_researcher(researcher);
+      row.set_reason("no machine is free to compute");
+      row.set_cause(to_string(Cause::kNoFreeMachine));
+    };
+  };
+  submit(1, waiting_of("ada"));
+  EXPECT_TRUE(queue_places(pool_.situation()).empty()) << "no other job is in the way";
+  submit(1, waiting_of("ada"));
+  submit(2, waiting_of("bob"));
+  submit(1);  // It waits for no machine.
+  pool_.join("w1");
+  pool_.loans.lend("w1", "0");
+  auto places = queue_places(pool_.situation());
+  ASSERT_EQ(places.size(), 3U);
+  EXPECT_EQ(places["2"].place(), 1U);
+  EXPECT_EQ(places["1"].place(), 2U);
+  EXPECT_EQ(places["3"].place(), 3U);
+  EXPECT_EQ(places["3"].running(), 1U);
+  ASSERT_EQ(places["3"].ahead_size(), 1);
+  EXPECT_EQ(places["3"].ahead(0).researcher(), "ada");
+}
+
 TEST_F(JobQueueTest, AdmitsAFewJobsOfEachResearcherAndCountsTheRestAsDemand) {
   submit(10);
   submit(1, [](pb::JobRow& row) { row.set_researcher("bob"); });

@@ -84,6 +84,7 @@ bool needs_stores(const Situation& pool, const pb::JobRow& job) {
 struct Wish {
   std::string job;
   size_t lent = 0, wants = 0;
+  int64_t accepted_at_ms = 0;
   size_t* of_researcher = nullptr;  // How many all his jobs have.
   bool takes_stores = false;
   size_t next = 0;  // Of the free machines: those before it are taken, or of no use to the job.
@@ -96,7 +97,7 @@ std::vector<Wish> all_wishes(const Situation& pool, bool of_idle_jobs) {
     const size_t wants = pool.loans.claims(id);
     if (wants == 0 || pool.jobs.at(id).row.coordinator().empty()) continue;
     const size_t lent = pool.loans.lent(id).size();
-    if (wants > lent) wishes.push_back({id, lent, wants});
+    if (wants > lent) wishes.push_back({id, lent, wants, pool.jobs.at(id).row.accepted_at_ms()});
   }
   return wishes;
 }
@@ -165,7 +166,9 @@ bool is_grouped(const Situation& pool, const pb::JobRow& job, size_t elsewhere) 
 
 // Who has the fewest, of those that want more and could use one that is free; null: nobody.
 Wish* neediest(const Situation& pool, const std::vector<Free>& free, std::vector<Wish>& wishes) {
-  const auto rank = [](const Wish& wish) { return std::pair(*wish.of_researcher, wish.lent); };
+  const auto rank = [](const Wish& wish) {
+    return std::tuple(*wish.of_researcher, wish.lent, wish.accepted_at_ms);
+  };
   Wish* chosen = nullptr;
   for (Wish& wish : wishes) {
     if (wish.wants <= wish.lent) continue;

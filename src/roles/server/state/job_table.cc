@@ -17,6 +17,8 @@ void JobTable::restore(pb::JobRow row) {
   job.tenure = Tenure(row.coordinator());
   live_.insert(row.job());
   row.clear_coordinator();
+  job.history = row.history();
+  row.clear_history();
   job.row = std::move(row);
 }
 
@@ -82,6 +84,29 @@ bool JobTable::set_queued(const std::string& id, const WaitReason& reason) {
   return true;
 }
 
+bool JobTable::set_place(const std::string& id, const pb::QueuePlace* place) {
+  pb::JobRow& row = jobs_.at(id).row;
+  if (place == nullptr) {
+    const bool had_place = row.has_queue();
+    row.clear_queue();
+    return had_place;
+  }
+  if (row.queue().SerializeAsString() == place->SerializeAsString()) return false;
+  *row.mutable_queue() = *place;
+  return true;
+}
+
+void JobTable::checkpoint(Instant now, int64_t now_ms, const std::string& id, Effects& effects) {
+  constexpr int64_t kMinIntervalMs = 10'000;
+  Job& job = jobs_.at(id);
+  if (now < job.checkpoint_due || job.is_writing) return;
+  const bool is_first_report = job.checkpoint_due == Instant();
+  job.checkpoint_due =
+      now + milliseconds(std::max(kMinIntervalMs, (now_ms - job.row.accepted_at_ms()) / 10));
+  if (is_first_report || job.history.latest().rows().empty()) return;
+  write({.row = job.row, .only_adds = true, .is_checkpoint = true}, effects);
+}
+
 std::string JobTable::lose_coordinator(Instant now, const std::string& id,
                                        const std::string& instance) {
   Job& job = jobs_.at(id);
@@ -102,6 +127,9 @@ void JobTable::write(JobChange change, Effects& effects) {
   }
   job.is_writing = true;
   job.is_changing = !change.only_adds;
+  change.row.clear_queue();
+  if (!is_over(change.row.state()) && job.history.ByteSizeLong() > 0)
+    *change.row.mutable_history() = job.history;
   pending_.write(std::move(change), effects);
 }
 
@@ -116,6 +144,8 @@ std::optional<JobTable::Settled> JobTable::settle(Instant now, const Stored& sto
   settled.change = std::move(*known->row);
   Job& job = jobs_.at(settled.change.row.job());
   job.is_writing = job.is_changing = false;
+  settled.change.row.clear_history();
+  if (settled.change.is_checkpoint) return settled;
   if (known->outcome == Outcome::kDone) {
     commit(now, job, settled.change.row, settled);
   } else {

@@ -21,6 +21,7 @@ struct JobChange {
   pb::Envelope on_failure;            // Sent when it is not; `to` unset: nothing.
   std::vector<pb::Tally> tallies;     // Of a run that ends by this.
   bool only_adds = false;             // Scores, or an open job's pages or their end.
+  bool is_checkpoint = false;         // It only stores Job::history, and nobody waits for it.
 };
 inline SaveJob to_change(const JobChange& change) { return {change.row}; }
 
@@ -46,6 +47,8 @@ class JobTable {
     // Why that could not be committed the last time; empty: it could, or was only asked for.
     std::string cannot_write;
     Tenure tenure;
+    pb::WorkHistory history;   // It is added to the row whenever that is written.
+    Instant checkpoint_due{};  // Zero until the first timeline is reported.
     enum class Turn { kUndecided, kQueued, kAdmitted };
     Turn turn = Turn::kUndecided;
 
@@ -86,6 +89,11 @@ class JobTable {
   // Keeps the job in the queue, or admits it if the text is empty. Returns whether it is queued for
   // a new reason.
   bool set_queued(const std::string& id, const WaitReason& reason);
+  // Sets the job's place in the queue, or clears it. Returns whether that is a change.
+  bool set_place(const std::string& id, const pb::QueuePlace* place);
+  pb::WorkHistory& history(const std::string& id) { return jobs_.at(id).history; }
+  // Writes the row for the sake of its history, at intervals of a tenth of the run's age.
+  void checkpoint(Instant now, int64_t now_ms, const std::string& id, Effects& effects);
   // It left while it was assigned.
   void clear_coordinator(const std::string& id) { jobs_.at(id).row.clear_coordinator(); }
   Tenure& tenure(const std::string& id) { return jobs_.at(id).tenure; }

@@ -33,25 +33,29 @@ bool Sightings::make_room() {
   return true;
 }
 
-void Sightings::note_joined(int64_t now_ms, const std::string& machine, const std::string& owner) {
+void Sightings::note_joined(int64_t now_ms, const std::string& machine, const std::string& owner,
+                            const std::string& host) {
   const bool is_new = !rows_.contains(machine);
   if (is_new && !make_room()) return;
   pb::Sighting& row = rows_[machine];
   left_.erase({when_left(row), machine});
-  if (!is_new && row.last_ms() == 0 && row.owner() == owner) return;  // The row says so already.
+  if (!is_new && row.last_ms() == 0 && row.owner() == owner && row.host() == host) return;
   if (is_new) row.set_first_ms(now_ms);
   row.set_machine(machine);
   row.set_last_ms(0);
   row.set_owner(owner);
+  row.set_host(host);
+  row.set_is_lost(false);
   unwritten_.insert(machine);
 }
 
-void Sightings::note_left(int64_t now_ms, const std::string& machine) {
+void Sightings::note_left(int64_t now_ms, const std::string& machine, bool is_lost) {
   const auto found = rows_.find(machine);
   if (found == rows_.end()) return;
   pb::Sighting& row = found->second;
   left_.erase({when_left(row), machine});
   row.set_last_ms(now_ms);
+  row.set_is_lost(is_lost);
   left_.emplace(when_left(row), machine);
   unwritten_.insert(machine);
 }
@@ -92,6 +96,8 @@ void Sightings::describe(pb::Machine& machine) const {
   machine.set_last_seen_ms(row.last_ms());
   machine.set_numeric_class(row.numeric_class());
   if (machine.owner().empty()) machine.set_owner(row.owner());
+  machine.set_is_lost(row.is_lost());
+  if (!row.host().empty()) machine.mutable_hardware()->set_host(row.host());
 }
 
 void Sightings::keep(Instant now, Effects& effects) {

@@ -36,9 +36,11 @@ class Sightings {
 
   // ---- What is seen. `now_ms`: Unix time.
 
-  void note_joined(int64_t now_ms, const std::string& machine, const std::string& owner);
+  void note_joined(int64_t now_ms, const std::string& machine, const std::string& owner,
+                   const std::string& host = "");
   // Or it says that it will: should it stay all the same, it joins again.
-  void note_left(int64_t now_ms, const std::string& machine);
+  // `is_lost`: it gave no notice, and was not told to leave.
+  void note_left(int64_t now_ms, const std::string& machine, bool is_lost = false);
   // Each vote says in which class its machine gave it.
   void note_classes(const pb::ItemChunk& chunk);
 

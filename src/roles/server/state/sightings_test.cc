@@ -66,6 +66,21 @@ TEST_F(SightingsTest, AServerThatStartsAnewKnowsWhoHasNotComeBack) {
   EXPECT_EQ(missing[0].owner(), "Ada");
 }
 
+TEST_F(SightingsTest, KeepTheHostAndWhetherAMachineWasLost) {
+  sightings_.note_joined(kNowMs, "a", "Ada", "laptop");
+  sightings_.note_left(kNowMs + 1, "a", /*is_lost=*/true);
+  write();
+  Sightings next = next_server();
+  pb::Machine machine;
+  machine.set_machine("a");
+  next.describe(machine);
+  EXPECT_TRUE(machine.is_lost());
+  EXPECT_EQ(machine.hardware().host(), "laptop");
+  next.note_joined(kNowMs + 2, "a", "Ada", "laptop");
+  next.describe(machine);
+  EXPECT_FALSE(machine.is_lost());
+}
+
 TEST_F(SightingsTest, WhatCouldNotBeWrittenIsWrittenAgain) {
   sightings_.note_joined(kNowMs, "a", "");
   EXPECT_EQ(write(Outcome::kUnknown), 1u);
