@@ -17,6 +17,7 @@ Architecture: {architecture}
 Maintainer: The muster project <root@localhost>
 Installed-Size: {size_bytes // 1024}
 Depends: libc6 (>= 2.{required_glibc(stage)}), ca-certificates, passwd, tzdata
+Recommends: bubblewrap
 Suggests: python3-openpyxl
 Section: science
 Priority: optional

@@ -37,6 +37,18 @@ class Dev(unittest.TestCase):
         names = re.findall(r"(?m)^(\w+)\(\)", text)
         self.assertCountEqual(names, set(names))
 
+    def test_a_failure_of_either_parallel_step_stops_it_and_the_command(self):
+        script = """set -euo pipefail; DRY=1; say() { echo "$*" >&2; }; source tools/dev/lib/all_tests.sh
+            good() { echo good; }; bad() { false; echo continued; }; in_parallel "$@"; echo finished"""
+        for steps, code, output in (
+            ("good good", 0, "good good finished"),
+            ("good bad", 1, "good"),
+            ("bad good", 1, "good"),
+        ):
+            done = run("bash", "-c", script, "bash", *steps.split())
+            self.assertEqual((done.returncode, done.stdout.split()), (code, output.split()), done.stderr)
+            self.assertEqual("the step bad failed" in done.stderr, code == 1)
+
     def test_an_unknown_command_prints_the_help(self):
         for command in ("nothing", "lib/install", "bench", "bench flight", "system", "setup nothing"):
             done = run("./dev", "-n", *command.split())

@@ -191,6 +191,7 @@ class Deb(InstalledTest):
 
     def test_a_job_survives_an_upgrade_and_a_removal(self):
         deb, bin_dir, settings = package("*.deb"), self.root / "usr/bin", self.root / "etc/muster/muster.toml"
+        self.assertEqual(self.call("dpkg-deb", "--field", deb, "Recommends").stdout, "bubblewrap\n")
         self.assertEqual(self.dpkg("--install", deb), ["daemon-reload"])
         self.assertRegex((self.root / "etc/passwd").read_text(), "(?m)^muster:.*:/var/lib/muster:")
         if shutil.which("systemd-sysusers"):

@@ -4,32 +4,19 @@
 #: setup transformers  install the transformers engine, for any model and for GPUs (about 3 GB); 'setup cuda' does the same
 #: setup vllm          install the vLLM engine, for fast generation on GPUs
 #: setup llama [BACKEND]  compile llama.cpp for the llama engine, which runs GGUF files; BACKEND: cpu, vulkan, cuda or hip
-source tools/dev/lib/tests.sh
-source tools/dev/lib/transformers.sh
+source tools/dev/lib/all_tests.sh
 source tools/dev/lib/vllm.sh
 
-# Downloads leave the processors idle, so they run beside the longest build.
-setup_ci() {
-  run mkdir -p $DEPS
-  debian "${PROGRAM_PACKAGES[@]}" "${RELEASE_PACKAGES[@]}"
-  setup_pages &
-  local pages=$!
-  setup_bundle
-  wait $pages
-  {
-    debian "${TEST_PACKAGES[@]}" "${BROWSER[@]}" "${SANITIZE_PACKAGES[@]}" clang-format shellcheck
-    tools "${TEST_TOOLS[@]}" clang-tidy ruff mypy; setup_tests; setup_transformers_tests; setup_llama_tests
-  } &
-  local downloads=$! status=0
-  build release || status=$?
-  wait $downloads
-  return $status
+install_for_ci() {
+  debian "${TEST_PACKAGES[@]}" "${BROWSER[@]}" "${SANITIZE_PACKAGES[@]}" clang-format shellcheck
+  tools "${TEST_TOOLS[@]}" clang-tidy ruff mypy
+  install_for_tests
 }
 
 cmd_setup() {
   [[ "${1:-}" =~ ^(transformers|cuda|vllm|llama|ci)?$ && "${2:-}" =~ ^(cpu|vulkan|cuda|hip)?$ ]] || usage_error
   if [ "${1:-}" = llama ]; then setup_programs; setup_llama "${2:-cpu}"; return; fi
-  if [ "${1:-}" = ci ]; then setup_ci; return; fi
+  if [ "${1:-}" = ci ]; then build_and_install_for_tests install_for_ci; return; fi
   if [ "${1:-}" = vllm ]; then setup_vllm; return; fi
   if [ -n "${1:-}" ]; then setup_transformers; return; fi
   setup_build

@@ -24,19 +24,21 @@
 #: test --rewrite      accept new output of the interaction scripts, and regenerate Python's option tables; then read the diff
 #: test reference      compute the reference values of the tests again, with transformers
 #: test reference statistics  only those of src/eval/statistics, with scipy and statsmodels
-source tools/dev/lib/tests.sh
-source tools/dev/lib/transformers.sh
+source tools/dev/lib/all_tests.sh
 source tools/dev/lib/versions.sh
 source tools/dev/lib/vllm.sh
 
-# Runs one preset's tests and adds to PASSED and FAILED.
-PASSED=0 FAILED=0
+# Runs one preset's tests and adds to PASSED, FAILED and SKIPPED.
+PASSED=0 FAILED=0 SKIPPED=0
 UNAVAILABLE=  # Matches the tests that cannot run on this machine.
 LOGS=()
 ctest_preset() {  # PRESET [WORD]
-  local log=build/$1/ctest.log filter=() total failed jobs=$CORES status=0
+  local log=build/$1/ctest.log filter=() total failed skips unavailable=0 jobs=$CORES status=0
   [ "$1" != release ] || jobs=$((CORES + 1))  # Pools of processes wait more than they compute.
   if [ -n "${2:-}" ]; then filter=(-R "$2"); else filter=(-LE '^long$'); fi
+  if [ -n "$UNAVAILABLE" ]; then
+    unavailable=$(ctest --test-dir "build/$1" -N "${filter[@]}" | grep -cE "^ *Test +#.*($UNAVAILABLE)" || true)
+  fi
   # ctest has a placeholder for each test program that was not needed.
   filter+=(--no-label-summary -E "_NOT_BUILT\$${UNAVAILABLE:+|$UNAVAILABLE}")
   LOGS+=("$log")
@@ -44,14 +46,22 @@ ctest_preset() {  # PRESET [WORD]
   ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}" 2>&1 | tee "$log" || status=$?
   total=$(sed -n 's/.* tests failed out of \([0-9]*\)$/\1/p' "$log")
   failed=$(sed -n 's/.*tests passed, \([0-9]*\) tests failed out of .*/\1/p' "$log")
-  # ctest lists only the skipped tests of GoogleTest. These are those of unittest and pytest.
-  sed -nE 's/^ *(test_\w+) .* skipped (.*)/skipped: \1: \2/p; s/^SKIPPED \[[0-9]+\] /skipped: /p' "build/$1/Testing/Temporary/LastTest.log" || true
-  PASSED=$((PASSED + ${total:-0} - ${failed:-0}))
+  skips=$(python3 tools/count_skips.py "build/$1/Testing/Temporary/LastTest.log")
+  SKIPPED=$((SKIPPED + unavailable + ${skips% *}))
+  [ -z "$total" ] || PASSED=$((PASSED + total - ${failed:-0} - ${skips#* }))
   FAILED=$((FAILED + ${failed:-0}))
   if [ $status != 0 ] && [ "${failed:-0}" = 0 ]; then
     say "ctest exited with code $status before it finished the $1 tests"
     FAILED=$((FAILED + 1))
   fi
+}
+
+# Fails if a test failed or none was found.
+print_totals() {
+  local skipped=
+  [ $SKIPPED = 0 ] || skipped=", $SKIPPED skipped"
+  echo "$PASSED passed, $FAILED failed$skipped"
+  [ $FAILED = 0 ] && [ $((PASSED + SKIPPED)) -gt 0 ]
 }
 
 print_costliest_tests() {
@@ -152,10 +162,6 @@ test_with_sanitizers() {  # WORD
 }
 
 test_everything() {  # PATTERN
-  setup_tests
-  setup_transformers_tests
-  setup_llama_tests
-  build release
   # conda's toolchain has no sanitizers, so its release build has the unit tests too.
   if [ "$TOOLCHAIN" = conda ]; then ctest_preset release "$1"; else test_with_sanitizers "$1"; fi
 }
@@ -212,12 +218,14 @@ cmd_test() {
     models) names='^models\.' ;;
     engine) names=$ENGINE_TESTS ;;
   esac
+  local is_everything=
+  [[ ! $names =~ ^\.?$ || ${#presets[@]} = 1 ]] || is_everything=1
+  [ -z "$is_everything" ] || build_and_install_for_tests install_for_tests
   setup_build
   [[ $TOOLCHAIN = debian || -n $DRY ]] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
-  if [[ $names =~ ^\.?$ && ${#presets[@]} -gt 1 ]]; then test_everything "$names"; else test_selected "$names" "${presets[@]}"; fi
+  if [ -n "$is_everything" ]; then test_everything "$names"; else test_selected "$names" "${presets[@]}"; fi
   [ -n "$DRY" ] && return
   [ -z "$UNAVAILABLE" ] || say "skipped every test with Postgres in its name, because PostgreSQL cannot run here"
   print_costliest_tests
-  printf '%s passed, %s failed\n' $PASSED $FAILED
-  [ $FAILED = 0 ] && [ $PASSED -gt 0 ]
+  print_totals
 }

@@ -37,12 +37,17 @@ debian() {
   [ -n "$DRY" ] || { mkdir -p $DEPS && echo "$TOOLCHAIN" > $DEPS/toolchain; }
 }
 
-install_debian_packages() {
-  local package states missing=()
+missing_packages() {
+  local package states
   states=$(dpkg-query -W -f ' ${Package}=${db:Status-Status} ' "$@" 2> /dev/null || true)
   for package in "$@"; do
-    [[ $states = *" $package=installed "* ]] || missing+=("$package")
+    [[ $states = *" $package=installed "* ]] || echo "$package"
   done
+}
+
+install_debian_packages() {
+  local missing
+  mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} = 0 ] && return
   say "installing Debian packages: ${missing[*]}"
   [ "$(id -u)" = 0 ] || say "this needs sudo; without it, put micromamba, mamba or conda on PATH and set MUSTER_TOOLCHAIN=conda"

@@ -10,7 +10,7 @@ LIBRARIES=(libgrpc++-dev libprotobuf-dev protobuf-compiler-grpc libsoci-dev libb
 PROGRAM_PACKAGES=(g++ cmake ninja-build pkg-config protobuf-compiler "${LIBRARIES[@]}" ca-certificates python3 python3-venv python3-pip)
 # The release preset configures the tests even if they are not built.
 RELEASE_PACKAGES=(ccache mold libgtest-dev libgmock-dev)
-TEST_PACKAGES=(postgresql-15 prometheus patch iproute2 libfaketime openssl exim4-daemon-light pgbouncer bindfs)
+TEST_PACKAGES=(postgresql-15 prometheus patch iproute2 libfaketime openssl exim4-daemon-light pgbouncer bindfs bubblewrap)
 ARROW=$(pin pyarrow)
 OLMO=$(pin ai2-olmo)
 LM_EVAL=$(pin lm_eval)
