@@ -17,6 +17,9 @@ SUFFIXES = (".h", ".cc", ".ts", ".svelte", ".py")
 MAX_MODULES = 30
 
 _PHRASE_SEARCH = re.compile(r'\b(message|reason\(\)|note\(\))(\(\))?(\.(r?find|starts_with|ends_with)\(| [!=]= )"[^"]')
+# A reason is always muster's own text, so it is not searched for a variable or a table's phrase either.
+_REASON_SEARCH = re.compile(r'\breason(\(\))?(\.(r?find|starts_with|ends_with|compare)\((?!\')| [!=]= "[^"])')
+_HAS_FOREIGN_REASONS = "src/cli/slurm/"  # Slurm's codes.
 _RELEASE_COMPARISON = re.compile(r"\brelease\(\) *([<>]=?|[!=]=) *\d")
 # The simulator's checkers are tests, and may assert on messages.
 _MAY_SEARCH = ("src/compat/", "src/sim/")
@@ -77,7 +80,8 @@ def hidden_compatibility(sources: Sources) -> Iterator[str]:
         if not path.startswith("src/") or path.startswith(_MAY_SEARCH):
             continue
         for number, line in enumerate(text.splitlines(), 1):
-            if _PHRASE_SEARCH.search(line):
+            searches_reason = _REASON_SEARCH.search(line) and not path.startswith(_HAS_FOREIGN_REASONS)
+            if searches_reason or _PHRASE_SEARCH.search(line):
                 yield f"{path}:{number}: decides by the text of a message; add a Cause (src/base/cause.h)"
             if _RELEASE_COMPARISON.search(line):
                 yield f"{path}:{number}: compares release numbers; add a Feature (proto/muster/v1/job.proto)"

@@ -23,7 +23,8 @@ class StructureTest(unittest.TestCase):
                 self.assertEqual(findings_in(sources | {next(iter(sources)): ""}), [])
 
     def test_only_compat_knows_phrases_and_releases(self):
-        for line in ('e.message.find("busy")', 'row.reason() == "busy"', "hello.release() >= 2"):
+        by_text = ('e.message.find("busy")', 'row.reason() == "busy"', "reason.starts_with(phrase)", 'reason == "busy"')
+        for line in (*by_text, "hello.release() >= 2"):
             with self.subTest(line):
                 self.assertEqual(len(findings_in({"src/cli/x.cc": line})), 1)
                 self.assertEqual(findings_in({"src/compat/x.cc": line}), [])

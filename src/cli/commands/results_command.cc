@@ -21,6 +21,7 @@
 #include "wire/model/model_label.h"
 #include "wire/route.h"
 #include "wire/runs/unfinished_run.h"
+#include "wire/runs/waiting_words.h"
 
 namespace muster::cli {
 namespace {
@@ -49,7 +50,7 @@ Error still_running(const pb::JobRow& row) {
     text += ", with " + std::to_string(row.settled_items()) + " of " +
             std::to_string(row.total_items()) + " items settled";
   }
-  if (!row.reason().empty()) text += " (" + row.reason() + ")";
+  if (!row.reason().empty()) text += " (" + wire::reason_with_queue(row) + ")";
   return {Code::kTryLater, text + "; add --wait to wait for it"};
 }
 
@@ -82,7 +83,7 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   MUSTER_TRY(const auto jobs, resolve_jobs(pool, options.jobs));
   std::vector<pb::JobRow> rows;
   for (const std::string& job : jobs) {
-    MUSTER_TRY(auto row, find_job_row(pool, job));
+    MUSTER_TRY(auto row, source.with_local_hint(find_job_row(pool, job)));
     while (options.wait && wire::is_running_snapshot(row)) {
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
       MUSTER_TRY_STATUS(pool.list(row.job()));  // It refreshes the snapshots.

@@ -8,6 +8,7 @@
 #include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/local/local_run.h"
+#include "cli/output/job_list.h"
 #include "cli/output/local_wait.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
@@ -95,22 +96,29 @@ std::string acceptance_text(const pb::SubmitReply& reply) {
   const char* finished =
       runs_locally() ? "has already finished, so its run is reused; use --force to run it again"
                      : "has already finished; use --force to run it again";
-  const char* how = !reply.attached()                     ? "accepted"
-                    : reply.state() == pb::JOB_STATE_DONE ? finished
-                                                          : "is already running; attached to it";
-  return "job " + reply.job() + " " + how;
+  // A local pool ends with its command, so a job that it already has was interrupted.
+  const char* running =
+      runs_locally() ? "resumes where it was interrupted" : "is already running; attached to it";
+  if (reply.attached() && reply.state() == pb::JOB_STATE_DONE)
+    return "job " + reply.job() + " " + finished;
+  return "job " + reply.job() + " " + (reply.attached() ? running : "accepted") +
+         (reply.page().empty() ? "" : ": " + reply.page());
 }
 
 Error job_failure(const pb::JobRow& row) {
+  if (row.state() == pb::JOB_STATE_CANCELLED && !wire::is_snapshot(row) && !has_own_reason(row))
+    return {Code::kFailed, "job " + row.job() + " cancelled"};
   return {wire::is_running_snapshot(row) ? Code::kTryLater : Code::kFailed,
           "job " + row.job() + " " + std::string(wire::state_word(row)) + ": " + row.reason()};
 }
 
 Json accepted_line(const pb::SubmitReply& reply) {
-  return {{"type", "accepted"},
-          {"job", reply.job()},
-          {"run", reply.run()},
-          {"attached", reply.attached()}};
+  Json line{{"type", "accepted"},
+            {"job", reply.job()},
+            {"run", reply.run()},
+            {"attached", reply.attached()}};
+  if (!reply.page().empty()) line["page"] = reply.page();
+  return line;
 }
 
 Json progress_line(const pb::JobRow& row) {
@@ -124,7 +132,8 @@ Json progress_line(const pb::JobRow& row) {
             {"max_texts", row.activity().max_texts()},
             {"limit", row.activity().limit()},
             {"reason", row.reason()}};
-  if (computes_alone()) line["local_reason"] = local_wait_words(row.reason());
+  if (computes_alone()) line["local_reason"] = local_wait_words(row);
+  if (row.has_queue()) line["queue"] = queue_json(row);
   return line;
 }
 

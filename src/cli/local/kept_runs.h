@@ -52,6 +52,14 @@ class RunSource {
   [[nodiscard]] const identity::Access& access() const { return access_; }
   [[nodiscard]] bool is_local() const { return server_ != nullptr; }
 
+  // Suggests --local if a pool has no such run, and this machine keeps runs.
+  template <typename Value>
+  [[nodiscard]] Result<Value> with_local_hint(Result<Value> found) const {
+    if (!found && found.error().code == Code::kNotFound && !is_local() && has_kept_runs())
+      found.error().message += "; for a run of 'muster run --local', add --local";
+    return found;
+  }
+
  private:
   RunSource() = default;
 

@@ -1,29 +1,43 @@
 #include "cli/output/local_wait.h"
 
-#include <string_view>
-#include <utility>
+#include "base/cause.h"
+#include "wire/failure.h"
 
 namespace muster::cli {
+namespace {
 
-std::string local_wait_words(const std::string& reason) {
-  constexpr std::pair<std::string_view, std::string_view> kBeginnings[] = {
-      {"machines are ", ""},
-      {"waiting for a coordinator", ""},
-      {"no machine is free to compute", ""},
-      {"choosing the reference class", ""},
-      {"preparing the run on the storage nodes", "preparing the run"},
-      {"reading the run's records from the storage nodes", "reading the saved answers"},
-      {"waiting for the storage nodes to store the settled items", "saving the answers"},
-      {"waiting for the server to store the item results", "saving the answers"},
-      {"no storage node is responding", "the answers cannot be saved yet"},
-      {"no storage node is available; start one with 'muster worker'",
-       "the answers cannot be saved yet"}};
-  for (const auto& [of_pool, local] : kBeginnings) {
-    if (reason.starts_with(of_pool)) return std::string(local) + reason.substr(of_pool.size());
+// Empty if the text has no colon.
+std::string detail_after_colon(const std::string& text) {
+  const size_t colon = text.find(": ");
+  return colon == std::string::npos ? "" : text.substr(colon + 2);
+}
+
+}  // namespace
+
+std::string local_wait_words(const pb::JobRow& row) {
+  const std::string detail = detail_after_colon(row.reason());
+  switch (wire::waiting_cause(row)) {
+    case Cause::kNoCoordinator:
+    case Cause::kNoFreeMachine:
+    case Cause::kChoosingClass:
+      return "";
+    case Cause::kBetweenLeases:
+      return "waiting for the engine";
+    case Cause::kLoadingModel:
+      return detail.empty() ? "loading the model" : "loading the model: " + detail;
+    case Cause::kMachineUnable:
+      return detail;
+    case Cause::kPreparingRun:
+      return "preparing the run";
+    case Cause::kReadingRecords:
+      return "reading the saved answers";
+    case Cause::kSavingAnswers:
+      return "saving the answers";
+    case Cause::kNoStorage:
+      return "the answers cannot be saved yet";
+    default:
+      return row.reason();
   }
-  const size_t colon = reason.find(": ");
-  return reason.starts_with("machine ") && colon != std::string::npos ? reason.substr(colon + 2)
-                                                                      : reason;
 }
 
 }  // namespace muster::cli

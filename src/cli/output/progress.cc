@@ -13,6 +13,7 @@
 #include "cli/output/local_wait.h"
 #include "cli/output/terminal.h"
 #include "wire/failure.h"
+#include "wire/runs/waiting_words.h"
 
 namespace muster::cli {
 namespace {
@@ -123,7 +124,8 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
   if (row.reason().empty()) return phase_words(row);
   if (invocation().hides_pool() && shown_at_ - waits_since_ < kRoutineWait)
     return phase == pb::Activity::LOADING ? "loading the model" : phase_words(row);
-  if (invocation().hides_pool()) return waiting_words(local_wait_words(row.reason()));
+  if (invocation().hides_pool()) return waiting_words(local_wait_words(row));
+  if (row.has_queue()) return waiting_words(wire::queue_words(row));
   if (wire::waiting_cause(row) != Cause::kNoCoordinator) return waiting_words(row.reason());
   const bool is_unassigned = row.coordinator().empty();
   return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";

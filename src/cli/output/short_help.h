@@ -12,7 +12,7 @@ struct ShortHelp {
 };
 
 inline constexpr ShortHelp kShortHelps[] = {
-    {"muster", "run view jobs results compare score ls serve",
+    {"muster", "run view jobs results compare score ls serve worker up",
      "  muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU\n"
      "  muster view\n"},
     {"muster run",

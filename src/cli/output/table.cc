@@ -27,6 +27,59 @@ std::string centred(const std::string& text, size_t width) {
 
 }  // namespace
 
+std::vector<std::string> wrapped(const std::string& text, size_t width) {
+  std::vector<std::string> lines;
+  for (size_t begin = 0;;) {
+    size_t end = begin;
+    for (size_t count = 0; count < width && end < text.size(); ++count) {
+      ++end;
+      while (end < text.size() && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) ++end;
+    }
+    if (end == text.size()) {
+      lines.push_back(text.substr(begin));
+      return lines;
+    }
+    const size_t space = text.rfind(' ', end), mark = text.find_last_of(",/_-", end - 1);
+    const bool at_space = space != std::string::npos && space > begin;
+    if (at_space) {
+      end = space;
+    } else if (mark != std::string::npos && mark > begin) {
+      end = mark + 1;
+    }
+    lines.push_back(text.substr(begin, end - begin));
+    begin = at_space ? end + 1 : end;
+  }
+}
+
+std::string Table::text_within(size_t columns) const {
+  constexpr size_t kMinWidth = 3, kMinWrappedWidth = 8;
+  std::vector<size_t> shown, widths;
+  std::vector<Column> headers;
+  size_t total = 1;
+  for (size_t c = 0; c < columns_.size(); ++c) {
+    size_t width = 0;
+    for (const auto& row : rows_) width = std::max(width, width_of(row[c]));
+    if (width == 0 && !rows_.empty()) continue;
+    shown.push_back(c);
+    headers.push_back(columns_[c]);
+    widths.push_back(std::max({width, kMinWidth, width_of(columns_[c].header)}));
+    total += widths.back() + 1;
+  }
+  for (; total > columns && !widths.empty() && std::ranges::max(widths) > kMinWrappedWidth; --total)
+    --*std::ranges::max_element(widths);
+  Table narrow(std::move(headers));
+  for (const auto& row : rows_) {
+    const size_t first = narrow.rows_.size();
+    for (size_t c = 0; c < shown.size(); ++c) {
+      const std::vector<std::string> lines = wrapped(row[shown[c]], widths[c]);
+      narrow.rows_.resize(std::max(narrow.rows_.size(), first + lines.size()),
+                          std::vector<std::string>(shown.size()));
+      for (size_t i = 0; i < lines.size(); ++i) narrow.rows_[first + i][c] = lines[i];
+    }
+  }
+  return narrow.text();
+}
+
 void Table::add_row(std::vector<std::string> cells) {
   MUSTER_CHECK(cells.size() == columns_.size());
   for (std::string& cell : cells) cell = printable(cell);

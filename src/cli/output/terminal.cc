@@ -30,6 +30,13 @@ size_t terminal_columns() {
   return ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
+size_t stdout_columns() {
+  constexpr size_t kAssumedColumns = 100;
+  winsize size{};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) return 0;
+  return size.ws_col > 0 ? size.ws_col : kAssumedColumns;
+}
+
 std::string cut_to_columns(const std::string& text, size_t columns) {
   size_t used = 0;
   for (size_t at = 0; at < text.size(); ++at) {

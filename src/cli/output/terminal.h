@@ -14,6 +14,8 @@ bool can_draw_progress();
 
 // The width of the terminal on stderr; 0: there is none, or it does not say.
 size_t terminal_columns();
+// The same for stdout. A terminal that reports no width counts as 100 columns wide.
+size_t stdout_columns();
 
 // As much of one line of text as has room in so many columns, cut between characters; East Asian
 // characters are taken for two columns wide.

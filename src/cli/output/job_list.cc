@@ -1,0 +1,159 @@
+#include "cli/output/job_list.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "base/printable.h"
+#include "cli/output/invocation.h"
+#include "cli/output/table.h"
+#include "results/results_file.h"
+#include "wire/model/model_label.h"
+#include "wire/results/grades.h"
+#include "wire/results/group_scores.h"
+#include "wire/results/metric_traits.h"
+#include "wire/results/result_table.h"
+#include "wire/runs/submitters.h"
+#include "wire/runs/unfinished_run.h"
+#include "wire/runs/waiting_words.h"
+#include "wire/short_id.h"
+#include "wire/task_selection.h"
+
+namespace muster::cli {
+namespace {
+
+template <typename Names>
+std::string joined_tasks(const Names& tasks) {
+  std::string text;
+  for (const std::string& task : tasks) text += (text.empty() ? "" : ",") + task;
+  return text;
+}
+
+std::string items_of(const pb::JobRow& row) {
+  return std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items());
+}
+
+struct MainScore {
+  std::string task;
+  pb::Metric metric;
+  std::optional<pb::Metric> by_scorer{};  // muster_acc, if it is not the main metric.
+};
+
+std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
+  std::vector<MainScore> scores;
+  for (const pb::TaskResult& task : wire::outermost_scores(row.result())) {
+    const pb::Metric *main = wire::main_metric(task), *other = wire::scorer_metric(task.metrics());
+    if (main == nullptr) main = other;
+    if (main == nullptr) continue;
+    scores.push_back({task.task(), *main});
+    if (other != nullptr && other != main) scores.back().by_scorer = *other;
+  }
+  return scores;
+}
+
+// A score names its task unless the job has only that one.
+std::string scores_cell(const pb::JobRow& row) {
+  constexpr size_t kMaxShownScores = 3;
+  const std::vector<MainScore> scores = main_scores_of(row);
+  std::string cell;
+  for (size_t i = 0; i < std::min(scores.size(), kMaxShownScores); ++i) {
+    const bool is_whole_job = scores[i].task == joined_tasks(wire::selection_of(row.request()));
+    cell += (i == 0 ? "" : ", ") + (is_whole_job ? "" : scores[i].task + " ") +
+            wire::to_words(scores[i].metric);
+    if (scores[i].by_scorer) cell += " and " + wire::to_words(*scores[i].by_scorer);
+  }
+  return scores.size() > kMaxShownScores ? cell + ", ..." : cell;
+}
+
+// The command that resumes a run would not survive wrapping, so a terminal only points to it.
+std::string reason_below_table(const pb::JobRow& row, size_t columns) {
+  constexpr size_t kMaxReasonBytes = 1000;
+  if (!has_own_reason(row) || wire::is_running_snapshot(row)) return "";
+  const std::string id = wire::short_id(row.job());
+  const std::string text = wire::is_snapshot(row)
+                               ? quoted_command("why " + id) + " prints the command that resumes it"
+                               : wire::reason_with_queue(row);
+  std::string lines, lead = id + ": ";
+  for (const std::string& line : wrapped(printable(text, kMaxReasonBytes), columns - lead.size())) {
+    lines.append(lead).append(line).append("\n");
+    lead.assign(lead.size(), ' ');
+  }
+  return lines;
+}
+
+}  // namespace
+
+bool has_own_reason(const pb::JobRow& row) {
+  return !row.reason().empty() && row.reason() != wire::state_word(row);
+}
+
+Json queue_json(const pb::JobRow& row) {
+  Json ahead = Json::array();
+  for (const pb::JobAhead& job : row.queue().ahead())
+    ahead.push_back({{"job", job.job()}, {"researcher", job.researcher()}, {"model", job.model()}});
+  return {{"place", row.queue().place()}, {"running", row.queue().running()}, {"ahead", ahead}};
+}
+
+Json main_scores_json(const pb::JobRow& row) {
+  Json scores = Json::array();
+  for (const auto& [task, metric, by_scorer] : main_scores_of(row)) {
+    scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
+    if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
+  }
+  return scores;
+}
+
+Json listed_job_json(const pb::JobRow& row) {
+  Json json{{"job", row.job()},
+            {"run", row.run()},
+            {"state", wire::state_word(row)},
+            {"researcher", row.researcher()},
+            {"model", row.model().name()},
+            {"typed_name", wire::public_model_name(row.model())},
+            {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
+            {"tasks", joined_tasks(row.request().tasks())},
+            {"settled", row.settled_items()},
+            {"total", row.total_items()},
+            {"reason", row.reason()},
+            {"name", wire::own_run_name(row)},
+            {"scores", main_scores_json(row)}};
+  if (row.request().is_private()) json["private"] = true;
+  if (row.has_queue()) json["queue"] = queue_json(row);
+  return json;
+}
+
+std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& rows, size_t columns) {
+  constexpr size_t kMinColumns = 60, kMaxColumns = 100;
+  const bool is_terminal = columns > 0;
+  columns = std::clamp(columns, kMinColumns, kMaxColumns);
+  const bool has_users = std::any_of(
+      rows.begin(), rows.end(), [](const pb::JobRow& row) { return !row.researcher().empty(); });
+  std::vector<Table::Column> headers = {{"Job"},   {"Name"},  {"State"},
+                                        {"Model"}, {"Tasks"}, {"Items", Table::Align::kRight},
+                                        {"Scores"}};
+  if (has_users) headers.push_back({"User"});
+  if (!is_terminal) headers.push_back({"Reason"});
+  Table table(headers);
+  std::string reasons;
+  for (const pb::JobRow& row : rows) {
+    const char* mark = row.request().is_private() ? " (private)" : "";
+    std::vector<std::string> cells = {is_terminal ? wire::short_id(row.job()) : row.job(),
+                                      wire::own_run_name(row),
+                                      std::string(wire::state_word(row)).append(mark),
+                                      wire::model_label(row.model()),
+                                      joined_tasks(wire::selection_of(row.request())),
+                                      items_of(row),
+                                      scores_cell(row)};
+    if (has_users) cells.push_back(row.researcher().empty() ? "(operator)" : row.researcher());
+    if (is_terminal) {
+      reasons += reason_below_table(row, columns);
+    } else {
+      cells.push_back(has_own_reason(row) ? wire::reason_with_queue(row) : "");
+    }
+    table.add_row(std::move(cells));
+  }
+  if (!is_terminal) return table.text();
+  return table.text_within(columns) + (reasons.empty() ? "" : "\n") + reasons;
+}
+
+}  // namespace muster::cli
