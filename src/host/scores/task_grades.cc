@@ -76,7 +76,7 @@ void note_disagreements(const ResponseSet& set, const pb::ItemScores& items,
     const auto count = std::ranges::count_if(items.items(), differs);
     if (count * kTextsPerDisagreement < items.items_size()) continue;
     const auto first = std::ranges::find_if(items.items(), differs) - items.items().begin();
-    add_scorer_note("the scorer " + scorer + " counts " + std::to_string(count) + " of " +
+    add_scorer_note("the scorer '" + scorer + "' counts " + std::to_string(count) + " of " +
                         std::to_string(items.items_size()) + " texts as " +
                         (is_right ? "right" : "wrong") + " that " + main->name() + " counts as " +
                         (is_right ? "wrong" : "right") + ", such as " +
