@@ -35,8 +35,9 @@ USAGE_WITHOUT_ARGUMENTS = re.compile(r"^Usage: [a-z -]+ \[OPTIONS\]\n", re.MULTI
 COMMAND_ROWS = re.compile(r"(?:^ {2,4}[a-z].*\n(?: {9,}.*\n)*)+", re.MULTILINE)
 # The flags that an earlier command describes: "  As for 'muster run': --ip, --port".
 CROSS_REFERENCE = re.compile(r"^  As for '[^']+':(.*(?:\n {9,}.*)*)", re.MULTILINE)
-# Fewer shared flags are described again, which saves the reader a look-up.
+# Shared flags are described again if they are fewer and shorter than this, which saves the reader a look-up.
 MIN_REFERENCED_FLAGS = 3
+MIN_REFERENCED_WORDS = 12
 # The only part of the description of --config that differs between commands.
 CONFIG_SECTION = re.compile(r"such as \[\w+\]")
 HELP_WIDTH = 100
@@ -91,19 +92,20 @@ def row_key(row: str) -> str:
 
 
 class SharedRows:
-    """Remembers the rows of earlier commands, so that long runs of shared flags are printed once."""
+    """Remembers the rows of earlier commands, so that shared flags are printed once."""
 
     def __init__(self) -> None:
         self._first_use: dict[str, Command] = {}
 
     def replace(self, text: str, command: Command) -> str:
-        """Replaces options by a reference to the earlier command that describes them, if they are many."""
+        """Replaces options by a reference to the earlier command that describes them, unless they are short."""
         shared: dict[Command, list[str]] = {}
         for row in OPTION_ROW.findall(text):
             shared.setdefault(self._first_use.setdefault(row_key(row), command), []).append(row)
         lines = []
         for source, rows in shared.items():
-            if source == command or len(rows) < MIN_REFERENCED_FLAGS:
+            is_short = len(rows) < MIN_REFERENCED_FLAGS and len(" ".join(rows).split()) < MIN_REFERENCED_WORDS
+            if source == command or is_short:
                 continue
             for row in rows:
                 text = text.replace(row, "")

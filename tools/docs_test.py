@@ -70,6 +70,14 @@ class Reference(Tree):
         self.generate()
         self.assertEqual(self.page.read_text().count("--all  All"), 2)
 
+    def test_describes_a_long_shared_flag_once(self):
+        row = "--all  " + "word " * 10 + "end"
+        self.write("bin/muster", MUSTER.replace("--all  All", row).replace("-h,--help  Help", row))
+        self.generate()
+        text = self.page.read_text()
+        self.assertEqual(text.count(row), 1)
+        self.assertIn("  As for 'muster run': --all\n", text)
+
     def test_refers_directly_to_many_shared_flags_and_omits_examples(self):
         rows = "--all  All\n  --ip  Host\n  --port  Port"
         self.write("bin/muster", MUSTER.replace("--all  All", rows).replace("-h,--help  Help", rows))
@@ -161,7 +169,7 @@ class Checks(Tree):
             ("    A=b build/bin/muster run \\\n      --gone", "'muster run' has no flag --gone"),
             ("Type `muster token ls\n--gone`.", "'muster token ls' has no flag --gone"),
             ("    docker exec --tty x sh -c 'muster run --gone'", "'muster run' has no flag --gone"),
-            ("    docker run --rm muster-worker:0.5.0 run --gone", "'muster run' has no flag --gone"),
+            ("    docker run --rm muster-worker:0.6.0 run --gone", "'muster run' has no flag --gone"),
             ("`muster-engine --limit`", "'muster-engine' has no flag --limit"),
             ("`muster token gone`", "'muster token' has no command 'gone'"),
             ("Pass `--gone 1`.", "no command has the flag --gone"),
