@@ -366,6 +366,7 @@ const std::vector<Bound> kListedBounds = {
     names("Lend.quarantined", kMachines),
     names("Lend.retiring", kMachines),
     names("Lend.paused", kMachines),
+    names("Lend.trusted_machines", kMachines),
     text("Lend.nobody_can"),
     name("Loan.machine"),
     name("Loan.owner"),
