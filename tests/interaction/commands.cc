@@ -198,6 +198,14 @@ const std::vector<Command> kCommands = {
     {"why", "job|NODE", [](Stage& stage, const CommandLine& line) { stage.why(line.subject); }},
     {"pardon", "NODE", [](Stage& stage, const CommandLine& line) { stage.pardon(line.subject); }},
 
+    // A lender.
+    {"pause_machine", "NODE for=N",
+     [](Stage& stage, const CommandLine& line) {
+       stage.pause_machine(line.subject, line.count("for", 0));
+     }},
+    {"resume_machine", "NODE",
+     [](Stage& stage, const CommandLine& line) { stage.resume_machine(line.subject); }},
+
     // Time, in seconds: so much, or until the job is over.
     {"advance", "N",
      [](Stage& stage, const CommandLine& line) {

@@ -212,6 +212,21 @@ void Stage::pardon(const std::string& name) {
   ask(std::move(envelope));
 }
 
+void Stage::pause_machine(const std::string& name, int length_s) {
+  pb::Envelope envelope = wire::envelope_to_server();
+  envelope.mutable_remove_machine()->set_machine(node(name).machine);
+  envelope.mutable_remove_machine()->set_pause(true);
+  envelope.mutable_remove_machine()->set_pause_s(static_cast<uint32_t>(length_s));
+  ask(std::move(envelope));
+}
+
+void Stage::resume_machine(const std::string& name) {
+  pb::Envelope envelope = wire::envelope_to_server();
+  envelope.mutable_pardon()->set_machine(node(name).machine);
+  envelope.mutable_pardon()->set_resume(true);
+  ask(std::move(envelope));
+}
+
 void Stage::why(const std::string& what) {
   pb::Envelope envelope = wire::envelope_to_server();
   envelope.mutable_why()->set_what(what == "job" ? job_ : node(what).machine);

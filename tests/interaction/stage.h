@@ -77,6 +77,9 @@ class Stage final : private sim::Observer {
   void resume(const std::string& name);
 
   void pardon(const std::string& name);
+  // As `muster machine pause` and `resume`. Zero seconds: until it is resumed.
+  void pause_machine(const std::string& name, int length_s);
+  void resume_machine(const std::string& name);
   void why(const std::string& what);  // A node's name, or "job".
 
   void submit(const pb::JobRequest& request, const std::string& idempotency_key = "",

@@ -86,7 +86,10 @@ Status EngineChild::check_memory() const {
 
 // vLLM's own children hold the GPU memory. The group's id stays reserved until its leader is
 // reaped.
-EngineChild::~EngineChild() { ::kill(-process_.pid(), SIGKILL); }
+EngineChild::~EngineChild() {
+  ::kill(-process_.pid(), SIGKILL);
+  if (limits_.low_priority) release_memory(process_.pid());
+}
 
 pollfd EngineChild::poll_request() const {
   return {socket_.fd, static_cast<short>(unsent_.empty() ? POLLIN : POLLIN | POLLOUT), 0};

@@ -137,6 +137,11 @@ void EngineProcess::stop_scoring(const roles::StopScoring& stop) {
   for (const uint64_t id : stop.ids) {
     if (pending_.erase(id) > 0) withdrawn_.push_back(id);
   }
+  if (stop.ends_engine) {
+    next_model_.reset();
+    must_unload_ = must_end_parked_ = true;
+    drop_items();
+  }
   wake();
 }
 
@@ -166,7 +171,9 @@ bool EngineProcess::take_model_change() {
   const bool unload = std::exchange(must_unload_, false);
   const auto next = std::exchange(next_model_, std::nullopt);
   const bool is_preload = !has_had_load_;
+  const bool ends_parked = std::exchange(must_end_parked_, false);
   lock.unlock();
+  if (ends_parked) parked_.clear();
   if (next && !unload && !is_preload && adopt_preloaded(*next)) return true;
   if (next && !unload) park_model();
   if (unload || next) {
@@ -355,7 +362,7 @@ void EngineProcess::serve() {
   end_idle_parked();
   if (group_) free_memory_if_due();
   const bool may_hold_gpus = group_ && group_->on_gpu() && !is_unloaded_;
-  if (!may_hold_gpus && options_.check_available()) abilities_.refresh();
+  if (!may_hold_gpus && !options_.is_paused() && options_.check_available()) abilities_.refresh();
   if (!group_) return sleep(kProgressInterval);
   EngineGroup::Events events = group_->step(wake_.fd);
   if (model_->change) return give_up(*model_->change);

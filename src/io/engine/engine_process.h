@@ -38,7 +38,7 @@ namespace muster::io {
 //
 // Yielding to the machine's owner (wire/yielding.h): the children exit when they have been idle for
 // `unload_after`, and whenever the machine is not available. Each is reported by a failed
-// ModelLoaded that no load asked for.
+// ModelLoaded that no load asked for. StopScoring::ends_engine kills them without a report.
 class EngineProcess final : public host::Engine {
  public:
   static constexpr size_t kMostWaiting = 256;
@@ -55,6 +55,8 @@ class EngineProcess final : public host::Engine {
     std::function<void(const std::string&)> warn = [](const auto&) {};
     // Fails while the machine is not lent. Called about once a second on the engine's thread.
     std::function<Status()> check_available = [] { return Status(); };
+    // While it holds, no process is started to list the GPUs. Called on the engine's thread.
+    std::function<bool()> is_paused = [] { return false; };
   };
   // `models` and `inbox` outlive the object.
   EngineProcess(Options options, ModelSource& models, host::Inbox& inbox);
@@ -141,6 +143,7 @@ class EngineProcess final : public host::Engine {
   std::string shared_files_;            // The shared_files_id() of the latest load.
   std::vector<pb::ModelPin> released_;  // Their files are still to be deleted.
   bool must_unload_ = false, stopped_ = false, is_lent_ = false;
+  bool must_end_parked_ = false;
   bool has_had_load_ = false;  // Until then, `next_model_` is from preload().
   std::set<uint64_t> pending_;
   // The group has not seen these yet.

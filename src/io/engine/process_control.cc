@@ -95,6 +95,13 @@ void lower_priority(int pid) {
   lower_session_weight(pid);
 }
 
+// The numbers are the same on x86-64 and aarch64, and the headers of glibc 2.28 lack them.
+void release_memory(int pid) {
+  constexpr long kPidfdOpen = 434, kProcessMrelease = 448;
+  const Descriptor process(static_cast<int>(::syscall(kPidfdOpen, pid, 0)));
+  if (process.fd >= 0) (void)::syscall(kProcessMrelease, process.fd, 0);
+}
+
 uint64_t private_memory(int pid) {
   std::istringstream pages(read_file(proc_folder(pid) / "statm", kMaxProcFileBytes).value_or(""));
   uint64_t mapped = 0, resident = 0, shared = 0;

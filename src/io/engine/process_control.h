@@ -12,6 +12,10 @@ namespace muster::io {
 // skipped.
 void lower_priority(int pid);
 
+// Frees the memory of a process that was sent SIGKILL, at the caller's priority. An idle-priority
+// process on a busy machine would need many seconds to do that itself. Needs Linux 5.15.
+void release_memory(int pid);
+
 // The resident memory of a process that is not backed by a file; 0 if it is unknown.
 uint64_t private_memory(int pid);
 

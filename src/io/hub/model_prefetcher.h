@@ -32,6 +32,7 @@ class ModelPrefetcher final : public host::Prefetcher {
   };
 
   void obtain(const Request& request) {
+    if (request.model.name().empty()) return;
     const Fetch fetch{[](const std::string&) {}, [&] { return latest_ != request.number; }};
     if (guarded([&] { return models_.obtain(request.model, fetch); }))
       on_ready_(request.model.name());

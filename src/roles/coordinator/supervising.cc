@@ -14,6 +14,7 @@
 #include "wire/owner.h"
 #include "wire/records/run_key.h"
 #include "wire/short_id.h"
+#include "wire/yielding.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -51,7 +52,7 @@ void Supervising::on_lend(Instant now, const pb::Lend& lend, Effects& effects) {
                  {.job = key_.job(), .machine = name});
     parts_.owners.on_arrival(now, *parts_.machines.owner(name));
   }
-  on_gone(now, parts_.machines.leaving(lend), effects);
+  on_gone(now, lend, effects);
   parts_.settling.look_again_at_disputes();
   // A server of the release before tells them as they were spelt.
   std::set<std::string> others;
@@ -61,20 +62,31 @@ void Supervising::on_lend(Instant now, const pb::Lend& lend, Effects& effects) {
   parts_.settling.watch_owners(now, effects);
 }
 
-void Supervising::on_gone(Instant now, const std::vector<std::string>& names, Effects& effects) {
+void Supervising::on_gone(Instant now, const pb::Lend& lend, Effects& effects) {
+  const std::vector<std::string> names = parts_.machines.leaving(lend);
+  const auto is_paused = [&lend](const std::string& name) {
+    return std::ranges::find(lend.paused(), name) != lend.paused().end();
+  };
   std::set<LeaseId> gone;
   for (const std::string& name : names) {
     gone.insert(parts_.leases.of(name).begin(), parts_.leases.of(name).end());
+    if (!is_paused(name)) continue;
+    effects.note("machine " + short_id(name) + " is paused; its leases will be reassigned",
+                 {.job = key_.job(), .machine = name});
+    parts_.report.note_event(now, name, "was paused");
   }
   std::set<std::string> batches;  // The texts of a machine fail as one.
   for (const LeaseId& id : gone) {
     const std::string& machine = parts_.leases.find(id)->machine;
-    effects.warn("machine " + short_id(machine) + " is gone; lease " + std::to_string(id.number) +
-                     " will be reassigned",
-                 {.job = key_.job(), .machine = machine, .lease = name_of(id)});
-    effects.count(Count::What::kLeaseExpired, "machine_gone");
-    if (!parts_.leases.find(id)->generates() || batches.insert(machine).second) {
-      came_to_nothing(now, machine, effects);
+    const bool counts = !parts_.leases.find(id)->generates() || batches.insert(machine).second;
+    if (is_paused(machine)) {
+      if (counts) on_paused_lease(now, machine, effects);
+    } else {
+      effects.warn("machine " + short_id(machine) + " is gone; lease " + std::to_string(id.number) +
+                       " will be reassigned",
+                   {.job = key_.job(), .machine = machine, .lease = name_of(id)});
+      effects.count(Count::What::kLeaseExpired, "machine_gone");
+      if (counts) came_to_nothing(now, machine, effects);
     }
     parts_.leasing.suspend(id);
   }
@@ -84,6 +96,15 @@ void Supervising::on_gone(Instant now, const std::vector<std::string>& names, Ef
     if (may_return) parts_.owners.on_left(now, name, *parts_.machines.owner(name));
     parts_.machines.leave(name);
   }
+}
+
+// A machine could pause and resume until it gets an accomplice's items. It therefore waits as after
+// a disconnection, but nothing is blamed, and the reason never fails the job.
+void Supervising::on_paused_lease(Instant now, const std::string& name, Effects& effects) {
+  if (!parts_.machines.note_fruitless(name)) return;
+  give_back(now, name,
+            {Code::kFailed, yielding("it was paused before it answered"), Cause::kYielding},
+            effects);
 }
 
 // ---- Who has the model.

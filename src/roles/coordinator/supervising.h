@@ -65,7 +65,8 @@ class Supervising {
   void tell_refusals(Instant now, Effects& effects) { refusals_.send_due(now, effects); }
 
  private:
-  void on_gone(Instant now, const std::vector<std::string>& names, Effects& effects);
+  void on_gone(Instant now, const pb::Lend& lend, Effects& effects);
+  void on_paused_lease(Instant now, const std::string& name, Effects& effects);
   void adopt_lease(Instant now, const std::string& machine, const pb::HeldLease& held,
                    Effects& effects);
   void renew(Instant now, const std::string& machine, const pb::LeaseId& lease, bool is_receiving);

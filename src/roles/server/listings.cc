@@ -76,6 +76,7 @@ pb::Machine describe(const Situation& pool, const WhyIdle& why, const std::strin
   const Nodes::Node* node = pool.nodes.find(machine);
   out.set_state(node == nullptr ? "away" : state_of(pool, machine, *node, viewer));
   if (node != nullptr) describe_node(pool, *node, out);
+  if (node != nullptr && node->usage && viewer.sees_all) *out.mutable_usage() = *node->usage;
   pool.standings.describe(out);
   pool.sightings.describe(out);
   if (out.has_hardware() && !viewer.sees_all) out.mutable_hardware()->clear_host();
@@ -158,6 +159,10 @@ pb::PoolState pool_state(const Situation& pool, const pb::PoolRow& row, const st
     *state.mutable_coordinators() = row.coordinators();
   }
   state.set_lent_known(pool.loans.is_known(machine));
+  if (pool.standings.is_paused(machine)) {
+    state.set_is_paused(true);
+    state.set_paused_until_ms(pool.standings.row_of(machine)->paused_until_ms());
+  }
   const Nodes::Node* node = pool.nodes.find(machine);
   state.set_excluded(node != nullptr && !node->store_problem.empty());
   if (const JobTable::Job* job = pool.jobs.find(pool.loans.job_of(machine))) {

@@ -51,7 +51,8 @@ void MachineCalls::on_remove(const pb::Envelope& call, Effects& effects) const {
   if (!target) return effects.send.push_back({failed(call, target.error())});
   const std::string &client = call.from().machine(), &machine = target->machine;
   if (asked.quarantine()) return standings_.quarantine(client, machine, effects);
-  if (asked.pause()) return standings_.pause(client, machine, now_ms_, effects);
+  if (asked.pause())
+    return standings_.pause(client, machine, now_ms_, effects, seconds(asked.pause_s()));
   if (asked.drain()) return standings_.drain(client, machine, now_ms_, effects, target->by_owner);
   standings_.remove(client, machine, now_ms_, effects, target->by_owner);
 }

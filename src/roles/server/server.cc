@@ -114,6 +114,7 @@ Effects Server::step(Instant now, const Event& event) {
   runs_.keep(now, effects);
   revisions_.keep(now, effects);
   standings_.keep(now, effects);
+  standings_.end_pauses(now, start_.unix_ms(now), effects);
   sightings_.keep(now, effects);
   calls_.expire(now, effects);
   if (kept_.expire(now, start_.unix_ms(now), effects)) {
@@ -172,6 +173,7 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
     case pb::Envelope::kHeartbeat:
       if (envelope.heartbeat().has_abilities())
         nodes_.set_abilities(from, envelope.heartbeat().abilities());
+      if (envelope.heartbeat().has_usage()) nodes_.set_usage(from, envelope.heartbeat().usage());
       if (envelope.heartbeat().leaving()) on_leaving(now, from, effects);
       return;
     case pb::Envelope::kPoolStateSeen:
@@ -247,10 +249,10 @@ void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
 void Server::on_machine_stored(Instant now, const Standings::Settled& settled, Effects& effects) {
   if (settled.is_quarantined) on_quarantine(now, settled.machine, effects);
   if (settled.is_drained) begin_leaving(now, settled.machine, effects);
-  if (settled.is_paused_or_resumed) lender_.tell_borrower(now, settled.machine, effects);
+  if (settled.is_paused_or_resumed) lender_.on_pause_change(settled.machine);
   if (settled.is_trusted) loans_.forget_released();
   if (settled.is_removed) {
-    let_go(now, settled.machine, standings_.may_be_here(settled.machine).error().message, effects);
+    let_go(now, settled.machine, standings_.may_be_here(settled.machine).error(), effects);
     mark_coordinators_stale();
   }
   if (settled.is_pardoned) {
@@ -326,7 +328,7 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
   if (!may) {
     effects.warn("machine " + short_id(machine) + " is refused: " + may.error().message,
                  {.machine = machine});
-    return send_away(now, machine, may.error().message, effects);
+    return send_away(now, machine, may.error(), effects);
   }
   const Status fits = may_work_together(joined.hello, options_.release);
   const bool known_flag = flag > pb::ROLE_FLAG_UNSPECIFIED && flag <= pb::ROLE_FLAG_COORDINATOR;
@@ -437,23 +439,25 @@ void Server::on_revoked(Instant now, const std::string& token, Effects& effects)
   for (const auto& [machine, node] : nodes_.all()) {
     if (node.holder.token() == token) machines.push_back(machine);
   }
-  for (const std::string& machine : machines) let_go(now, machine, why, effects);
+  for (const std::string& machine : machines)
+    let_go(now, machine, {Code::kPermission, why}, effects);
   // One that is away may have come by it.
   if (!options_.insecure) coordinators_.forget_away(nodes_.coordinators(), effects);
   mark_coordinators_stale();
 }
 
-void Server::let_go(Instant now, const std::string& machine, const std::string& why,
-                    Effects& effects) {
+void Server::let_go(Instant now, const std::string& machine, const Error& why, Effects& effects) {
   coordinators_.forget(machine, effects);
   send_away(now, machine, why, effects);
 }
 
 // For good.
-void Server::send_away(Instant now, const std::string& machine, const std::string& why,
+void Server::send_away(Instant now, const std::string& machine, const Error& why,
                        Effects& effects) {
-  effects.send.push_back({dismissal(machine, why, true)});
-  on_left(now, machine, why, effects);
+  pb::Envelope refusal = dismissal(machine, why.message, true);
+  refusal.mutable_refused()->set_cause(to_string(why.cause));
+  effects.send.push_back({std::move(refusal)});
+  on_left(now, machine, why.message, effects);
 }
 
 // ---- How they behave.

@@ -75,8 +75,8 @@ class Server final : public Role {
   [[nodiscard]] bool holds_nothing(Instant now, const std::string& machine);
   void end_drains(Instant now, Effects& effects);
   void on_revoked(Instant now, const std::string& token, Effects& effects);
-  void let_go(Instant now, const std::string& machine, const std::string& why, Effects& effects);
-  void send_away(Instant now, const std::string& machine, const std::string& why, Effects& effects);
+  void let_go(Instant now, const std::string& machine, const Error& why, Effects& effects);
+  void send_away(Instant now, const std::string& machine, const Error& why, Effects& effects);
 
   // ---- How they behave.
 

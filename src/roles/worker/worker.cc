@@ -36,6 +36,8 @@ Worker::Worker(const Keys& keys) : keys_(keys) {}
 
 Effects Worker::step(Instant now, const Event& event) {
   Effects effects;
+  if (!in_engine_.empty()) computed_ += now - last_step_;
+  last_step_ = now;
   std::visit(
       overloaded{[&](const Received& received) { on_message(now, received.envelope, effects); },
                  [&](const ModelLoading& loading) { on_loading(loading, effects); },
@@ -59,6 +61,7 @@ void Worker::prefetch(Effects& effects) {
   const std::string key = load_key(*next_model_);
   if (std::exchange(prefetched_, key) != key && key != loaded_commit_) {
     effects.run.push_back(PrefetchModel{*next_model_});
+    note_repositories(*next_model_);
   }
   next_model_.reset();
 }
@@ -90,7 +93,28 @@ void Worker::measure(Gauges& gauges) const {
   gauges.max_texts = loaded_commit_.empty() ? 0 : uint64_t{capacity_.texts()} * engines_;
 }
 
+Activity Worker::activity() const {
+  return {.job = job_ ? job_->job() : "",
+          .model = job_ ? model_.name() : "",
+          .is_loading = job_ && (!loading_commit_.empty() || is_reloading_),
+          .is_paused = is_paused_,
+          .paused_until_ms = paused_until_ms_,
+          .answers = next_answer_ - 1,
+          .computed = computed_,
+          .hub_repositories = hub_repositories_};
+}
+
+void Worker::note_repositories(const pb::ModelPin& model) {
+  const auto note = [this](const auto& pin) {
+    if (pin.path().empty() && !pin.name().empty()) hub_repositories_.insert(pin.name());
+  };
+  note(model);
+  note(model.options().tokenizer());
+  note(model.options().adapter());
+}
+
 void Worker::check() const {
+  MUSTER_CHECK(!is_paused_ || (!job_ && loaded_commit_.empty() && loading_commit_.empty()));
   outbox_.check();
   MUSTER_CHECK(outbox_.size() <= waiting_answers_.size());
   MUSTER_CHECK(job_ || leases_.empty());
@@ -157,7 +181,11 @@ void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
     outbox_.drop(entry.first);
     return true;
   });
-  if (job_ && (other_pool || !is_live(run_key(*job_)))) end_job("has ended", effects);
+  if (job_ && (other_pool || !is_live(run_key(*job_))))
+    end_job("has ended; waiting for work", effects);
+  if (state.is_paused() && !is_paused_) pause(effects);
+  is_paused_ = state.is_paused();
+  paused_until_ms_ = state.paused_until_ms();
   if (other_pool) release_shared([](const RunKey&) { return false; }, effects);
   state.lent_known() ? on_lent(state, effects) : say_holding(effects);
   release_shared(is_live, effects);
@@ -172,11 +200,18 @@ void Worker::say_holding(Effects& effects) const {
 }
 
 void Worker::end_job(const char* why, Effects& effects) {
-  effects.note("job " + short_id(job_->job()) + " " + why + "; waiting for work",
-               {.job = job_->job()});
+  effects.note("job " + short_id(job_->job()) + " " + why, {.job = job_->job()});
   job_.reset();
   drop_leases(effects);
   effects.run.push_back(StopScoring{.ids = {}, .ends_loan = true});
+}
+
+void Worker::pause(Effects& effects) {
+  if (job_) end_job("is left to other machines", effects);
+  forget_loaded_model();
+  is_reloading_ = false;
+  effects.run.push_back(StopScoring{.ids = {}, .ends_loan = true, .ends_engine = true});
+  if (!std::exchange(prefetched_, {}).empty()) effects.run.push_back(PrefetchModel{});
 }
 
 // Shared weights stay only while their run is live, since that run may borrow the machine again.
@@ -207,8 +242,8 @@ pb::Envelope Worker::to_coordinator() const {
 }
 
 void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
-  if (!state.has_lent()) {
-    if (job_) end_job("no longer needs this machine", effects);
+  if (!state.has_lent() || is_paused_) {
+    if (job_) end_job("no longer needs this machine; waiting for work", effects);
     return;
   }
   const bool goes_on = job_ && same_run(*job_, state.lent());
@@ -245,6 +280,7 @@ void Worker::on_prepare(const pb::Prepare& prepare, Effects& effects) {
     recall_leases(effects);
     effects.note("loading " + model_.name());
     effects.run.push_back(LoadModel{model_});
+    note_repositories(model_);
   }
   answer_prepare(effects);
 }
@@ -340,9 +376,9 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
       lease.generates |= request.kind() == pb::REQUEST_KIND_GENERATE;
     }
   }
-  effects.note("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
-                   (lease.items.size() == 1 ? " item" : " items"),
-               {.job = lease.key.job(), .lease = name_of(id)});
+  effects.detail("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
+                     (lease.items.size() == 1 ? " item" : " items"),
+                 {.job = lease.key.job(), .lease = name_of(id)});
   lease.is_urgent = grant.is_urgent();
   joins_progress_ = grant.reads_more_leases();
   leases_.emplace(id, std::move(lease));
@@ -552,8 +588,8 @@ void Worker::on_put_done(Instant now, const std::string& machine, const pb::PutD
 void Worker::finish_if_done(const LeaseId& id, Effects& effects) {
   const Lease& lease = leases_.at(id);
   if (!lease.items.empty() || !lease.unacknowledged.empty()) return;
-  effects.note("lease " + std::to_string(id.number) + " done and stored",
-               {.job = lease.key.job(), .lease = name_of(id)});
+  effects.detail("lease " + std::to_string(id.number) + " done and stored",
+                 {.job = lease.key.job(), .lease = name_of(id)});
   leases_.erase(id);
 }
 

@@ -11,6 +11,7 @@
 #include "roles/pool_state_intake.h"
 #include "roles/role.h"
 #include "roles/unsigned_records.h"
+#include "roles/worker/activity.h"
 #include "wire/bounds.h"
 #include "wire/lease_id.h"
 #include "wire/records/keys.h"
@@ -35,6 +36,8 @@ namespace muster::roles::worker {
 // what this machine works for (Holding) before it says anything else about that. Answers that were
 // computed are stored even when the coordinator is gone; with no view they wait, and beyond
 // kMaxWaitingAnswers no more is computed.
+//
+// A pause ends the loan, the engine and any download. Answers that were computed are still stored.
 class Worker final : public Role {
  public:
   static constexpr size_t kMaxWaitingAnswers = 3800;
@@ -51,6 +54,7 @@ class Worker final : public Role {
   [[nodiscard]] size_t pending() const override;
   void measure(Gauges& gauges) const override;
   void check() const override;
+  [[nodiscard]] Activity activity() const;
 
  private:
   struct Lease {
@@ -71,6 +75,8 @@ class Worker final : public Role {
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_pool_state(const pb::PoolState& state, Effects& effects);
   void end_job(const char* why, Effects& effects);
+  void pause(Effects& effects);
+  void note_repositories(const pb::ModelPin& model);
   void on_lent(const pb::PoolState& state, Effects& effects);
   void on_coordinator(const pb::Envelope& envelope, Effects& effects);
   void on_prepare(const pb::Prepare& prepare, Effects& effects);
@@ -147,6 +153,12 @@ class Worker final : public Role {
   bool joins_progress_ = false;   // As in pb::Grant.reads_more_leases, of this epoch's coordinator.
   std::set<LeaseId> progressed_;  // Since the last report.
   Instant progress_due_{}, put_due_{};
+
+  bool is_paused_ = false;  // These four are as in Activity.
+  int64_t paused_until_ms_ = 0;
+  Duration computed_{};
+  std::set<std::string> hub_repositories_;
+  Instant last_step_{};
 };
 
 }  // namespace muster::roles::worker

@@ -38,6 +38,22 @@ class WorkerTest : public testing::Test {
     state.mutable_live(0)->set_run(1);
     (void)worker.step(Instant(), Received{envelope});
   }
+  Effects set_paused(uint64_t revision, bool is_paused, bool is_known = true) {
+    pb::Envelope envelope;
+    pb::PoolState& state = *envelope.mutable_pool_state();
+    state.set_revision(revision);
+    state.set_lent_known(is_known);
+    state.set_is_paused(is_paused);
+    state.add_live()->set_job("job");
+    state.mutable_live(0)->set_run(1);
+    return worker.step(Instant(), Received{envelope});
+  }
+  static bool ends_engine(const Effects& effects) {
+    return std::ranges::any_of(effects.run, [](const Command& command) {
+      const auto* stop = std::get_if<StopScoring>(&command);
+      return stop != nullptr && stop->ends_engine;
+    });
+  }
   Effects prepare(const std::string& who, uint64_t epoch) {
     pb::Envelope envelope;
     envelope.mutable_from()->set_machine(who);
@@ -377,6 +393,53 @@ TEST_F(WorkerTest, KeepsSharedWeightsButDoesNotLetAnotherJobUseThem) {
   state.mutable_live()->RemoveLast();
   EXPECT_TRUE(runs<UnloadModel>(worker.step(Instant(), Received{envelope})));
   EXPECT_FALSE(runs<LoadModel>(worker.step(Instant(), Received{ask})));
+}
+
+TEST_F(WorkerTest, APauseEndsTheEngineOnceAndKeepsTheComputedAnswers) {
+  lend(1, 4);
+  load();
+  const std::vector<uint64_t> ids = handed_over(grant_texts(1, 0, 2));
+  ASSERT_EQ(ids.size(), 2U);
+  (void)answer(ids[0]);
+  EXPECT_TRUE(ends_engine(set_paused(2, true)));
+  EXPECT_FALSE(ends_engine(set_paused(3, true)));
+  EXPECT_TRUE(worker.activity().is_paused);
+  (void)answer(ids[1]);
+  EXPECT_EQ(worker.activity().answers, 1U);
+  EXPECT_GT(worker.pending(), 0U) << "the first answer waits for a storage node";
+  EXPECT_FALSE(runs<ScoreItems>(grant_texts(2, 2)));
+  lend(4, 4);
+  EXPECT_FALSE(worker.activity().is_paused);
+  EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
+}
+
+TEST_F(WorkerTest, ALoadThatEndsDuringAPauseIsNotUsed) {
+  lend(1, 4);
+  EXPECT_TRUE(prepares("coordinator", 4));
+  EXPECT_TRUE(ends_engine(set_paused(2, true)));
+  (void)worker.step(Instant(), ModelLoaded{"commit", "exact"});
+  lend(3, 4);
+  EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
+}
+
+TEST_F(WorkerTest, AMachineThatWasPausedWhileOfflineClaimsNoJob) {
+  lend(1, 4);
+  load();
+  const Effects effects = set_paused(2, true, /*is_known=*/false);
+  EXPECT_TRUE(ends_engine(effects));
+  ASSERT_EQ(effects.send.size(), 1U);
+  EXPECT_TRUE(effects.send[0].envelope.has_holding());
+  EXPECT_FALSE(effects.send[0].envelope.holding().has_key());
+}
+
+TEST_F(WorkerTest, CountsOnlyTheTimeInWhichTheEngineHasItems) {
+  lend(1, 4);
+  load();
+  const std::vector<uint64_t> ids = handed_over(grant(1, 0));
+  (void)worker.step(Instant() + seconds(3), ItemScored{ids.at(0), Scores{}});
+  (void)worker.step(Instant() + seconds(60), Tick{});
+  EXPECT_EQ(worker.activity().computed, seconds(3));
+  EXPECT_EQ(worker.activity().hub_repositories, std::set<std::string>{"of the server"});
 }
 
 TEST_F(WorkerTest, LoadsTheModelAgainWhenTheNativeEngineCannotServeTheJob) {

@@ -36,7 +36,7 @@ void Lender::on_holding(Instant now, const std::string& machine, const pb::Holdi
   const bool is_known = loans_.may_go_on(now, machine, id);
   const Nodes::Node& node = *nodes_.find(machine);
   const bool is_welcome = may_compute(pool_, machine, node) && !loans_.has_released(id, machine) &&
-                          can_serve(node, job->row.model());
+                          !pool_.standings.is_paused(machine) && can_serve(node, job->row.model());
   if ((!is_known && !start_.in_grace(now)) || !is_welcome) return;
   loans_.lend(machine, id);
   loans_.tell_soon(id);
@@ -129,9 +129,20 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   envelope.mutable_lend()->set_is_lone_worker(
       expects_no_other_worker_ && run.has_default_wait() && queued_until_.empty() &&
       pool_.sightings.size() <= nodes_.coordinators().size() + 1);
+  constexpr int kMaxPaused = 1024;  // The coordinator takes any others for disconnected.
+  for (const std::string& machine : loans_.paused(run.job())) {
+    if (envelope.lend().paused_size() < kMaxPaused) envelope.mutable_lend()->add_paused(machine);
+  }
   envelope.mutable_lend()->set_revision(nodes_.next_revision());
   effects.send.push_back({std::move(envelope)});
   loans_.note_told(now, run.job());
+}
+
+void Lender::on_pause_change(const std::string& machine) {
+  if (!nodes_.contains(machine)) return;
+  nodes_.mark_stale(machine);
+  if (!pool_.standings.is_paused(machine)) return;
+  if (const std::string job = loans_.take_back_paused(machine); !job.empty()) stale_.insert(job);
 }
 
 void Lender::tell_borrower(Instant now, const std::string& machine, Effects& effects) {

@@ -52,6 +52,8 @@ class Lender {
   // most every kLossInterval: a message costs a look at every node, and the connections of a whole
   // rack close in as many separate events.
   void note_lost(const std::string& job) { lost_.insert(job); }
+  // The machine's pause has begun, changed or ended. A paused machine leaves its job at once.
+  void on_pause_change(const std::string& machine);
   // Tells the run's coordinator, if it has one.
   void tell(Instant now, const pb::JobRow& run, Effects& effects);
   // The same of the job that has the machine, if any has.

@@ -59,6 +59,7 @@ void Loans::lend(const std::string& machine, const std::string& job) {
   lent.job = job;
   next_jobs_.erase(machine);
   jobs_[job].lent.insert(machine);
+  jobs_[job].paused.erase(machine);
   ++jobs_[job].times_lent;
   idle_.erase(machine);
   moved_ = true;
@@ -77,6 +78,12 @@ std::string Loans::take_back(const std::string& machine) {
   jobs_.at(job).lent.erase(machine);
   idle_.insert(machine);
   moved_ = true;
+  return job;
+}
+
+std::string Loans::take_back_paused(const std::string& machine) {
+  std::string job = take_back(machine);
+  if (!job.empty()) jobs_.at(job).paused.insert(machine);
   return job;
 }
 

@@ -46,6 +46,11 @@ class Loans {
   void lend(const std::string& machine, const std::string& job);
   // The job that has lost it; empty: none.
   std::string take_back(const std::string& machine);
+  // The same, for a machine that is paused. The job knows it as such until it is lent to it again.
+  std::string take_back_paused(const std::string& machine);
+  [[nodiscard]] const std::set<std::string>& paused(const std::string& id) const {
+    return job(id).paused;
+  }
   // The job that it will probably get next (next_jobs.h); empty if there is none. Any loan ends the
   // plan, and so does the end of that job.
   [[nodiscard]] std::string next_job(const std::string& machine) const;
@@ -119,7 +124,7 @@ class Loans {
     bool is_idle = false;
     Stage stage = Stage::kBuilding;
     size_t times_lent = 0;
-    std::set<std::string> lent, late;
+    std::set<std::string> lent, late, paused;
     std::set<std::string> released;              // Whether they were lent to it or not.
     std::set<std::string> recalled;              // Some may be lent to it no more.
     std::map<std::string, Instant> lent_before;  // Whose line closed lately, and when.

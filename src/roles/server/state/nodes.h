@@ -28,7 +28,8 @@ class Nodes {
     pb::Hello hello;
     pb::Holder holder;
     Instant heard{};
-    uint64_t order = 0;         // Of joining.
+    uint64_t order = 0;  // Of joining.
+    std::optional<pb::MachineUsage> usage;
     std::string store_problem;  // Why its store cannot be written; empty: it can.
 
    private:
@@ -61,6 +62,9 @@ class Nodes {
   void see(const std::string& machine, uint64_t revision);
   void set_abilities(const std::string& machine, const pb::Abilities& abilities) {
     *nodes_.at(machine).hello.mutable_abilities() = abilities;
+  }
+  void set_usage(const std::string& machine, const pb::MachineUsage& usage) {
+    nodes_.at(machine).usage = usage;
   }
   // It ends soon. Whether that is news.
   bool note_leaving(const std::string& machine);

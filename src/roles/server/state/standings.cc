@@ -54,6 +54,7 @@ void note_remover(const std::string& by_owner, pb::MachineRow& row) {
 
 pb::MachineRow resumed_row(pb::MachineRow row) {
   row.set_paused_at_ms(0);
+  row.set_paused_until_ms(0);
   row.set_removed_at_ms(0);
   row.set_drained_at_ms(0);
   row.set_removed_by_owner(false);
@@ -273,10 +274,24 @@ void Standings::drain(const std::string& client, const std::string& machine, int
 }
 
 void Standings::pause(const std::string& client, const std::string& machine, int64_t now_ms,
-                      Effects& effects) {
+                      Effects& effects, std::chrono::seconds length) {
   pb::MachineRow row = standing_of(machine).row;
   if (row.paused_at_ms() == 0) row.set_paused_at_ms(now_ms);
+  row.set_paused_until_ms(length.count() > 0 ? now_ms + length / milliseconds(1) : 0);
   ask_for(client, std::move(row), effects);
+}
+
+void Standings::end_pauses(Instant now, int64_t now_ms, Effects& effects) {
+  for (const auto& [until_ms, machine] : pause_ends_) {
+    if (until_ms > now_ms) return effects.wake_by(now + milliseconds(until_ms - now_ms));
+    if (now < drain_due_) return effects.wake_by(drain_due_);
+    Standing& standing = standings_.at(machine);
+    if (standing.write) continue;
+    pb::MachineRow row = standing.row;
+    row.set_paused_at_ms(0);
+    row.set_paused_until_ms(0);
+    write(standing, std::move(row), effects);
+  }
 }
 
 void Standings::trust(const std::string& client, const std::string& machine, bool trusted,
@@ -335,6 +350,7 @@ void Standings::ask_for(const std::string& client, pb::MachineRow row, Effects& 
   Standing& standing = standing_of(row.machine());
   pb::Envelope reply = to_client(client);
   reply.mutable_remove_machine_reply()->set_machine(row.machine());
+  reply.mutable_remove_machine_reply()->set_paused_until_ms(row.paused_until_ms());
   const auto refused = [&](const std::string& why) {
     pb::Envelope refusal = to_client(client);
     *refusal.mutable_remove_machine_reply()->mutable_failure() = to_failure({Code::kTryLater, why});
@@ -367,7 +383,8 @@ Status Standings::may_be_here(const std::string& machine) const {
     return fail(Code::kPermission,
                 "its owner has removed it; to add it again, use a new join command, select Add "
                 "again under My machines on the website, or run 'muster machine resume " +
-                    short_id(machine) + "'");
+                    short_id(machine) + "'",
+                Cause::kRemovedByOwner);
   }
   return fail(Code::kPermission,
               "an operator has removed it; 'muster pardon " + short_id(machine) + "' readmits it",
@@ -412,6 +429,8 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
              was_draining = draining_.contains(settled.machine);
   const bool was_paused = is_paused(settled.machine), was_owners = standing.row.removed_by_owner();
   const bool was_trusted = standing.row.trusted();
+  const int64_t was_until_ms = standing.row.paused_until_ms();
+  pause_ends_.erase({was_until_ms, settled.machine});
   standing.row = std::move(written.mapped());
   standing.tried_ms = 0;
   note_row(standing);
@@ -419,7 +438,8 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   settled.is_quarantined = standing.row.quarantined() && !was;
   settled.is_removed = standing.row.removed_at_ms() != 0 && !was_removed;
   settled.is_trusted = standing.row.trusted() && !was_trusted;
-  settled.is_paused_or_resumed = is_paused(settled.machine) != was_paused;
+  settled.is_paused_or_resumed =
+      is_paused(settled.machine) != was_paused || standing.row.paused_until_ms() != was_until_ms;
   settled.waited = std::move(waiting);
   for (const Reply& reply : replies) effects.send.push_back({reply.when_done});
   const std::string name = short_id(settled.machine);
@@ -432,7 +452,7 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   if (settled.is_removed)
     effects.note("machine " + name + " is removed", {.machine = settled.machine});
   if (settled.is_paused_or_resumed) {
-    effects.note("machine " + name + (was_paused ? " is resumed" : " is paused"),
+    effects.note("machine " + name + (is_paused(settled.machine) ? " is paused" : " is resumed"),
                  {.machine = settled.machine});
   }
   if (standing.row.misbehaved()) to_banish_.erase(settled.machine);
@@ -458,6 +478,7 @@ void Standings::note_row(const Standing& standing) {
   drains ? void(draining_.insert(row.machine())) : void(draining_.erase(row.machine()));
   row.paused_at_ms() != 0 ? void(paused_.insert(row.machine()))
                           : void(paused_.erase(row.machine()));
+  if (row.paused_until_ms() != 0) pause_ends_.emplace(row.paused_until_ms(), row.machine());
   standing.is_excluded() ? void(excluded_.insert(row.machine()))
                          : void(excluded_.erase(row.machine()));
 }
@@ -541,6 +562,7 @@ void Standings::describe(pb::Machine& machine) const {
   machine.set_strikes(standing->row.strikes());
   machine.set_quarantined(standing->row.quarantined());
   machine.set_paused(standing->row.paused_at_ms() != 0);
+  machine.set_paused_until_ms(standing->row.paused_until_ms());
   if (standing->row.has_trusted()) machine.set_trusted(standing->row.trusted());
   machine.set_refused(standing->refused);
   if (machine.owner().empty()) machine.set_owner(standing->row.owner());
@@ -569,6 +591,8 @@ void Standings::check() const {
     MUSTER_CHECK(write != writes_.end() && write->second.machine() == machine);
   }
   MUSTER_CHECK(writing == writes_.size());
+  for (const auto& [until_ms, machine] : pause_ends_)
+    MUSTER_CHECK(standings_.at(machine).row.paused_until_ms() == until_ms);
 }
 
 }  // namespace muster::roles::server

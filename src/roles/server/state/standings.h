@@ -83,9 +83,12 @@ class Standings {
               Effects& effects, const std::string& by_owner = "");
   void drain(const std::string& client, const std::string& machine, int64_t now_ms,
              Effects& effects, const std::string& by_owner = "");
-  // The machine stays connected and gets no new work.
+  // The machine stays connected and gets no work until it is resumed, or for `length` if that is
+  // not zero. This replaces the end of an earlier pause.
   void pause(const std::string& client, const std::string& machine, int64_t now_ms,
-             Effects& effects);
+             Effects& effects, std::chrono::seconds length = {});
+  // Ends the pauses whose time is up, and wakes for the next one. Nothing else in the rows changes.
+  void end_pauses(Instant now, int64_t now_ms, Effects& effects);
   // Records whether the operator vouches for the machine (trust.h).
   void trust(const std::string& client, const std::string& machine, bool trusted, Effects& effects);
   // Ends a pause, and a drain or removal that the owner asked for. Strikes and a quarantine stay.
@@ -103,7 +106,7 @@ class Standings {
     std::string machine;
     bool is_quarantined = false, is_drained = false, is_removed = false;  // By this.
     bool is_pardoned = false;
-    bool is_paused_or_resumed = false;
+    bool is_paused_or_resumed = false;                             // Or its pause has another end.
     bool is_trusted = false;                                       // By this.
     std::vector<std::pair<std::string, pb::ReportCharge>> waited;  // To be looked at again.
   };
@@ -190,6 +193,8 @@ class Standings {
   std::set<std::string> paused_;        // Whose rows say so.
   std::set<std::string> excluded_;      // See excluded().
   Instant banish_due_{}, drain_due_{};  // After a row that could not be written.
+  // The timed pauses, by their end in Unix time.
+  std::set<std::pair<int64_t, std::string>> pause_ends_;
 };
 
 }  // namespace muster::roles::server

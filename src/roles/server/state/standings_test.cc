@@ -222,6 +222,36 @@ TEST_F(StandingsTest, OneThatIsRemovedIsLetInNoMoreOnceThatIsWritten) {
   EXPECT_TRUE(standings_.may_be_here("m1"));
 }
 
+TEST_F(StandingsTest, ATimedPauseEndsByItselfAndChangesNothingElse) {
+  charge(1);
+  standings_.drain("c", "m1", 1000, effects_, "ada");
+  settle();
+  const std::string before = rows_.back().SerializeAsString();
+  standings_.pause("c", "m1", 1000, effects_, seconds(60));
+  EXPECT_TRUE(settle()->is_paused_or_resumed);
+  EXPECT_EQ(effects_.send.back().envelope.remove_machine_reply().paused_until_ms(), 61'000);
+  standings_.end_pauses(kStart, 60'000, effects_);
+  EXPECT_TRUE(effects_.commits.empty());
+  EXPECT_EQ(effects_.wake_at, kStart + seconds(1));
+  standings_.end_pauses(kStart, 61'000, effects_);
+  settle(Outcome::kFailed);
+  standings_.end_pauses(kStart, 61'000, effects_);
+  EXPECT_TRUE(effects_.commits.empty()) << "it waits before it writes again";
+  standings_.end_pauses(kStart + kRepeatEvery, 63'000, effects_);
+  EXPECT_TRUE(settle()->is_paused_or_resumed);
+  EXPECT_EQ(rows_.back().SerializeAsString(), before);
+}
+
+TEST_F(StandingsTest, APauseWithoutAnEndReplacesATimedOne) {
+  standings_.pause("c", "m1", 1000, effects_, seconds(60));
+  settle();
+  standings_.pause("c", "m1", 2000, effects_);
+  EXPECT_TRUE(settle()->is_paused_or_resumed);
+  standings_.end_pauses(kStart, 100'000, effects_);
+  EXPECT_TRUE(effects_.commits.empty());
+  EXPECT_TRUE(standings_.is_paused("m1"));
+}
+
 TEST_F(StandingsTest, APardonNamesOneMachine) {
   charge(1);
   standings_.add_charge("coord", charge_of("m2", 1), effects_);
