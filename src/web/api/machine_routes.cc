@@ -1,5 +1,6 @@
 // One machine: what it does and has given, and what its owner and operators do with it.
 #include <chrono>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -138,6 +139,14 @@ bool is_his(const MachineNow& machine, const Caller& caller) {
 }
 bool is_operator(const Caller& caller) { return caller.person.role == io::PersonRole::kOperator; }
 
+Json machine_usage_json(const pb::MachineUsage& usage) {
+  return {{"computed_s", usage.computed_s()},
+          {"model_bytes", usage.model_bytes()},
+          {"record_bytes", usage.record_bytes()},
+          {"disk_limit_bytes", usage.disk_limit_bytes()},
+          {"hours", printable(usage.hours())}};
+}
+
 // With what its owner and operators alone see.
 tl::expected<Json, Problem> json_for(const ApiSources& sources, const PoolNow& now,
                                      const MachineNow& machine,
@@ -151,6 +160,7 @@ tl::expected<Json, Problem> json_for(const ApiSources& sources, const PoolNow& n
   const std::string& owner = machine.machine.owner();
   json["owner"] = owner.empty() ? Json() : Json{{"name", owner}};
   json["join_token"] = machine.machine.token();
+  if (machine.machine.has_usage()) json["usage"] = machine_usage_json(machine.machine.usage());
   json["removed_by_owner"] = false;
   if (machine.state != MachineState::kRemoved && !machine.machine.leaving()) return json;
   const auto known = sources.accounts.machines.find(machine.machine.machine());
@@ -311,9 +321,10 @@ struct Act {
   const char *path, *name;
   bool is_for_owners;
   // `owner` is set if the machine is the caller's own.
-  Status (*carry_out)(const PoolActs& pool, const std::string& machine, const std::string& owner);
+  std::function<Status(const PoolActs& pool, const std::string& machine, const std::string& owner)>
+      carry_out;
   // What the last look does not say yet.
-  void (*note)(Json& machine);
+  std::function<void(Json& machine)> note;
 };
 
 using How = void (*)(pb::RemoveMachine& asked);
@@ -328,7 +339,6 @@ Status remove(const PoolActs& pool, const std::string& machine, const std::strin
 void for_good(pb::RemoveMachine&) {}
 void once_idle(pb::RemoveMachine& asked) { asked.set_drain(true); }
 void from_work_alone(pb::RemoveMachine& asked) { asked.set_quarantine(true); }
-void until_resumed(pb::RemoveMachine& asked) { asked.set_pause(true); }
 
 template <bool only_resume>
 Status readmit(const PoolActs& pool, const std::string& machine, const std::string& owner) {
@@ -341,18 +351,17 @@ Status readmit(const PoolActs& pool, const std::string& machine, const std::stri
 
 void note_resumed(Json& machine) {
   machine["paused"] = machine["leaving"] = machine["removed_by_owner"] = false;
+  machine.erase("paused_until_ms");
   if (machine["state"] == "removed") machine["state"] = "away";
 }
 
-constexpr Act kActs[] = {
+const Act kActs[] = {
     {"/machines/{machine}/drain", "machine.drain", true, remove<once_idle>,
      [](Json& machine) { machine["leaving"] = true; }},
     {"/machines/{machine}/remove", "machine.remove", true, remove<for_good>,
      [](Json& machine) { machine["state"] = "removed"; }},
     {"/machines/{machine}/quarantine", "machine.quarantine", false, remove<from_work_alone>,
      [](Json& machine) { machine["state"] = "quarantined"; }},
-    {"/machines/{machine}/pause", "machine.pause", true, remove<until_resumed>,
-     [](Json& machine) { machine["paused"] = true; }},
     {"/machines/{machine}/resume", "machine.resume", true, readmit<true>, note_resumed},
     {"/machines/{machine}/pardon", "machine.pardon", false, readmit<false>,
      [](Json& machine) { machine["leaving"] = false; }}};
@@ -379,6 +388,32 @@ Answer act_on(const ApiSources& sources, const Act& act, const std::string& id,
   json["removed_by_owner"] = known && known->removed_by_owner;
   act.note(json);
   return json_reply(json);
+}
+
+Answer pause_machine(const ApiSources& sources, const Request& request, const std::string& id,
+                     const Caller& caller) {
+  constexpr int64_t kMaxPauseS = int64_t{10} * 365 * 86'400;
+  int64_t length_s = 0;
+  if (!says_nothing(request.body)) {
+    MUSTER_ANSWER(Body body, Body::read(request, {"seconds"}));
+    length_s = body.number_if_any("seconds", 1, kMaxPauseS).value_or(0);
+    MUSTER_ANSWER_CHECK(body);
+  }
+  const auto ask = [length_s](const PoolActs& pool, const std::string& machine,
+                              const std::string& owner) {
+    pb::RemoveMachine asked;
+    asked.set_machine(machine);
+    asked.set_acting_for(owner);
+    asked.set_pause(true);
+    asked.set_pause_s(static_cast<uint32_t>(length_s));
+    return pool.remove_machine(asked);
+  };
+  const auto note = [&](Json& machine) {
+    machine["paused"] = true;
+    machine.erase("paused_until_ms");
+    if (length_s > 0) machine["paused_until_ms"] = sources.accounts.now_ms() + length_s * 1000;
+  };
+  return act_on(sources, {"", "machine.pause", true, ask, note}, id, caller);
 }
 
 Answer set_label(const ApiSources& sources, const Request& request, const std::string& id,
@@ -419,6 +454,12 @@ void add_machine_routes(Routes& routes, const ApiSources& sources) {
       return set_label(sources, request, captured.at("machine"), caller);
     });
   });
+  routes.add(
+      "POST", "/machines/{machine}/pause", [=](const Request& request, const Captured& captured) {
+        return sources.accounts.answer(request, Right::kSessionOrToken, [&](const Caller& caller) {
+          return pause_machine(sources, request, captured.at("machine"), caller);
+        });
+      });
   for (const Act& act : kActs) {
     routes.add_bare("POST", act.path, [=, &act](const Request& request, const Captured& captured) {
       return sources.accounts.answer(request, Right::kSessionOrToken, [&](const Caller& caller) {

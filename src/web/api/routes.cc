@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/json.h"
+#include "web/request/body.h"
 #include "web/request/parameters.h"
 
 namespace muster::web {
@@ -13,12 +13,6 @@ bool is_name(const std::string& segment) { return segment.starts_with('{'); }
 
 std::ptrdiff_t names_in(const std::vector<std::string>& segments) {
   return std::count_if(segments.begin(), segments.end(), is_name);
-}
-
-bool says_nothing(const std::string& body) {
-  if (body.empty()) return true;
-  const auto json = parse_json(body, body.size());
-  return json && json->is_object() && json->empty();
 }
 
 }  // namespace

@@ -217,17 +217,27 @@ Json machine_json(const PoolNow& now, const MachineNow& known) {
             {"first_seen_ms", or_null(machine.first_seen_ms())},
             {"last_seen_ms", is_here(known) ? Json(now.at_ms) : or_null(machine.last_seen_ms())},
             {"mine", false}};
+  // The keys below are absent unless they apply.
+  if (machine.paused_until_ms() > 0) json["paused_until_ms"] = machine.paused_until_ms();
+  const pb::Hardware& hardware = machine.hardware();
+  if (hardware.lent_threads() > 0) json["lent_threads"] = hardware.lent_threads();
+  if (hardware.lent_memory_bytes() > 0) json["lent_memory_bytes"] = hardware.lent_memory_bytes();
+  if (machine.abilities().gpu_memory_bytes() > 0)
+    json["gpu_memory_bytes"] = machine.abilities().gpu_memory_bytes();
   if (machine.has_abilities()) json["engines"] = machine.abilities().engines();
   return json;
 }
 
 // since_ms: in this state.
 Json machine_event(const PoolNow& now, const MachineNow& known) {
-  return {{"machine", known.machine.machine()},     {"number", known.number},
-          {"state", to_word(known.state)},          {"leaving", known.machine.leaving()},
-          {"since_ms", or_null(known.since_ms)},    {"says", public_state(known.machine)},
-          {"reason", public_reason(known.machine)}, {"job", job_of(now, known.machine)},
-          {"joined", known.first_ms == now.at_ms},  {"paused", known.machine.paused()}};
+  Json json{{"machine", known.machine.machine()},     {"number", known.number},
+            {"state", to_word(known.state)},          {"leaving", known.machine.leaving()},
+            {"since_ms", or_null(known.since_ms)},    {"says", public_state(known.machine)},
+            {"reason", public_reason(known.machine)}, {"job", job_of(now, known.machine)},
+            {"joined", known.first_ms == now.at_ms},  {"paused", known.machine.paused()}};
+  if (known.machine.paused_until_ms() > 0)
+    json["paused_until_ms"] = known.machine.paused_until_ms();
+  return json;
 }
 
 }  // namespace muster::web

@@ -29,6 +29,7 @@ pb::Machine with_own_words(pb::Machine machine, const pb::Machine& before) {
   machine.set_version(before.version());
   machine.set_token(before.token());
   *machine.mutable_hardware() = before.hardware();
+  if (before.has_usage()) *machine.mutable_usage() = before.usage();
   return machine;
 }
 
@@ -103,7 +104,8 @@ void PoolHistory::note_machine(const pb::Machine& machine, Changes& changes) {
   if (is_other) known.since_ms = now_.at_ms;
   if (is_other || known.machine.state() != machine.state() ||
       known.machine.reason() != machine.reason() || known.machine.job() != machine.job() ||
-      known.machine.paused() != machine.paused()) {
+      known.machine.paused() != machine.paused() ||
+      known.machine.paused_until_ms() != machine.paused_until_ms()) {
     changes.machines.push_back(machine.machine());
   }
   known.state = state;

@@ -33,6 +33,12 @@ std::string why_not(const std::string& text, Length length) {
 
 }  // namespace
 
+bool says_nothing(const std::string& body) {
+  if (body.empty()) return true;
+  const auto json = parse_json(body, body.size());
+  return json && json->is_object() && json->empty();
+}
+
 bool says_json(const Request& request) {
   const std::string_view type = request.field("content-type");
   return type.substr(0, type.find(';')) == "application/json";

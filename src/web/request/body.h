@@ -68,4 +68,7 @@ bool is_of_length(const std::string& text, Length length);
 // Whether a request says that its body is JSON.
 bool says_json(const Request& request);
 
+// Whether the body is empty or {}.
+bool says_nothing(const std::string& body);
+
 }  // namespace muster::web
