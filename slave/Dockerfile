@@ -2,4 +2,4 @@
 #   docker build -t sit-distributed-slave .
 #   docker run --restart=unless-stopped sit-distributed-slave --ip SERVER --port 30000
 FROM muster-worker-transformers:0.6.0
-ENTRYPOINT ["/usr/bin/muster", "worker", "--status_port", "8787"]
+ENTRYPOINT ["/usr/bin/muster", "worker", "--status_port", "8787", "--log_level", "info"]

@@ -215,6 +215,7 @@ void Driver::watch_line(Instant now, const Event& event) {
   if (!std::holds_alternative<roles::LineUp>(event)) return;
   line_up_ = true;
   sent_abilities_.reset();
+  has_sent_usage_ = false;
   beat_due_ = now + roles::kHeartbeatEvery;
 }
 
@@ -240,7 +241,15 @@ void Driver::beat(Instant now) {
   if (abilities && std::exchange(sent_abilities_, abilities) != abilities) {
     *envelope.mutable_heartbeat()->mutable_abilities() = *abilities;
   }
+  if (usage_ && !std::exchange(has_sent_usage_, true))
+    *envelope.mutable_heartbeat()->mutable_usage() = *usage_;
   ports_.net->send(std::move(envelope));
+}
+
+void Driver::report_usage(const pb::MachineUsage& usage) {
+  if (usage_ && usage_->SerializeAsString() == usage.SerializeAsString()) return;
+  usage_ = usage;
+  has_sent_usage_ = false;
 }
 
 void Driver::leave(Instant now, std::function<void()> may_leave) {

@@ -42,6 +42,8 @@ class Driver {
   // up. `may_leave` is called once when nothing would be lost with it: its leases have ended, and
   // others hold what it stores. Without a line that is at once, and when it breaks.
   void leave(Instant now, std::function<void()> may_leave);
+  // The next heartbeat carries it if it has changed, and so does the first on each connection.
+  void report_usage(const pb::MachineUsage& usage);
   // Call no later than wake_at().
   void tick(Instant now);
   [[nodiscard]] std::optional<Instant> wake_at() const;
@@ -89,6 +91,8 @@ class Driver {
   bool line_up_ = false;
   std::shared_ptr<const pb::Abilities> sent_abilities_;  // On this connection.
   std::function<void()> may_leave_;                      // Set while it is leaving.
+  std::optional<pb::MachineUsage> usage_;
+  bool has_sent_usage_ = false;
   bool checks_ = false;
   Instant beat_due_{};
 };

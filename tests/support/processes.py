@@ -217,13 +217,15 @@ class Pool:
     def path(self, *parts):
         return os.path.join(self.folder, *parts)
 
-    def start(self, role, *arguments, state=None, port=None, program=None, env=None, shown=False, **more):
+    def start(self, role, *arguments, state=None, port=None, program=None, env=None, shown=False, detailed=True, **more):
         """A daemon, which is a Process with its folder in `state`. `port`: of a relay before the server; `program`: a copy
         of muster beside another engine; `shown`: it has the status port that daemons have by themselves, of which there is
-        one on a machine; the rest as for Process."""
+        one on a machine; `detailed`: a worker logs each lease and record; the rest as for Process."""
         self.started_count += 1
         state = state or self.path(f"{role}-{self.started_count}")
         hidden = [] if shown or "--status_port" in arguments else ["--status_port", "0"]
+        if role == "worker" and detailed and not any(str(word).startswith("--log_level") for word in arguments):
+            hidden += ["--log_level", "info"]
         server = [] if role == "mailer" else ["--port", str(port or self.port), *self.insecure]
         if role == "server" and not self.reuse and "--no_reuse" not in arguments and has_no_reuse(program or self.program):
             server.append("--no_reuse")

@@ -6,6 +6,7 @@
 #include "apps/daemon/ability_probe.h"
 #include "apps/daemon/daemon.h"
 #include "apps/daemon/hardware.h"
+#include "apps/daemon/lender_report.h"
 #include "apps/daemon/node.h"
 #include "apps/daemon/worker_options.h"
 #include "apps/slurm/lend_cluster.h"
@@ -58,6 +59,8 @@ Result<io::NodeIdentity> identity_of(const WorkerOptions& options, const io::Rec
                             .owner = options.owner,
                             .version = MUSTER_VERSION,
                             .hardware = this_hardware()};
+  identity.hardware.set_lent_threads(static_cast<uint32_t>(options.threads));
+  identity.hardware.set_lent_memory_bytes(options.memory_bytes);
   if (options.storage_ip.empty()) return identity;
   MUSTER_TRY(Address storage, parse_address(options.storage_ip));
   if (options.storage_port > 0) storage.port = options.storage_port;
@@ -65,12 +68,20 @@ Result<io::NodeIdentity> identity_of(const WorkerOptions& options, const io::Rec
   return identity;
 }
 
-std::vector<Node::Hosted> roles_of(const WorkerOptions& options, const Node& node,
-                                   const io::RecordStore* store) {
+// Also has the node keep `report` up to date while it runs these roles.
+std::vector<Node::Hosted> roles_of(const WorkerOptions& options, Node& node,
+                                   const io::RecordStore* store, LenderReport& report) {
   std::vector<Node::Hosted> roles;
+  const roles::worker::Worker* worker = nullptr;
   if (has_role(options, pb::ROLE_WORKER)) {
-    roles.push_back({pb::ROLE_WORKER, std::make_unique<roles::worker::Worker>(node.keys())});
+    auto role = std::make_unique<roles::worker::Worker>(node.keys());
+    worker = role.get();
+    roles.push_back({pb::ROLE_WORKER, std::move(role)});
   }
+  node.report_usage = [&report, worker](bool is_connected) {
+    report.update(worker != nullptr ? worker->activity() : roles::worker::Activity(), is_connected);
+    return report.usage();
+  };
   if (store != nullptr) {
     roles.push_back({pb::ROLE_STORAGE, std::make_unique<roles::storage::Storage>(
                                            node.machine(), store->state(), node.keys())});
@@ -130,6 +141,8 @@ Status work(WorkerOptions options) {
   MUSTER_TRY(auto engine_settings, engine_options(options));
   pb::Abilities abilities = engine_settings.abilities;
   MUSTER_TRY(const auto store, open_store(options, *node));
+  LenderReport report(options, {node->folder(), hub.cache, node->machine(), server.address});
+  engine_settings.is_paused = [&report] { return report.is_paused(); };
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of the record store");
   io::Models own_models(expanded(options.model_dir), hub);
   io::WeightsClient weights(server, node->credentials(), node->machine());
@@ -160,7 +173,7 @@ Status work(WorkerOptions options) {
   return node->run(
       server, identity,
       {.engine = &engine, .records = store.get(), .prefetcher = budget ? nullptr : &prefetcher},
-      roles_of(options, *node, store.get()), options.role, options.drain.at_most());
+      roles_of(options, *node, store.get(), report), options.role, options.drain.at_most());
 }
 
 }  // namespace

@@ -10,7 +10,13 @@ void add_daemon_flags(CLI::App& command, DaemonFlags& flags, int status_port) {
   command.add_option("--state_dir", flags.state_dir,
                      "The directory for this process's state (default: ~/.local/state/muster/" +
                          command.get_name() + ")");
-  command.add_option("--log_level", flags.log_level, "The lowest level that is logged")
+  command
+      .add_option(
+          "--log_level", flags.log_level,
+          "The lowest level that is logged; a worker logs each lease and stored record only "
+          "if you pass this flag or log JSON")
+      ->take_last()  // A container's image may have one already.
+      ->each([&flags](const std::string&) { flags.log_level_is_given = true; })
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();
   command

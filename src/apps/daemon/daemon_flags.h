@@ -13,6 +13,7 @@ struct DaemonFlags {
   std::string log_format = "text";
   int status_port = 0;  // 0: none.
   bool status_port_is_given = false;
+  bool log_level_is_given = false;
   bool logs_briefly = false;  // The routine notes of its roles have the level debug.
 
   [[nodiscard]] bool logs_json() const { return log_format == "json"; }

@@ -17,6 +17,7 @@ namespace {
 // The note that this thread is about to log; null: it logs something else.
 thread_local const LogConsole::Noted* noted = nullptr;
 spdlog::level::level_enum routine_note_level = spdlog::level::info;
+spdlog::level::level_enum detail_note_level = spdlog::level::debug;
 
 // A line of JSON for each; what a note is about comes beside its text.
 class JsonFormatter final : public spdlog::formatter {
@@ -48,6 +49,7 @@ void begin_log(const DaemonFlags& flags, const std::string& daemon, io::StopSign
   static std::array<char, 8192> line_buffer;
   (void)std::setvbuf(stderr, line_buffer.data(), _IOLBF, line_buffer.size());
   if (flags.logs_briefly && !flags.logs_json()) routine_note_level = spdlog::level::debug;
+  if (flags.log_level_is_given || flags.logs_json()) detail_note_level = routine_note_level;
   auto logger = spdlog::stderr_color_mt(
       daemon, cli::is_plain_terminal() ? spdlog::color_mode::never : spdlog::color_mode::automatic);
   if (flags.logs_json()) {
@@ -70,7 +72,8 @@ void LogConsole::note(pb::Role role, const roles::Note& note) {
   if (note.level == roles::Note::Level::kWarning) {
     spdlog::warn(text);
   } else {
-    spdlog::log(routine_note_level, "{}", text);
+    const bool is_detail = note.level == roles::Note::Level::kDetail;
+    spdlog::log(is_detail ? detail_note_level : routine_note_level, "{}", text);
   }
   noted = nullptr;
 }

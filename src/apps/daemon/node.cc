@@ -52,13 +52,15 @@ Status Node::run(const identity::Access& server, const io::NodeIdentity& identit
   daemon_->leave_first(drain);
   Status polled;
   const auto poll = [&] {
-    if (polled) polled = on_poll(driver.measure().gauges, mesh.is_up());
+    if (report_usage) driver.report_usage(report_usage(mesh.is_up()));
+    if (on_poll && polled) polled = on_poll(driver.measure().gauges, mesh.is_up());
     if (!polled) loop().stop();
   };
   std::optional<io::Ticker> ticker;
-  if (on_poll) ticker.emplace(milliseconds(250), [&](auto) { loop().ask(poll); });
+  if (on_poll || report_usage) ticker.emplace(milliseconds(250), [&](auto) { loop().ask(poll); });
   daemon_->run(driver,
                [&mesh] { return std::string(mesh.is_up() ? "" : "not connected to the server"); });
+  if (report_usage) (void)report_usage(mesh.is_up());
   return polled ? ended : polled;
 }
 

@@ -35,6 +35,8 @@ class Node {
 
   // If set, run() calls it on the loop's thread four times a second. An error ends run().
   std::function<Status(const roles::Gauges& gauges, bool is_connected)> on_poll;
+  // The same, and once more when the roles have stopped. The result goes to the server.
+  std::function<pb::MachineUsage(bool is_connected)> report_usage;
 
   struct Hosted {
     pb::Role name;

@@ -13,6 +13,7 @@
 #include "base/json.h"
 #include "base/printable.h"
 #include "cli/flags/pasted.h"
+#include "cli/local/worker_status.h"
 
 namespace muster::apps {
 namespace {
@@ -48,6 +49,17 @@ void print_checks(const std::vector<Check>& checks) {
   }
 }
 
+// Only the server knows of a pause, so this reports what the worker heard last.
+void add_pause_check(const Path& state_dir, std::vector<Check>& checks) {
+  const auto status = cli::read_worker_status(state_dir);
+  if (!status || !status->is_paused) return;
+  const std::string pause = cli::pause_phrase(status->paused_until_ms);
+  checks.push_back({"pause", Check::Outcome::kWarning,
+                    status->is_connected ? "this machine is " + pause
+                                         : "when it was last connected, this machine was " + pause,
+                    "to lend it again now, run 'muster machine resume'"});
+}
+
 Status run_doctor(DoctorOptions options) {
   MUSTER_TRY(options.worker.device, select_device(options.worker.device));
   if (options.benchmark) return doctor::run_benchmark(options.worker, options.json);
@@ -58,6 +70,7 @@ Status run_doctor(DoctorOptions options) {
   for (Check& check : doctor::check_machine(options.worker, state_dir)) {
     checks.push_back(std::move(check));
   }
+  add_pause_check(state_dir, checks);
   for (Check& check : checks) check.detail = printable(cli::without_tokens(check.detail), 1000);
   const auto failed = std::count_if(checks.begin(), checks.end(), [](const Check& check) {
     return check.outcome == Check::Outcome::kFailed;

@@ -4,6 +4,7 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -46,6 +47,18 @@ FileSystem file_system_of(const Path& path, const Path& mount_table) {
   }
   ::endmntent(table);
   return found;
+}
+
+uint64_t bytes_in_tree(const Path& folder) {
+  uint64_t bytes = 0;
+  std::error_code error, ignored;
+  std::filesystem::recursive_directory_iterator entry(folder, error), end;
+  for (; !error && entry != end; entry.increment(error)) {
+    if (!std::filesystem::is_regular_file(entry->symlink_status(ignored))) continue;
+    const uint64_t size = entry->file_size(ignored);
+    if (!ignored) bytes += size;
+  }
+  return bytes;
 }
 
 std::string host_name() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/file.h"
@@ -15,6 +16,9 @@ struct FileSystem {
 
 // The file system that holds `path`, or would hold it if it were created.
 FileSystem file_system_of(const Path& path, const Path& mount_table = "/proc/self/mounts");
+
+// The total size of the regular files below `folder`, without following links. 0 if it is missing.
+uint64_t bytes_in_tree(const Path& folder);
 
 // This host's name, usable as part of a file name.
 std::string host_name();

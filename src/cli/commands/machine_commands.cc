@@ -1,13 +1,16 @@
-// machine ls, pause, resume, trust, distrust, drain, quarantine, remove.
+// machine ls, status, pause, resume, trust, distrust, drain, quarantine, remove.
 #include <atomic>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 
 #include "base/disk/state_owner.h"
 #include "base/printable.h"
 #include "cli/commands/command.h"
+#include "cli/flags/duration.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
+#include "cli/local/worker_status.h"
 #include "cli/output/left_out.h"
 #include "cli/output/machine_cells.h"
 #include "cli/output/machine_json.h"
@@ -25,15 +28,27 @@ struct MachineOptions {
   bool json = false, may_be_own = false;
   std::string machine;    // If empty and `may_be_own`: the worker in `state_dir`.
   std::string state_dir;  // Empty: the default.
+  std::string pause_for;  // A duration. Empty: until it is resumed.
+
+  [[nodiscard]] Path worker_folder() const {
+    return state_dir.empty() ? default_state_dir("worker") : expanded(state_dir);
+  }
 };
+
+// The server of this machine's worker, unless the user names one.
+ServerAddress own_server(const MachineOptions& options) {
+  ServerAddress server = options.server;
+  const char* variable = std::getenv("MUSTER_SERVER");
+  if (!server.ip.empty() || (variable != nullptr && *variable != '\0')) return server;
+  if (const auto status = read_worker_status(options.worker_folder())) server.ip = status->server;
+  return server;
+}
 
 // A command that names no machine is made with the worker's own certificate.
 Result<identity::Access> access_for(const MachineOptions& options) {
   if (!options.machine.empty() || !options.may_be_own) return options.server.access_of_person();
-  MUSTER_TRY(auto access, options.server.access());
-  const Path folder =
-      options.state_dir.empty() ? default_state_dir("worker") : expanded(options.state_dir);
-  MUSTER_TRY(const auto login, identity::read_machine_login(folder));
+  MUSTER_TRY(auto access, own_server(options).access());
+  MUSTER_TRY(const auto login, identity::read_machine_login(options.worker_folder()));
   // The client would save a renewal of its own over the user's login.
   dial::Dialer dialer(access.route());
   const std::atomic<bool> given_up = false;
@@ -77,6 +92,19 @@ Status list_machines(const MachineOptions& options) {
   return {};
 }
 
+Status show_own_status(const MachineOptions& options) {
+  const auto status = read_worker_status(options.worker_folder());
+  if (!status) {
+    return fail(Code::kNotFound, "no worker has left a status in " +
+                                     options.worker_folder().string() +
+                                     "; start 'muster worker', or pass its --state_dir");
+  }
+  const std::string text = options.json ? worker_status_json(*status).dump(-1, ' ', true) + "\n"
+                                        : worker_status_text(*status);
+  std::printf("%s", text.c_str());
+  return {};
+}
+
 // What is to become of a machine, and how it is told.
 struct Removal {
   const char *state, *words;  // Behind "machine 8ca2d714 ".
@@ -95,11 +123,6 @@ constexpr Removal kQuarantined{
     "quarantined", "is quarantined and gets no work; 'muster pardon' ends the quarantine",
     [](pb::RemoveMachine& asked) { asked.set_quarantine(true); }};
 
-constexpr Removal kPaused{
-    "paused",
-    "is paused: it finishes its leases and gets no new work until 'muster machine resume'",
-    [](pb::RemoveMachine& asked) { asked.set_pause(true); }};
-
 void print_change(const MachineOptions& options, const std::string& machine, const char* state,
                   const char* words) {
   if (options.json) {
@@ -107,6 +130,31 @@ void print_change(const MachineOptions& options, const std::string& machine, con
   } else {
     std::printf("machine %s %s\n", printable(machine).c_str(), words);
   }
+}
+
+Status pause_machine(const MachineOptions& options) {
+  pb::RemoveMachine asked;
+  asked.set_machine(options.machine);
+  asked.set_pause(true);
+  if (const auto time = parse_duration(options.pause_for))
+    asked.set_pause_s(static_cast<uint32_t>(time->count()));
+  MUSTER_TRY(const auto server, access_for(options));
+  MUSTER_TRY(const auto reply, client::PoolClient(server).remove_machine(asked));
+  const int64_t until_ms = reply.paused_until_ms();
+  if (options.json) {
+    const Json json{{"machine", reply.machine()},
+                    {"state", "paused"},
+                    {"paused_until_ms", until_ms > 0 ? Json(until_ms) : Json()}};
+    std::printf("%s\n", json.dump().c_str());
+  } else {
+    std::printf("machine %s is %s; other machines take over its work\n",
+                printable(reply.machine()).c_str(), pause_phrase(until_ms).c_str());
+  }
+  if (asked.pause_s() == 0 || until_ms > 0) return {};
+  std::fflush(stdout);
+  return fail(Code::kUnsupported,
+              "the server runs an older release of muster, which ignores --for; end this pause "
+              "with 'muster machine resume'");
 }
 
 Status resume_machine(const MachineOptions& options) {
@@ -155,15 +203,21 @@ CLI::App* add_removal(CLI::App& machine, const char* name, const char* what,
   return command;
 }
 
-// The same for a command that a lender can also run on the machine itself, without a login.
+void add_state_dir_flag(CLI::App& command, MachineOptions& options) {
+  command.add_option("--state_dir", options.state_dir,
+                     "The state directory of this machine's worker (default: "
+                     "~/.local/state/muster/worker)");
+}
+
+// Like add_removal(), for a command that a lender can also run on the machine itself, without a
+// login.
 CLI::App* add_switch(CLI::App& machine, const char* name, const char* what,
                      MachineOptions& options) {
   auto* command = add_removal(machine, name, what, options);
   options.may_be_own = true;
   command->get_option("machine")->required(false)->description(
       "The machine's id, or a prefix of it (default: the worker on this machine)");
-  command->add_option("--state_dir", options.state_dir,
-                      "That worker's state directory (default: ~/.local/state/muster/worker)");
+  add_state_dir_flag(*command, options);
   return command;
 }
 
@@ -186,9 +240,21 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
   listed->add_flag("--json", listing->json, "Print JSON instead of text");
   add_server_flags(*listed, listing->server);
   listed->footer("Example:\n  muster machine ls --json");
-  const auto* paused =
+  const auto own = std::make_shared<MachineOptions>();
+  auto* shown = machine->add_subcommand(
+      "status", "Show what this machine does, what it has contributed, and its disk use");
+  shown->add_flag("--json", own->json, "Print JSON instead of text");
+  add_state_dir_flag(*shown, *own);
+  shown->footer("Example:\n  muster machine status");
+  auto* paused =
       add_switch(*machine, "pause",
-                 "Give a machine no new work until it is resumed; its owner may do this", *pausing);
+                 "Stop a machine's engine and free its memory; its owner may do this", *pausing);
+  paused
+      ->add_option("--for", pausing->pause_for,
+                   "Resume after this time, such as 30m or 2h (default: when you resume it)")
+      ->type_name("DURATION")
+      ->check(duration());
+  paused->footer("Examples:\n  muster machine pause --for 2h\n  muster machine pause 8ca2d714");
   const auto* resumed = add_switch(
       *machine, "resume", "End a pause, or add a machine again that its owner drained or removed",
       *resuming);
@@ -213,7 +279,8 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
     if (trusted->parsed()) return trust_machine(*trusting, true);
     if (distrusted->parsed()) return trust_machine(*distrusting, false);
     if (listed->parsed()) return list_machines(*listing);
-    if (paused->parsed()) return remove(*pausing, kPaused);
+    if (shown->parsed()) return show_own_status(*own);
+    if (paused->parsed()) return pause_machine(*pausing);
     if (resumed->parsed()) return resume_machine(*resuming);
     if (quarantined->parsed()) return remove(*quarantining, kQuarantined);
     return drained->parsed() ? remove(*draining, kDrained) : remove(*removing, kRemoved);

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <optional>
 
+#include "base/disk/state_owner.h"
 #include "base/json.h"
 #include "base/printable.h"
 #include "cli/commands/command.h"
@@ -11,6 +12,7 @@
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
+#include "cli/local/worker_status.h"
 #include "cli/output/left_out.h"
 #include "cli/output/machine_cells.h"
 #include "cli/output/machine_json.h"
@@ -146,7 +148,7 @@ Json status_json(const pb::PoolStatus& status) {
           {"left_out", status.left_out()}};
 }
 
-Status show_status(const QuestionOptions& options) {
+Status show_pool_status(const QuestionOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
   MUSTER_TRY(const auto status, pool.status());
@@ -178,6 +180,18 @@ Status show_status(const QuestionOptions& options) {
   if (status.jobs_size() > 0) std::printf("\n%s", jobs_table(status.jobs()).c_str());
   note_left_out(status.left_out());
   return {};
+}
+
+// A lender usually has no login, so the worker's own status comes first and may be all.
+Status show_status(const QuestionOptions& options) {
+  const auto own = options.json ? std::nullopt : read_worker_status(default_state_dir("worker"));
+  const bool names_pool = options.server.names_pool();
+  if (!own || own->is_supervised || (names_pool && !own->is_running))
+    return show_pool_status(options);
+  std::printf("%s%s", worker_status_text(*own).c_str(), names_pool ? "\n" : "");
+  std::fflush(stdout);
+  if (names_pool) return show_pool_status(options);
+  return own->is_connected ? Status() : fail(Code::kUnavailable, "");
 }
 
 Json gradings_json(const pb::JobRow& row, const wire::Gradings& gradings) {
@@ -334,8 +348,9 @@ CLI::App* add_question(CLI::App& app, Commands& commands, const char* name, cons
 }  // namespace
 
 void add_pool_commands(CLI::App& app, Commands& commands) {
-  add_question(app, commands, "status", "Show the pool's machines and running jobs", show_status,
-               std::make_shared<QuestionOptions>());
+  add_question(app, commands, "status",
+               "Show the pool's machines and running jobs, and on a lent machine what it does",
+               show_status, std::make_shared<QuestionOptions>());
   auto listing = std::make_shared<QuestionOptions>();
   add_question(app, commands, "jobs", "List the jobs with their names, states and main scores",
                show_jobs, listing)

@@ -8,6 +8,7 @@
 
 #include "base/byte_size.h"
 #include "base/digest.h"
+#include "base/disk/file_system.h"
 #include "base/hex.h"
 #include "io/hub/hub.h"
 #include "wire/model/model_needs.h"
@@ -17,18 +18,6 @@ namespace muster::io {
 namespace {
 
 constexpr size_t kCacheNameDigits = 32;
-
-uint64_t bytes_in_tree(const Path& folder) {
-  uint64_t bytes = 0;
-  std::error_code error, ignored;
-  std::filesystem::recursive_directory_iterator entry(folder, error), end;
-  for (; !error && entry != end; entry.increment(error)) {
-    if (!std::filesystem::is_regular_file(entry->symlink_status(ignored))) continue;
-    const uint64_t size = entry->file_size(ignored);
-    if (!ignored) bytes += size;
-  }
-  return bytes;
-}
 
 // Only folders that DiskBudget or an engine has named, so that nothing else is ever deleted.
 std::vector<Path> caches_newest_first(const Path& folder) {

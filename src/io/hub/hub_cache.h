@@ -37,6 +37,7 @@ class HubCache {
   HubCache(Path root, bool no_links, RepositoryType type = RepositoryType::kModel)
       : root_(std::move(root)), no_links_(no_links), type_(type) {}
 
+  [[nodiscard]] Path top(const std::string& name) const;  // The folder of a repository.
   [[nodiscard]] Path snapshot(const HubCommit& at) const;
   [[nodiscard]] Path blob(const std::string& name, const HubFile& file) const;
   [[nodiscard]] Path lock(const std::string& name, const HubFile& file) const;
@@ -60,7 +61,6 @@ class HubCache {
   bool has_content(const Path& path, const HubFile& file, const Fetch& fetch);
 
  private:
-  [[nodiscard]] Path top(const std::string& name) const;
   [[nodiscard]] Path tree_file(const HubCommit& at, const std::string& folder) const;
 
   Path root_;

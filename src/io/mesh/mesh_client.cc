@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <random>
 
+#include "base/cause.h"
 #include "base/digest.h"
 #include "dial/tunnel.h"
 #include "identity/channels/client_credentials.h"
@@ -312,6 +313,7 @@ void MeshClient::on_refused(const pb::Refused& refused) {
     if (std::exchange(refusal_, why) == why) return;
     if (refused.final()) {
       dismissed_ = true;
+      has_left_ = to_cause(refused.cause()) == Cause::kRemovedByOwner;
       return;
     }
   }
@@ -367,7 +369,9 @@ void MeshClient::run() {
     if (dismissed_) {
       stopped_ = true;
       lock.unlock();
-      return on_denied({Code::kPermission, "the server refuses this machine: " + refusal_});
+      const char* what =
+          has_left_ ? "this machine has left the pool: " : "the server refuses this machine: ";
+      return on_denied({Code::kPermission, what + refusal_});
     }
     if (!line || is_foreign) {
       // It has been told, or will be by the server's door.

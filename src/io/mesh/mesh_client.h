@@ -89,6 +89,7 @@ class MeshClient final : public host::Net {
   std::condition_variable wake_;
   std::shared_ptr<Line> line_;  // The current one.
   std::string refusal_;         // Told already.
+  bool has_left_ = false;       // The dismissal is its owner's wish.
   std::string trouble_;         // Told already. Only run() touches it.
   bool stopped_ = false, dismissed_ = false;
   std::thread thread_;

@@ -344,9 +344,9 @@ void Storage::on_stored(Instant now, const Stored& stored, Effects& effects) {
   writes_.erase(found);
   if (stored.outcome == Outcome::kDone) {
     for (const auto& [author, count] : write.records) {
-      effects.note("storage: " + std::to_string(count) +
-                   (count == 1 ? " record of " : " records of ") + short_id(author) +
-                   (write.copied ? " copied" : " stored"));
+      effects.detail("storage: " + std::to_string(count) +
+                     (count == 1 ? " record of " : " records of ") + short_id(author) +
+                     (write.copied ? " copied" : " stored"));
     }
     readers_.wake(write.jobs, effects);
   } else {

@@ -75,7 +75,7 @@ class Lender:
 
 
 class Limits(ClocksTest, Lender, PoolTest):
-    def start_stand_in(self, *flags, env=None):
+    def start_stand_in(self, *flags, env=None, **more):
         """A pool of one worker whose engine waits before it answers."""
         self.start_pool([])
         os.mkdir(self.path("bin"))
@@ -84,7 +84,11 @@ class Limits(ClocksTest, Lender, PoolTest):
         self.engine.say_progress()
         self.engine.scores.close()
         return self.start(
-            "worker", *flags, program=shutil.copy2(MUSTER, self.path("bin")), env={**self.engine.env, **(env or {})}
+            "worker",
+            *flags,
+            program=shutil.copy2(MUSTER, self.path("bin")),
+            env={**self.engine.env, **(env or {})},
+            **more,
         )
 
     def test_only_the_engine_has_low_priority_by_default(self):
@@ -149,6 +153,45 @@ class Limits(ClocksTest, Lender, PoolTest):
         self.assertEqual(run.wait(120), 0)
         self.assertNotIn("failed", self.why(job))
 
+    def test_a_pause_ends_a_busy_engine_and_the_lender_is_told(self):
+        state = self.path("elsewhere", "muster", "worker")
+        worker = self.start_stand_in("--threads", "1", "--memory", "4GB", state=state, detailed=False)
+        # A lender has no login, and does not repeat the pool's address.
+        env = {**self.elsewhere(), "MUSTER_SERVER": ""}
+
+        def status():
+            return json.loads(self.muster("machine", "status", "--json", env=env).stdout or "{}")
+
+        run, job = self.begin_job()
+        eventually(lambda: status().get("state") == "computing", "the worker does not compute")
+        for duration in ("soon", "0s", "-5m", "1.5h", "99999d", ""):
+            self.assert_fails(self.muster("machine", "pause", "--for", duration, env=env), 2)
+        self.assertEqual(len(engines_of(worker)), 1)
+        self.assert_fails(self.muster("machine", "pause", env=env), 0)
+        eventually(lambda: not engines_of(worker), "the engine still runs")
+        worker.wait_for("paused until 'muster machine resume'")
+        eventually(lambda: status()["state"] == "paused", "the status does not show the pause")
+        self.assertRegex(self.muster("doctor", "--state_dir", state).stdout, "pause +warning +this machine is paused")
+        shown = self.muster("status", env=env)
+        self.assert_fails(shown, 0)
+        self.assertRegex(shown.stdout, r"^This machine \(\w{8}\) is paused .*\n.*connected\n.*1 thread, 4.0 GB of memory")
+
+        self.engine.scores.open()
+        self.assert_fails(self.muster("machine", "pause", "--for", "1s", env=env), 0)
+        worker.wait_for("resumed")
+        self.assertEqual(run.wait(120), 0)
+        self.assertNotRegex(self.why(job), "failed|lost")
+        worker.wait_for("contributed 1 answer in .*; disk: .* of stored records")
+        self.assertEqual(worker.count(r"lease \d|records? of"), 0)
+        self.assertEqual(worker.stop(), 0)
+        self.assertIn("contributed 1 answer", worker.lines[-1])
+        self.assert_fails(self.muster("status", env=env), 69)
+        self.assertEqual((status()["state"], status()["answers"]), ("stopped", 1))
+
+        self.assert_fails(self.muster("machine", "pause", "--for", "1h", env=env), 0)
+        self.start("worker", state=state).wait_for(r"paused until \d{4}-")
+        eventually(lambda: (status()["state"], status()["answers"]) == ("paused", 1), "the totals are lost")
+
 
 class Disk(HubPoolTest):
     def test_old_downloads_make_room_and_the_users_cache_is_not_touched(self):
@@ -164,6 +207,9 @@ class Disk(HubPoolTest):
         self.assertEqual(glob.glob(self.path("hf", "hub", "*", "blobs", "*")), [own])
 
         self.workers[0].stop()
+        status = json.loads(self.muster("machine", "status", "--json", "--state_dir", self.workers[0].state).stdout)
+        blobs = sum(os.path.getsize(blob) for blob in glob.glob(os.path.join(kept[0], "blobs", "*")))
+        self.assertAlmostEqual(status["model_bytes"], blobs, delta=10_000)
         small = self.start("worker", "--disk", "10MB", state=self.workers[0].state, env=self.env)
         self.begin_run("--llm_name", "lab/tiny", *JOB, "--force")
         small.wait_for(r"the model needs .* of disk space, and this machine lends .* \(--disk\)")
@@ -304,7 +350,8 @@ class Website(Lender, PagesTest):
         self.assert_fails(self.muster("user", "create", "Ada", *flags, typed=PASSWORD + "\n"), 0)
         ada = Browser(int(self.address_of_pages.split(":")[1]))
         self.assertEqual(ada.sign_in("Ada"), 200)
-        worker = self.start("worker", env=self.elsewhere(self.token("Ada")))
+        limits = ["--threads", "1", "--memory", "4GB", "--hours", "0-24"]
+        worker = self.start("worker", *limits, env=self.elsewhere(self.token("Ada")))
         machine = self.machine_of(worker)
 
         def wait_until_listed(**fields):
@@ -316,6 +363,13 @@ class Website(Lender, PagesTest):
         wait_until_listed(paused=False)
         self.assertEqual(ada.status("POST", f"/machines/{machine}/pause"), 200)
         wait_until_listed(paused=True)
+        for body in ({"seconds": 0}, {"seconds": "1h"}, {"hours": 1}):
+            self.assertEqual(ada.status("POST", f"/machines/{machine}/pause", body), 400)
+        self.assertIn("paused_until_ms", ada.ask("POST", f"/machines/{machine}/pause", {"seconds": 1})[2])
+        wait_until_listed(paused=False, lent_threads=1, lent_memory_bytes=4_000_000_000)
+        own = f"/machines/{machine}"
+        eventually(lambda: ada.ask("GET", own)[2].get("usage", {}).get("hours") == "0-24", "the owner sees no usage")
+        self.assertNotIn("usage", json.loads(self.ask("/api/v1" + own)[1]))
         self.assertEqual(ada.status("POST", f"/machines/{machine}/remove"), 200)
         wait_until_listed(state="removed", removed_by_owner=True)
         self.assertEqual(worker.wait(60), 77)
