@@ -21,7 +21,7 @@
 #: test install        install the wheel, the .deb, the tarball and the source outside the checkout, and run a job with each, also on glibc 2.28
 #: test versions       the Python code with the oldest and the newest supported packages; needs micromamba
 #: test arm            the native engine gives the same bits on aarch64 (under qemu), with clang, and on each instruction set
-#: test --rewrite      accept new output of the interaction scripts, and regenerate Python's option tables; then read the diff
+#: test --rewrite      accept new output of the interaction scripts, and regenerate the tables of options and engines; then read the diff
 #: test reference      compute the reference values of the tests again, with transformers
 #: test reference statistics  only those of src/eval/statistics, with scipy and statsmodels
 source tools/dev/lib/all_tests.sh
@@ -202,7 +202,7 @@ cmd_test() {
   fi
   local names=${1:-}
   case "$names" in
-    --rewrite) export MUSTER_REWRITE=1; names='interaction|PythonHasTheSameTables' ;;
+    --rewrite) export MUSTER_REWRITE=1; names='interaction|HasTheSameTable' ;;
     reference) test_reference "${2:-}"; return ;;
     install) test_install; return ;;
     versions) test_versions; return ;;
