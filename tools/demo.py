@@ -200,7 +200,12 @@ def faults(args, threads):
         hurt, code, away = three_failures(fresh_pool("with three failures"), args)
         if code != 0:
             return code
-        return 0 if compare(args, calm, hurt, away) else 1
+        if not compare(args, calm, hurt, away):
+            return 1
+        if args.keep:
+            show_kept_pool(pools[-1], open_website(pools[-1]))
+            pools.pop()
+        return 0
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
         return 130
@@ -228,6 +233,16 @@ def open_website(pool):
     return f"http://{address}"
 
 
+def show_kept_pool(pool, pages):
+    pids = " ".join(str(daemon.process.pid) for daemon in pool.daemons if daemon.alive())
+    print(f"\nThe pool is up.\nShow its status:   {pool.program} status --port {pool.port} "
+          f"--token_file {pool.path('server', 'operator.token')}\n"
+          f"Website:           {pages}\n"
+          f"Create an account: {pool.program} user create NAME --email NAME@example.org --role operator "
+          f"--state_dir {pool.path('server')}\n"
+          f"Stop it:           kill {pids} && sleep 3 && rm -rf {pool.folder}")
+
+
 def flawless(args, threads):
     begun = time.monotonic()
     pool, keep = DemoPool(args.bin, threads, args.insecure), False
@@ -240,13 +255,7 @@ def flawless(args, threads):
         print(f"the demo took {time.monotonic() - begun:.0f} s")
         keep = args.keep and code == 0
         if keep:
-            pids = " ".join(str(daemon.process.pid) for daemon in pool.daemons)
-            print(f"\nThe pool is up.\nShow its status:   {pool.program} status --port {pool.port} "
-                  f"--token_file {pool.path('server', 'operator.token')}\n"
-                  f"Website:           {pages}\n"
-                  f"Create an account: {pool.program} user create NAME --email NAME@example.org --role operator "
-                  f"--state_dir {pool.path('server')}\n"
-                  f"Stop it:           kill {pids} && sleep 3 && rm -rf {pool.folder}")
+            show_kept_pool(pool, pages)
         return code
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
