@@ -32,6 +32,16 @@ void rewrite_sbatch_args(std::vector<std::string>& words) {
   words.insert(words.end(), flags.begin(), flags.end());
 }
 
+// lm-eval's metric is no stored grading, so the commands that can lead with it have their own flag.
+void rewrite_lm_eval_grading(std::vector<std::string>& words) {
+  if (words.empty() || (words[0] != "run" && words[0] != "results" && words[0] != "compare"))
+    return;
+  for (size_t i = 1; i < words.size() && words[i] != "--"; ++i) {
+    if (words[i] == "--grading=lm_eval") words[i] = "--verdict=lm_eval";
+    if (words[i] == "lm_eval" && words[i - 1] == "--grading") words[i - 1] = "--verdict";
+  }
+}
+
 bool is_task_argument(const std::string& word) {
   std::error_code error;
   const bool is_file = std::filesystem::is_regular_file(expanded(word), error);
@@ -84,6 +94,7 @@ std::vector<std::string> canonical_arguments(std::vector<std::string> words) {
   if (!words.empty() && words.front().starts_with('-') && std::ranges::any_of(words, names_model)) {
     words.insert(words.begin(), "run");
   }
+  rewrite_lm_eval_grading(words);
   if (words.empty() || words.front() != "run") return words;
   for (std::string& word : words) {
     const std::string typed = flag_part(word), flag = find_lm_eval_flag(typed);

@@ -18,7 +18,8 @@ CLI::Option* add_verdict_flag(CLI::App& command, Lead& lead) {
   return command
       .add_option_function<std::string>("--verdict", store,
                                         "The metric to use where only one is shown: muster "
-                                        "(muster_acc, if the task has it) or lm_eval")
+                                        "(muster_acc, if the task has it) or lm_eval, which is "
+                                        "also written --grading lm_eval")
       ->type_name("NAME")
       ->check(CLI::IsMember({"muster", "lm_eval"}));
 }

@@ -32,7 +32,7 @@ inline constexpr ShortHelp kShortHelps[] = {
     {"muster score", "--local --show --scorer --task --gold_column --response_column --json",
      "  muster score --local first --show misses\n"
      "  muster score answers.csv --scorer number\n"},
-    {"muster compare", "--local --show --task --metric --verdict --grading --json"},
+    {"muster compare", "--local --show --task --metric --grading --json"},
     {"muster requests", "--limit --num_fewshot --prompt --llm_name --apply_chat_template"},
     {"muster worker", "--ip --port --token_file --owner --device --threads --memory --hours"},
     {"muster doctor", "--ip --port --token_file --device --benchmark --json"},
