@@ -1010,7 +1010,7 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Pause a machine: assign it no new work until it is resumed
+         * Pause a machine: stop its engine and reassign its work
          * @description Allowed for the machine's owner and for operators.
          */
         post: operations["pauseMachine"];
@@ -1852,8 +1852,13 @@ export interface components {
             state: components["schemas"]["MachineState"];
             /** @description Whether the machine is shutting down or draining, and gets no new work. */
             leaving: boolean;
-            /** @description Whether the machine gets no new work until it is resumed. */
+            /** @description Whether the machine is paused, and so computes nothing. */
             paused?: boolean;
+            /**
+             * Format: int64
+             * @description When its pause ends by itself. Absent otherwise. Milliseconds since 1970, UTC.
+             */
+            paused_until_ms?: number;
             /**
              * @description The state as `muster status` prints it.
              * @example storage, lent to 3f9c21ab
@@ -1936,6 +1941,22 @@ export interface components {
             owner?: components["schemas"]["UserRef"] | null;
             /** @description Whether its owner drained or removed it, and so can resume it. Visible only to the owner and operators. */
             removed_by_owner?: boolean;
+            /**
+             * Format: int64
+             * @description The worker's --threads. Absent if it has none.
+             */
+            lent_threads?: number;
+            /**
+             * Format: int64
+             * @description The worker's --memory. Absent if it has none.
+             */
+            lent_memory_bytes?: number;
+            /**
+             * Format: int64
+             * @description The free memory of the GPUs that it lends. Absent if it lends none.
+             */
+            gpu_memory_bytes?: number;
+            usage?: components["schemas"]["MachineUsage"];
             /** @description The id of the token that it joined with. Visible only to the owner and operators. */
             join_token?: string;
         };
@@ -3621,8 +3642,13 @@ export interface components {
             state: components["schemas"]["MachineState"];
             /** @description Whether the machine is shutting down or draining, and gets no new work. */
             leaving: boolean;
-            /** @description Whether the machine gets no new work until it is resumed. */
+            /** @description Whether the machine is paused, and so computes nothing. */
             paused?: boolean;
+            /**
+             * Format: int64
+             * @description When its pause ends by itself. Absent otherwise. Milliseconds since 1970, UTC.
+             */
+            paused_until_ms?: number;
             /**
              * Format: int64
              * @description When the machine entered this state, or null if unknown. Milliseconds since 1970, UTC.
@@ -4076,6 +4102,39 @@ export interface components {
              * @description The lifetime in hours.
              */
             hours: number;
+        };
+        /** @description What lending costs the owner, as the worker last reported it. Visible only to the owner and operators. Absent if the machine has not connected since the website started. */
+        MachineUsage: {
+            /**
+             * Format: int64
+             * @description The time that it has spent computing.
+             */
+            computed_s: number;
+            /**
+             * Format: int64
+             * @description The disk space of the models that it has used.
+             */
+            model_bytes: number;
+            /**
+             * Format: int64
+             * @description The disk space of its job records.
+             */
+            record_bytes: number;
+            /**
+             * Format: int64
+             * @description The worker's --disk, or 0.
+             */
+            disk_limit_bytes: number;
+            /** @description The worker's --hours, or empty. */
+            hours: string;
+        };
+        /** @description A request to pause a machine. It replaces the end of an earlier pause. */
+        MachinePause: {
+            /**
+             * Format: int64
+             * @description The pause ends after this time. Without it, the pause lasts until the machine is resumed.
+             */
+            seconds?: number;
         };
         /** @description A request to change a machine's label. */
         MachinePatch: {
@@ -8586,7 +8645,12 @@ export interface operations {
             };
             cookie?: never;
         };
-        requestBody?: never;
+        /** @description The length of the pause. */
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["MachinePause"];
+            };
+        };
         responses: {
             /** @description The updated resource. */
             200: {
@@ -8602,6 +8666,9 @@ export interface operations {
             403: components["responses"]["Forbidden"];
             404: components["responses"]["NotFound"];
             409: components["responses"]["Conflict"];
+            413: components["responses"]["TooLarge"];
+            415: components["responses"]["UnsupportedMediaType"];
+            422: components["responses"]["Unprocessable"];
             429: components["responses"]["TooManyRequests"];
             500: components["responses"]["Internal"];
             503: components["responses"]["Unavailable"];
