@@ -32,7 +32,7 @@ export function checkpoint_table(scenario: fx.Scenario): Reply {
     series(2, steps, 'checkpoint-*', { task: 'own_questions', metric: 'muster_acc', filter: 'contains', n: 25, documents: 25, chance: null }),
     series(3, steps.slice(0, -1), 'checkpoint-*', { task: 'wikitext', metric: 'word_perplexity', higher_is_better: false, chance: null, n: 62, documents: 62 }),
   ];
-  const columns = all.map(({ task, metric, filter, shots, n, higher_is_better }) => ({ task, metric, filter, shots, n, higher_is_better, settings_label: '' }));
+  const columns = all.map(({ task, metric, filter, shots, n, higher_is_better }) => ({ task, metric, filter, shots, n, higher_is_better, settings_label: '', settings: [] }));
   const rows = steps.map((step, i) => ({
     model: { ...fx.model(13), name: `checkpoint-${step}`, label: `./runA/checkpoint-${step}` },
     cells: all.flatMap(({ points }, column) => points.slice(i, i + 1).map(({ value, interval }) => ({ column, job: fx.hex(step, 16), run: 1, value, interval, notes: [] }))),

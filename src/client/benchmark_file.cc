@@ -197,6 +197,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   for (const eval::ItemFlaw& flaw : eval::find_item_flaws(*task)) {
     add_file_notes(path, {file.places[flaw.first_item] + ": warning: " + flaw.text}, all);
   }
+  all.prompts.insert(settings.prompt.value_or(""));
   all.tasks.push_back(*std::move(task));
   return {};
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ Result<eval::files::Table> read_file_table(const std::string& path,
 struct Benchmarks {
   std::vector<eval::TaskData> tasks;  // One per file, in the same order.
   std::vector<std::string> notes;     // How the files were read, one line each.
+  std::set<std::string> prompts;      // The files' prompt templates, with "" for the default.
 };
 
 // Reads benchmark files with their task files and few-shot files

@@ -34,6 +34,7 @@ void hash_questions(const pb::JobRow& run, const pb::TaskResult& task, Hasher& h
     hasher.add_field(plain.empty() ? request.manifest() : plain);
   Json settings = score_settings(run, task);
   settings.erase("gen_kwargs");
+  settings.erase(kPromptSetting);  // The digests cover it, and older runs did not record it.
   if (!settings.empty()) hasher.add_field(settings_id(settings));
   if (task.output_type() != eval::to_string(eval::Output::kGenerate)) {
     return hasher.add_field(has_template ? task.documents_digest() : task.task_digest());

@@ -25,8 +25,9 @@ std::string settings_text(const Json& value) {
 std::string short_tag(const std::string& hex) { return "#" + hex.substr(0, 8); }
 std::string digest_tag(const std::string& text) { return short_tag(sha256(text).hex()); }
 
-// A private value is wrapped in an array, so that its run shares a ranking with public runs.
-bool is_wrapped_setting(const Json& value) { return value.is_array() && value.size() == 1; }
+// A private value is wrapped in an array, so that its run shares a ranking with public runs. The
+// first element identifies it, and the second is what the reader may see.
+bool is_wrapped_setting(const Json& value) { return value.is_array() && value.size() == 2; }
 
 Json unwrapped_settings(Json settings) {
   for (Json& value : settings) {
@@ -53,8 +54,8 @@ std::string brief_value(const Json& value) {
 }
 
 std::string setting_phrase(const std::string& key, const Json& value) {
-  if (is_wrapped_setting(value))
-    return setting_phrase(key, digest_tag(wire::plain_text(value.front())));
+  if (is_wrapped_setting(value)) return setting_phrase(key, value.back());
+  if (key == kPromptSetting) return "prompt " + brief_value(value);
   if (key == kOutdatedKey) return "scored before muster 0.4";
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (key != option.key || value.is_boolean() != (option.type == wire::JobOption::Type::kSwitch))
@@ -99,22 +100,36 @@ Json run_settings(const pb::JobRequest& request) {
     if (option.comparison != wire::JobOption::Comparison::kSeparates) continue;
     if (Json value = option.get(request); !value.is_null()) settings[option.key] = std::move(value);
   }
+  if (!request.prompt_template().empty()) settings[kPromptSetting] = request.prompt_template();
   return settings;
 }
 
 Json public_settings(const pb::JobRow& run) {
   Json settings = run_settings(run.request());
+  if (settings.contains(kPromptSetting)) {
+    const std::string& words = run.request().prompt_template();
+    const std::string tag = wire::hidden_prompt(words);
+    settings[kPromptSetting] = Json::array({tag, run.shows_private_options() ? words : tag});
+  }
   if (!wire::has_owner_texts(run)) return settings;
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (!option.is_private || !settings.contains(option.key)) continue;
     Json& value = settings[option.key];
     if (!run.options_digest().empty()) {
       value = short_tag(to_hex(run.options_digest()));
-    } else if (wire::route_of(run.request()).is_rankable) {
-      value = Json::array({value});
-    } else {
-      value = digest_tag(wire::plain_text(value));
+      continue;
     }
+    const Json tag = digest_tag(wire::plain_text(value));
+    value = Json::array({wire::route_of(run.request()).is_rankable ? value : tag,
+                         run.shows_private_options() ? value : tag});
+  }
+  return settings;
+}
+
+Json shown_settings(const pb::JobRow& run) {
+  Json settings = public_settings(run);
+  for (Json& value : settings) {
+    if (is_wrapped_setting(value)) value = Json(value.back());
   }
   return settings;
 }
@@ -125,6 +140,7 @@ Json score_settings(const pb::JobRow& run, const pb::TaskResult& task) {
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (!option.applies_to(task)) settings.erase(option.key);
   }
+  if (!task.uploaded()) settings.erase(kPromptSetting);
   // The corrections changed only the scores of lm-eval's tasks, chat templates and thinking.
   const bool may_differ =
       wire::route_of(request).uses_lm_eval || !request.think_end_token().empty();
@@ -152,6 +168,8 @@ std::string settings_id(const Json& settings) {
 std::string describe_settings(const Json& settings) {
   return join_phrases(setting_phrases(settings));
 }
+
+std::vector<std::string> list_settings(const Json& settings) { return setting_phrases(settings); }
 
 std::string describe_difference(const Json& a, const Json& b) {
   const Phrases of_a = setting_phrases(settings_not_in(b, a)),

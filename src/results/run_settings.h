@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/json.h"
 #include "wire/pb.h"
@@ -9,11 +10,18 @@
 // object with the options that separate scores, by key. That of a default run is empty.
 namespace muster::results {
 
+// The key of a file's --prompt. It is no job option, because the uploaded items already contain it.
+inline constexpr const char* kPromptSetting = "prompt";
+
 Json run_settings(const pb::JobRequest& request);
 
 // The same, for the functions below, which then show a digest in place of a private option such as
-// the system prompt. Do not show the object itself.
+// the system prompt, unless the row is marked by wire::mark_readable_options(). Their ids do not
+// depend on that mark. Do not show the object itself.
 Json public_settings(const pb::JobRow& run);
+
+// The values behind describe_settings(public_settings(run)), uncut.
+Json shown_settings(const pb::JobRow& run);
 
 // Those of public_settings() that can change the score of this task or group. A score that
 // a later correction may have changed has a further key.
@@ -27,6 +35,9 @@ std::string settings_id(const Json& settings);
 
 // One printable line, such as "chat template, enable_thinking=true, 8 samples, lm-eval 0.4.13".
 std::string describe_settings(const Json& settings);
+
+// The same, with a phrase for each setting.
+std::vector<std::string> list_settings(const Json& settings);
 
 // A sentence that names the settings which only A or only B has. Empty if they are equal.
 std::string describe_difference(const Json& a, const Json& b);

@@ -64,8 +64,13 @@ std::set<std::string> task_setup_differences(const pb::JobRow& baseline, const p
   for (const pb::TaskResult& a : baseline.result().tasks()) {
     const auto b = std::ranges::find(run.result().tasks(), a.task(), &pb::TaskResult::task);
     if (b == run.result().tasks().end()) continue;
-    if (a.num_fewshot() != b->num_fewshot() ||
-        !describe_difference(score_settings(baseline, a), score_settings(run, *b)).empty())
+    Json of_a = score_settings(baseline, a), of_b = score_settings(run, *b);
+    // A run that an older release has stored lacks its prompt template.
+    if (a.documents_digest() == b->documents_digest()) {
+      of_a.erase(kPromptSetting);
+      of_b.erase(kPromptSetting);
+    }
+    if (a.num_fewshot() != b->num_fewshot() || !describe_difference(of_a, of_b).empty())
       found.insert("the settings of the run");
     if (a.has_generation() && b->has_generation() &&
         !generates_alike(a.generation(), b->generation()))

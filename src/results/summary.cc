@@ -9,6 +9,7 @@
 #include "results/checkpoint_step.h"
 #include "results/csv_cell.h"
 #include "results/partial_json.h"
+#include "results/ranking.h"
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
@@ -71,23 +72,6 @@ Json summary_row_json(const SummaryRow& row) {
           {"results_file", row.results_file.empty() ? Json() : Json(row.results_file)}};
 }
 
-// Other notes of a job are repeated in its tasks.
-std::string template_note(const std::vector<SummaryRow>& rows) {
-  std::string first, text;
-  int count = 0;
-  for (const SummaryRow& row : rows) {
-    const auto& notes = wire::scores_of(row.run).notes();
-    const auto note = std::find_if(notes.begin(), notes.end(), [](const pb::Note& one) {
-      return one.kind() == pb::Note::CHAT_TEMPLATE;
-    });
-    if (note == notes.end() || count++ > 0) continue;
-    first = row.model;
-    text = note->text();
-  }
-  if (count > 1) first += " and " + std::to_string(count - 1) + " more";
-  return count > 0 ? first + ": " + text : "";
-}
-
 std::string csv_field(const Json& value) {
   if (value.is_null()) return "";
   return value.is_string() ? csv_cell(value.get<std::string>()) : value.dump();
@@ -117,11 +101,11 @@ std::vector<MainScore> summarized_scores(const pb::JobRow& run, std::vector<Main
 void add_incomplete_notes(const SummaryRow& row, std::vector<std::string>& lines) {
   const std::vector<pb::TaskResult> entries = wire::incomplete_entries(row.run.partial());
   for (size_t i = 0; i < std::min(entries.size(), kMaxIncompleteNotes); ++i) {
-    lines.push_back(entries[i].task() + " of " + row.model + ": " +
+    lines.push_back(entries[i].task() + " of " + row.label() + ": " +
                     wire::incomplete_in_words(entries[i]));
   }
   if (entries.size() <= kMaxIncompleteNotes) return;
-  lines.push_back(row.model + " has " + std::to_string(entries.size()) +
+  lines.push_back(row.label() + " has " + std::to_string(entries.size()) +
                   " incomplete tasks and groups; its own table and results file list them");
 }
 
@@ -154,6 +138,8 @@ std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::st
 }
 
 }  // namespace
+
+std::string SummaryRow::label() const { return label_with_variant(model, variant); }
 
 const MainScore* Summary::Column::find(size_t row) const {
   const auto found = scores.find(row);
@@ -189,7 +175,7 @@ std::vector<std::vector<std::string>> Summary::table() const {
   for (size_t i = 0; i < rows_.size(); ++i) {
     const SummaryRow& row = rows_[i];
     std::vector<std::string>& line = cells.emplace_back();
-    line.push_back(row.model);
+    line.push_back(row.label());
     std::set<std::string> incomplete;
     for (const pb::TaskResult& task : wire::incomplete_entries(row.run.partial()))
       incomplete.insert(task.task());
@@ -227,10 +213,41 @@ std::vector<std::string> Summary::legend() const {
   return lines;
 }
 
+// Other notes of a job are repeated in its tasks.
+std::string Summary::template_note() const {
+  std::string first, text;
+  int count = 0;
+  for (const SummaryRow& row : rows_) {
+    const auto& notes = wire::scores_of(row.run).notes();
+    const auto note = std::find_if(notes.begin(), notes.end(), [](const pb::Note& one) {
+      return one.kind() == pb::Note::CHAT_TEMPLATE;
+    });
+    if (note == notes.end() || count++ > 0) continue;
+    first = row.label();
+    text = note->text();
+  }
+  if (count > 1) first += " and " + std::to_string(count - 1) + " more";
+  return count > 0 ? first + ": " + text : "";
+}
+
+std::string Summary::metric_warning() const {
+  for (const SummaryRow& row : rows_) {
+    for (const MainScore& main : main_scores(row.run)) {
+      const pb::Metric* leading = wire::scorer_metric(main.task.metrics());
+      if (leading == nullptr || leading->value() == main.metric.value()) continue;
+      const std::string& task = main.task.task();
+      return "the summary's column '" + task + "' and its key 'scores' follow " +
+             main.metric.name() + "; the leading score is in the column '" + task +
+             " muster_acc' and under the key 'muster_acc'";
+    }
+  }
+  return "";
+}
+
 // A note that several models share is given once.
 std::vector<std::string> Summary::notes() const {
   std::vector<std::string> lines;
-  if (std::string note = template_note(rows_); !note.empty()) lines.push_back(std::move(note));
+  if (std::string note = template_note(); !note.empty()) lines.push_back(std::move(note));
   for (const Column& column : columns_) {
     std::set<std::string> given = {""};
     std::map<size_t, std::string> by_row;
@@ -238,7 +255,7 @@ std::vector<std::string> Summary::notes() const {
     for (const auto& [row, note] : by_row) {
       if (!given.insert(note).second) continue;
       const auto count = std::ranges::count(by_row, note, &decltype(by_row)::value_type::second);
-      std::string line = column.name + " of " + rows_[row].model;
+      std::string line = column.name + " of " + rows_[row].label();
       if (count > 1) line += " and " + std::to_string(count - 1) + " more";
       lines.push_back(line.append(": ").append(note));
     }
@@ -274,6 +291,7 @@ Json Summary::json() const {
     }
     if (rows_[i].run.has_partial()) row["incomplete"] = incomplete_json(rows_[i].run.partial());
     if (!rows_[i].grouped.is_null()) row["group_by"] = rows_[i].grouped;
+    if (!rows_[i].variant.is_null()) row["variant"] = rows_[i].variant;
     out["models"].push_back(std::move(row));
   }
   return out;
@@ -288,6 +306,8 @@ std::string Summary::csv() const {
       header.emplace_back(field.key() == "value" ? column.name : column.name + "_" + field.key());
     }
   }
+  const bool is_varied = !rows_.empty() && !rows_.front().variant.is_null();
+  if (is_varied) header.emplace_back("variant");
   std::string text = csv_record(header);
   for (size_t i = 0; i < rows_.size(); ++i) {
     const Json row = summary_row_json(rows_[i]);
@@ -299,6 +319,7 @@ std::string Summary::csv() const {
         fields.push_back(get_or_null(values, field.key()));
       }
     }
+    if (is_varied) fields.emplace_back(rows_[i].variant.dump());
     text += csv_record(fields);
   }
   return text;

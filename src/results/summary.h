@@ -19,6 +19,10 @@ struct SummaryRow {
   std::string results_file;  // Empty: none was written.
   pb::JobRow run;            // Empty: no job was accepted.
   Json grouped{};            // The results file's `muster.group_by`, or null.
+  Json variant{};            // The values of --vary by key, or null.
+
+  // The model, and its variant if it has one.
+  [[nodiscard]] std::string label() const;
 };
 
 // The main scores of several runs, with a row per model and a column per task or group, followed
@@ -35,6 +39,11 @@ class Summary {
   [[nodiscard]] std::vector<std::vector<std::string>> table() const;
   // The lines below that table: what each column holds, and the runs' notes. Not yet printable().
   [[nodiscard]] std::vector<std::string> legend() const;
+  // The one of those lines that is about a chat template which was not applied, or empty.
+  [[nodiscard]] std::string template_note() const;
+  // Empty unless a column that is named after its task alone has other values than the task's
+  // muster_acc, which leads everywhere else.
+  [[nodiscard]] std::string metric_warning() const;
   // docs/reference/result-files.md describes both formats.
   [[nodiscard]] Json json() const;
   [[nodiscard]] std::string csv() const;

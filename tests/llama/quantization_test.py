@@ -25,7 +25,7 @@ class QuantizationCost(PoolTest):
         done = self.muster("run", *models, "--tasks", self.path("quiz.jsonl"), "-o", self.path("out"))
         self.assert_fails(done, 0, "plot written to")
         self.assertNotIn("not only the weights", done.stderr)
-        self.assertRegex(done.stdout, r"^\| *Model *\| *quiz *\|votes\| *Job *\|State\|\n")
+        self.assertRegex(done.stdout, r"^quiz: acc_norm, 48 items\n\| *Run *\| *Model *\| *dtype *\| *Size *\|Score *\|")
 
         (plot,) = Path(self.path("out")).glob("summary_*.svg")
         base, row = json.loads(plot.with_suffix(".json").read_text())["quantization"]["tasks"][0]["models"]
@@ -36,7 +36,7 @@ class QuantizationCost(PoolTest):
             self.assertAlmostEqual(row[key], paired[key], msg=key)
         self.assertEqual((row["bytes"], row["dtype"]), (small.stat().st_size, "packed"))
         self.assertIn(f"|{row['low']:+.4f} to {row['high']:+.4f}|{row['flipped']:7.1%}|", done.stdout)
-        self.assertIn(row["model"], list(ElementTree.parse(plot).getroot().itertext()))
+        self.assertTrue(any(text.endswith(small.name) for text in ElementTree.parse(plot).getroot().itertext()))
 
     def test_a_local_sweep_warns_of_another_tokenizer_and_survives_a_damaged_file(self):
         def edit(writer):

@@ -16,6 +16,7 @@ from muster.api.errors import (
 from muster.api.jobs import Job, run, submit
 from muster.api.options import RunOptions, SubmitOptions
 from muster.api.results import GroupScore, Incomplete, Metric, Result, TaskResult
+from muster.api.sweeps import Ranking, sweep
 
 __all__ = [
     "Comparison",
@@ -28,6 +29,7 @@ __all__ = [
     "Metric",
     "MusterError",
     "PermissionDeniedError",
+    "Ranking",
     "Result",
     "RunOptions",
     "SubmitOptions",
@@ -41,4 +43,5 @@ __all__ = [
     "compare",
     "run",
     "submit",
+    "sweep",
 ]

@@ -72,7 +72,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
     score_locally: bool
-    redundancy: int | Literal["auto"] | None
+    redundancy: int | Literal["auto", "trusted"] | None
     quorum_wait: float | None
     username: str | None
     name: str | None
@@ -113,8 +113,25 @@ class RunOptions(SubmitOptions, OutputOptions, total=False):
 def run_arguments(model: StrPath, tasks: Tasks, options: Mapping[str, object]) -> list[str]:
     """The arguments of `muster run` for one model."""
     if not isinstance(model, str | os.PathLike) or _is_sweep(os.fspath(model)) or options.get("revisions"):
-        raise UsageError(f"expected one model, not a sweep of {model!r}; call muster.submit for each model")
-    named = {"llm_name": model, "tasks": tasks, **options}
+        raise UsageError(f"expected one model, not a sweep of {model!r}; call muster.sweep, or muster.submit for each model")
+    if options.get("vary"):
+        raise UsageError("vary gives several runs; pass it to muster.sweep")
+    return sweep_arguments(model, tasks, {}, options)
+
+
+def sweep_arguments(
+    models: StrPath | Sequence[StrPath],
+    tasks: Tasks,
+    vary: Mapping[str, Iterable[object]],
+    options: Mapping[str, object],
+) -> list[str]:
+    """The arguments of `muster run` for each variant of each model."""
+    varied = []
+    for name, values in vary.items():
+        if isinstance(values, str | Mapping) or not isinstance(values, Iterable) or not (values := list(values)):
+            raise UsageError(f"vary[{name!r}] must be a list of values")
+        varied += [f"{name}={'' if value is None else ','.join(_words(name, value))}" for value in values]
+    named = {"llm_name": models, "tasks": tasks, "vary": varied or None, **options}
     sbatch = named.pop("sbatch_args", None)
     if not sbatch:
         return flags(named)

@@ -4614,6 +4614,8 @@ export interface components {
             apply_chat_template?: boolean | string;
             /** @description The system prompt. That of another user's upload reads "(private)". */
             system_instruction?: string;
+            /** @description The prompt template of a benchmark file. Only the owner and operators see it; others get a hash such as "#033ad316". */
+            prompt?: string;
             /** @description Few-shot examples are turns of the conversation. */
             fewshot_as_multiturn?: boolean;
             /** @description The --metadata with which lm-eval built the tasks. Only the owner and operators see its contents. */
@@ -4712,6 +4714,8 @@ export interface components {
             n: number;
             /** @description The settings that differ from the defaults. */
             settings_label: string;
+            /** @description The same, with a phrase for each. */
+            settings: string[];
             /** @description Whether higher values are better. */
             higher_is_better: boolean;
         };

@@ -15,6 +15,7 @@
 #include "cli/output/invocation.h"
 #include "cli/output/shell_word.h"
 #include "cli/output/usage_error.h"
+#include "results/ranking.h"
 
 namespace muster::cli {
 namespace {
@@ -68,6 +69,25 @@ Invocation invocation_of(const CLI::App& command) {
   return asked;
 }
 
+// As in lm-eval, the last value counts.
+void warn_of_repeated_flags(const CLI::App& command) {
+  for (const CLI::Option* option : command.get_options()) {
+    const CLI::results_t& values = option->results();
+    const std::string key = option->get_single_name();
+    // The command of a container's image already has --status_port.
+    if (option->get_multi_option_policy() != CLI::MultiOptionPolicy::TakeLast ||
+        key == "status_port" || values.empty() ||
+        std::ranges::count(values, values.back()) == std::ssize(values))
+      continue;
+    const bool can_vary = command.get_option_no_throw("--vary") != nullptr &&
+                          std::ranges::any_of(results::kVariedSettings,
+                                              [&](const char* known) { return key == known; });
+    const std::string advice = can_vary ? "; to run each, use --vary " + key + "=VALUE" : "";
+    std::fprintf(stderr, "muster: warning: --%s is given %zu times, and only the last counts%s\n",
+                 key.c_str(), values.size(), advice.c_str());
+  }
+}
+
 }  // namespace
 
 // CLI11 does so for a command that wants to be told when it is parsed.
@@ -104,6 +124,7 @@ int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
     return told(all_printed());
   }
   invocation() = invocation_of(**command);
+  warn_of_repeated_flags(**command);
   const Status status = commands.at(app.get_subcommands().front()->get_name())();
   if (status) return told(all_printed());
   return told(status);

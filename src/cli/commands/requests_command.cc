@@ -139,7 +139,8 @@ Status print_model_requests(const RequestsOptions& options) {
 Status print_requests(const RequestsOptions& options) {
   MUSTER_TRY(const TaskWords words, split_task_words(options.run.tasks, options.benchmark));
   MUSTER_TRY(const eval::TaskOptions task_options, resolve_task_options(options));
-  MUSTER_TRY(const auto files, load_benchmarks(words.files, options.benchmark, task_options));
+  MUSTER_TRY(const auto read, load_benchmarks(words.files, options.benchmark, task_options));
+  const std::vector<eval::TaskData>& files = read.tasks;
   TaskSources sources{.built_in = words.built_in, .files = words.files};
   for (const eval::TaskData& file : files) sources.files.push_back(file.task);
   MUSTER_TRY_STATUS(divide_task_fewshot(options.run, sources));

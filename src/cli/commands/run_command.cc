@@ -12,6 +12,7 @@
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/run_sweep.h"
 #include "cli/jobs/submit_job.h"
+#include "cli/jobs/variants.h"
 #include "cli/local/local_run.h"
 
 namespace muster::cli {
@@ -48,7 +49,7 @@ Status run_job(const RunCommandOptions& options) {
   }
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
-  MUSTER_TRY(const auto plans, plan_run(options));
+  MUSTER_TRY(const auto plans, plan_variants(options));
   // A single job is prepared while the nodes start. Several jobs are checked by the pool first.
   if (plans.size() > 1 || plans.front().models.size() > 1)
     MUSTER_TRY_STATUS(wait_for_local_coordinator());
@@ -79,6 +80,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
       ->type_name("REVISION")
       ->delimiter(',')
       ->group("Model and tasks");
+  add_vary_flag(*command, options->vary);
   command
       ->add_flag("--detach", options->detach,
                  "Print the job ids and return at once; 'muster results' prints the table later")

@@ -1,8 +1,6 @@
 #include "cli/flags/benchmark_flags.h"
 
-#include <cstdio>
-
-#include "base/printable.h"
+#include "cli/output/run_note.h"
 #include "client/benchmark_file.h"
 #include "wire/task_options.h"
 
@@ -131,14 +129,12 @@ eval::TaskOptions task_options_of(const client::RunOptions& run) {
   return options;
 }
 
-Result<std::vector<eval::TaskData>> load_benchmarks(const std::vector<std::string>& files,
-                                                    const BenchmarkFlags& flags,
-                                                    const eval::TaskOptions& options) {
+Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files,
+                                           const BenchmarkFlags& flags,
+                                           const eval::TaskOptions& options) {
   MUSTER_TRY(auto benchmarks, client::read_benchmarks(files, flags.settings, options, flags.use));
-  for (const std::string& note : benchmarks.notes) {
-    std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
-  }
-  return std::move(benchmarks.tasks);
+  for (const std::string& note : benchmarks.notes) print_run_note(note);
+  return benchmarks;
 }
 
 }  // namespace muster::cli

@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "client/benchmark_file.h"
 #include "client/job_request.h"
 #include "client/response_file.h"
 #include "eval/files/column_use.h"
@@ -39,8 +40,8 @@ Result<TaskWords> split_task_words(const std::vector<std::string>& words,
 eval::TaskOptions task_options_of(const client::RunOptions& run);
 
 // Reads the files and reports on stderr how they were read.
-Result<std::vector<eval::TaskData>> load_benchmarks(const std::vector<std::string>& files,
-                                                    const BenchmarkFlags& flags,
-                                                    const eval::TaskOptions& options);
+Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files,
+                                           const BenchmarkFlags& flags,
+                                           const eval::TaskOptions& options);
 
 }  // namespace muster::cli

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/json.h"
+#include "cli/output/run_note.h"
 
 namespace muster::cli {
 namespace {
@@ -98,6 +99,8 @@ Result<std::vector<KeyValue>> parse_key_values(const std::vector<std::string>& w
       if (earlier == merged.end()) {
         merged.push_back(std::move(one));
       } else {
+        if (earlier->value != one.value)
+          print_run_note("warning: " + one.key + "= is given twice, and only the last counts");
         *earlier = std::move(one);
       }
     }

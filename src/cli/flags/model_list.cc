@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/file.h"
+#include "base/lower_case.h"
 #include "base/printable.h"
 #include "client/directory_pin.h"
 #include "client/model_shorthand.h"
@@ -159,10 +160,23 @@ ModelNames in_step_order(const ModelNames& models) {
   return ordered;
 }
 
+// The numbers in "m-Q8_0.gguf", "m-GPTQ-Int4" and "m-8bit" are no steps.
+bool is_named_quantized(const std::string& model) {
+  constexpr std::string_view kMarks[] = {"0bit", "0-bit", "0bpw", "int0", "fp0", "w0a0", "q0"};
+  if (client::is_gguf_file(model) || !eval::split_gguf_tag(model).gguf_file.empty()) return true;
+  const std::string text = lower(split_numbers(model).text);
+  const std::string name = text.substr(text.rfind('/') + 1);
+  const auto is_letter = [&](size_t at) { return name[at] >= 'a' && name[at] <= 'z'; };
+  return std::ranges::any_of(kMarks, [&](std::string_view mark) {
+    const size_t at = name.rfind(mark);
+    return at != std::string::npos && (at == 0 || !is_letter(at - 1));
+  });
+}
+
 }  // namespace
 
 Result<ModelList> list_models(const std::vector<std::string>& words,
-                              const std::vector<std::string>& revisions) {
+                              const std::vector<std::string>& revisions, bool is_varied) {
   ModelList list;
   MUSTER_TRY(list.models, expand_model_words(words));
   skip_plain_files(list);
@@ -170,7 +184,15 @@ Result<ModelList> list_models(const std::vector<std::string>& words,
   if (!revisions.empty()) {
     MUSTER_TRY(list.models, at_revisions(list.models, revisions));
   }
+  if (list.models.empty()) return list;
+  const std::string first = list.models.front();
   list.models = in_step_order(list.models);
+  // A pattern names none of its matches first.
+  if (!is_model_pattern(split_model_list(words.front()).front()) &&
+      (is_varied || std::ranges::any_of(list.models, is_named_quantized))) {
+    const auto place = std::ranges::find(list.models, first);
+    std::rotate(list.models.begin(), place, place + 1);
+  }
   return list;
 }
 

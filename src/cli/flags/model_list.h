@@ -20,10 +20,11 @@ struct ModelList {
 // With `revisions`, every word must be a Hub name and stands for NAME@REVISION for each of them.
 //
 // Names that differ only in their numbers are put in numerical order, at the place of the first of
-// them. Other names keep their order.
+// them. Other names keep their order. The first model stays first if it is the baseline of a
+// ranking: with `is_varied`, or if a model is quantized by its name.
 //
 // kNotFound: a pattern matches no directory. kInvalidArgument: `revisions` cannot be applied.
 Result<ModelList> list_models(const std::vector<std::string>& words,
-                              const std::vector<std::string>& revisions);
+                              const std::vector<std::string>& revisions, bool is_varied = false);
 
 }  // namespace muster::cli

@@ -168,7 +168,7 @@ std::string grouped_summary_text(const std::vector<results::SummaryRow>& models)
   for (const results::SummaryRow& row : models) {
     for (const auto& task : row.grouped.items()) {
       for (const auto& column : task.value().items())
-        add(row.model, task.key(), column.key(), column.value());
+        add(row.label(), task.key(), column.key(), column.value());
     }
   }
   std::string text;

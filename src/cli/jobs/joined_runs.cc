@@ -91,6 +91,7 @@ pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
     for (const wire::JobOption& option : wire::kJobOptions) {
       if (option.get(request).is_null()) option.set(option.get(other), request);
     }
+    if (request.prompt_template().empty()) request.set_prompt_template(other.prompt_template());
     eval::NamedShots shots = wire::named_shots(request).value_or(eval::NamedShots());
     shots.merge(wire::named_shots(other).value_or(eval::NamedShots()));
     if (!shots.empty()) request.set_task_fewshot(Json(shots).dump());

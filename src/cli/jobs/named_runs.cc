@@ -122,6 +122,8 @@ Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const 
       pool.on_news("several jobs are named '" + name + "'; using the latest, " + row->job());
     latest.push_back(*row);
   }
+  // A sweep names its jobs in order, including the older ones that it reuses.
+  std::ranges::stable_sort(latest, {}, last_named_ms);
   return latest;
 }
 

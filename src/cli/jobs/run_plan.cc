@@ -1,10 +1,8 @@
 #include "cli/jobs/run_plan.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
-#include "base/printable.h"
 #include "cli/flags/fewshot_flag.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/model_list.h"
@@ -53,7 +51,7 @@ Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
     return fail(Code::kInvalidArgument, "one of the names after --llm_name is empty");
   }
   if (flags.lm_eval.llm_name.empty()) words = {run.model};
-  MUSTER_TRY(ModelList list, list_models(words, flags.revisions));
+  MUSTER_TRY(ModelList list, list_models(words, flags.revisions, !flags.vary.empty()));
   std::ranges::for_each(list.notes, print_run_note);
   return std::move(list.models);
 }
@@ -97,11 +95,10 @@ Result<RunPlan> plan_built_in_tasks(RunFlags flags, std::vector<std::string> tas
 }
 
 // Moves the words that only lm-eval can know out of `words`.
-std::vector<std::string> take_lm_eval_words(const client::RunOptions& run,
-                                            std::vector<std::string>& words) {
+std::vector<std::string> take_lm_eval_words(bool takes_all, std::vector<std::string>& words) {
   const auto others =
       std::stable_partition(words.begin(), words.end(), [&](const std::string& word) {
-        return word.empty() || (!run.lm_eval && eval::select_tasks({word}));
+        return word.empty() || (!takes_all && eval::select_tasks({word}));
       });
   std::vector<std::string> taken(others, words.end());
   words.erase(others, words.end());
@@ -139,7 +136,9 @@ Status check_can_group(const std::vector<eval::TaskData>& files,
 Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>& files,
                            RunPlan plan) {
   const eval::TaskOptions options = task_options_of(plan.run);
-  MUSTER_TRY(plan.files, load_benchmarks(files, flags.benchmark, options));
+  MUSTER_TRY(client::Benchmarks read, load_benchmarks(files, flags.benchmark, options));
+  plan.files = std::move(read.tasks);
+  if (read.prompts.size() == 1) plan.prompt = *read.prompts.begin();
   MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
   MUSTER_TRY_STATUS(client::check_targets_fit(plan.scorer.grading, plan.files));
   for (const eval::TaskData& file : plan.files) {
@@ -200,10 +199,6 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
 
 }  // namespace
 
-void print_run_note(const std::string& note) {
-  std::fprintf(stderr, "muster: %s\n", printable(note, 1000).c_str());
-}
-
 Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   // A task under --include_path may have the name as it was typed.
   if (flags.lm_eval.chat.local.include_path.empty()) {
@@ -226,7 +221,8 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
   MUSTER_TRY(TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
-  const std::vector<std::string> others = take_lm_eval_words(plan.run, words.built_in);
+  const std::vector<std::string> others =
+      take_lm_eval_words(plan.run.lm_eval || flags.needs_lm_eval, words.built_in);
   std::vector<RunPlan> plans;
   if (plan.run.tasks.empty() || !words.built_in.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_built_in_tasks(flags, words.built_in, plan));
@@ -241,6 +237,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   }
   MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, {words.built_in, others, words.files}, plans));
   drop_unused_generation_options(plans);
+  for (size_t part = 0; part < plans.size(); ++part) plans[part].part = part;
   for (const RunPlan& one : plans) {
     // A task under --include_path may replace the built-in task of its name.
     if (one.files.empty() && !one.chat.local.include_path.empty()) continue;

@@ -9,6 +9,7 @@
 #include "cli/flags/lm_eval_flags.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/chosen_scorer.h"
+#include "cli/output/run_note.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
 #include "client/weights_sharing.h"
@@ -26,6 +27,8 @@ struct RunFlags {
   ServerAddress server;
   client::ShareOptions share;
   std::vector<std::string> revisions, group_by;
+  std::vector<std::string> vary;  // Each is KEY=VALUE. See variants.h.
+  bool needs_lm_eval = false;     // Even for the names of built-in tasks.
   ScorerFlags scorer;
   bool share_weights = false;
   bool fill_cache = false;  // The workers are offline, and read this user's Hub cache.
@@ -41,6 +44,9 @@ struct RunPlan {
   std::optional<client::ShareOptions> cache;  // Set if submit_job() only downloads the model.
   ChatFlags chat;
   ChosenScorer scorer;
+  std::string prompt;  // The template that all of `files` share, or empty.
+  Json variant;        // The values of --vary by key, or null.
+  size_t part = 0;     // Its position among the plans of its variant.
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.
@@ -55,8 +61,5 @@ struct PinnedJob {
 };
 // Checks one model and, if it is a directory, hashes its files. It does not contact the pool.
 Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model);
-
-// Prints "muster: NOTE" on stderr.
-void print_run_note(const std::string& note);
 
 }  // namespace muster::cli

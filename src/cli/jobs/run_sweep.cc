@@ -26,25 +26,38 @@ constexpr std::chrono::seconds kFirstSubmitRetry{2}, kLastSubmitRetry{30};
 // space of an upload reserved for 2 minutes, even after its job has ended.
 constexpr std::chrono::minutes kMaxIdleSubmitWait{5};
 
+// Each model has a job for each plan, so the variants of one model are adjacent.
 std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
-  const auto names = sweep_run_names(plans.front().run.name, plans.front().models, plans.size());
   std::vector<SweepJob> jobs;
+  std::vector<std::string> members;  // Of the group that --name gives.
   for (const std::string& model : plans.front().models) {
-    for (size_t part = 0; part < plans.size(); ++part)
-      jobs.push_back({.model = model, .part = part, .run_name = names[jobs.size()]});
+    size_t variants = 0;
+    for (size_t index = 0; index < plans.size(); ++index) {
+      const RunPlan& plan = plans[index];
+      jobs.push_back({.model = model,
+                      .part = plan.part,
+                      .plan = index,
+                      .variant = plan.variant,
+                      .prompt = plan.prompt});
+      if (plan.part > 0) continue;
+      members.push_back(model.substr(0, model.find_last_not_of('/') + 1));
+      if (!plan.variant.is_null()) members.back() += "/v" + std::to_string(++variants);
+    }
   }
+  const auto names = sweep_run_names(plans.front().run.name, members, plans.back().part + 1);
+  for (size_t i = 0; i < jobs.size(); ++i) jobs[i].run_name = names[i];
   return jobs;
 }
 
 // A model's first job also checks the later ones, so that nothing is uploaded for half a command.
 Result<PinnedJob> pin_sweep_job(client::PoolClient& pool, const std::vector<RunPlan>& plans,
                                 const SweepJob& job) {
-  for (size_t later = job.part + 1; later < plans.size(); ++later) {
+  for (size_t later = job.plan + 1; later < plans.size() && plans[later].part > 0; ++later) {
     MUSTER_TRY(PinnedJob pinned, pin_job(plans[later], job.model));
     MUSTER_TRY_STATUS(choose_arithmetic(pool, pinned.request));
     MUSTER_TRY_STATUS(check_task_names(pool, plans[later], pinned.request));
   }
-  MUSTER_TRY(PinnedJob own, pin_job(plans[job.part], job.model));
+  MUSTER_TRY(PinnedJob own, pin_job(plans[job.plan], job.model));
   MUSTER_TRY_STATUS(choose_arithmetic(pool, own.request));
   return own;
 }
@@ -84,7 +97,7 @@ class SweepSubmitter {
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
       Status accepted =
-          submit_job(pool_, plans_[job.part], pinned.request, [&](const pb::JobRequest& request) {
+          submit_job(pool_, plans_[job.plan], pinned.request, [&](const pb::JobRequest& request) {
             const bool has_template = !request.lm_eval().template_files().empty();
             job.submit_fallback = has_template ? client_build(job, pinned.request) : nullptr;
             return sweep_.submit(job, request);
@@ -99,7 +112,7 @@ class SweepSubmitter {
   // Release 3 built every job with a directory's template on the client, so those commands must
   // not depend on the coordinator's data and limits. The result outlives this object.
   std::function<Status()> client_build(SweepJob& job, const pb::JobRequest& pinned) const {
-    return [&pool = pool_, &plan = plans_[job.part], &sweep = sweep_, &job, pinned] {
+    return [&pool = pool_, &plan = plans_[job.plan], &sweep = sweep_, &job, pinned] {
       return submit_built_here(
           pool, plan, pinned, "the coordinator could not build job " + job.row.job(),
           [&](const pb::JobRequest& request) { return sweep.submit(job, request); });
@@ -159,7 +172,7 @@ Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& p
       return sweep.submit(job, request);
     };
     Status accepted = pin_sweep_job(pool, plans, job).and_then([&](const PinnedJob& pinned) {
-      return submit_job(pool, plans[job.part], pinned.request, submit);
+      return submit_job(pool, plans[job.plan], pinned.request, submit);
     });
     if (sweep.is_single()) return accepted;
     if (accepted) continue;

@@ -14,6 +14,7 @@
 #include "client/template_files.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "wire/bounds.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 
@@ -103,6 +104,16 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
   return upload_own_tasks(pool, plan, pinned, files).and_then(submit);
 }
 
+// The template only labels the run, so the job does without one that the server cannot keep. An
+// older server would show it to everyone.
+void attach_prompt(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest& request) {
+  pb::JobRequest alone;
+  alone.set_prompt_template(plan.prompt);
+  if (!plan.prompt.empty() && wire::check_bounds(alone) &&
+      pool.require_feature(pb::FEATURE_PROMPT_TEMPLATE, "keep a prompt template"))
+    request.set_prompt_template(plan.prompt);
+}
+
 Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
                         const SubmitRequest& submit) {
   if (auto cache = plan.cache) {
@@ -110,6 +121,7 @@ Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRe
     MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
   }
   if (wire::route_of(pinned).uses_lm_eval) show_step("preparing the tasks with lm-eval");
+  attach_prompt(pool, plan, pinned);
   if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
   std::string reason = reason_to_build_here(plan);
   if (reason.empty()) {

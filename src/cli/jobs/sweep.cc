@@ -10,11 +10,11 @@
 #include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
-#include "cli/jobs/quantized_sweep.h"
+#include "cli/jobs/sweep_ranking.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/plot_link.h"
-#include "cli/output/quantization_report.h"
+#include "cli/output/ranking_output.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "cli/output/table.h"
@@ -73,7 +73,8 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
                     .reason = job.error ? printable(job.error->message, 4000) : "",
                     .results_file = job.results_file.string(),
                     .run = std::move(run),
-                    .grouped = (deciding - job.part)->grouped});
+                    .grouped = (deciding - job.part)->grouped,
+                    .variant = job.variant});
   }
   return results::Summary(std::move(rows));
 }
@@ -96,6 +97,25 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
     legend.append(legend.empty() ? "\n" : "").append(printable(line, 1000)).append("\n");
   }
   return table.text() + legend;
+}
+
+// `muster results` learns only from the ranking how its runs differ.
+std::vector<results::SummaryRow> rows_with_variants(const results::Summary& summary,
+                                                    const std::optional<results::Ranking>& ranking,
+                                                    size_t parts) {
+  std::vector<results::SummaryRow> rows = summary.rows();
+  if (!ranking) return rows;
+  for (const results::Ranking::Task& task : ranking->tasks) {
+    for (const results::Ranking::Row& row : task.rows) {
+      if (Json& variant = rows[row.index / parts].variant; variant.empty()) variant = row.variant;
+    }
+  }
+  return rows;
+}
+
+std::string template_line(const results::Summary& summary) {
+  const std::string note = summary.template_note();
+  return note.empty() ? "" : printable(note, 1000) + "\n";
 }
 
 // Empty unless two of the jobs have answers without a score.
@@ -132,13 +152,20 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     activity.set_max_texts(activity.max_texts() + job.row.activity().max_texts());
     activity.set_items_done(activity.items_done() + (is_done ? static_cast<double>(total)
                                                              : job.row.activity().items_done()));
+    activity.set_answered(activity.answered() + (is_done ? total : job.row.activity().answered()));
     if (activity.limit().empty()) activity.set_limit(job.row.activity().limit());
     if (!job.is_running()) continue;
+    activity.set_items_per_second(activity.items_per_second() +
+                                  job.row.activity().items_per_second());
     all_wait = all_wait && !job.row.reason().empty();
     if (!sum.reason().empty()) continue;
     sum.set_reason(job.row.reason());
     sum.set_cause(job.row.cause());
     sum.set_coordinator(job.row.coordinator());
+  }
+  if (const double rate = sum.activity().items_per_second(); rate > 0) {
+    sum.mutable_activity()->set_seconds_left(
+        (static_cast<double>(sum.total_items()) - sum.activity().items_done()) / rate);
   }
   if (!all_wait) sum.clear_reason();
   if (sum.total_items() == 0)
@@ -192,6 +219,7 @@ void Sweep::print_event(const SweepJob& job, Json line) const {
   if (!output_.json) return;
   if (is_single()) return print_json_line(line);
   line["model"] = job.model;
+  if (!job.variant.is_null()) line["variant"] = job.variant;
   line["job"] = job.row.job().empty() ? Json() : Json(job.row.job());
   print_json_line(line);
 }
@@ -209,11 +237,9 @@ Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   job.row.set_state(pb::JOB_STATE_RUNNING);  // poll() fetches the row, even of a finished job.
   print_event(job, accepted_line(reply));
   const std::string text = acceptance_text(reply);
-  const std::string advice =
-      output_.prints_ids
-          ? "; " + quoted_command("results " + reply.job() + " --wait") + " prints its table"
-          : "";
-  view_.say(is_single() ? text + advice : job.model + ": " + text);
+  view_.say(is_single() ? text : job.label() + ": " + text);
+  if (is_single() && output_.prints_ids)
+    view_.say(quoted_command("results " + reply.job() + " --wait") + " prints its table");
   if (output_.prints_ids && !output_.json) std::printf("%s\n", printable(reply.job()).c_str());
   std::fflush(stdout);
   InterruptScope::set_last_words(detach_message());
@@ -242,7 +268,7 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
 
 void Sweep::show_early_scores(SweepJob& job) {
   for (const std::string& line : job.early_scores.take(job.row, is_one_model(), output_.lead))
-    view_.say(is_one_model() ? line : job.model + ": " + line);
+    view_.say(is_one_model() ? line : job.label() + ": " + line);
 }
 
 void Sweep::on_error(SweepJob& job, const Error& error) {
@@ -251,7 +277,7 @@ void Sweep::on_error(SweepJob& job, const Error& error) {
     if (other.is_unsubmitted()) other.error = error;
   }
   // The error of a single model ends the command, which prints it.
-  if (!is_one_model() || running() > 0) view_.say(job.model + ": " + error.message);
+  if (!is_one_model() || running() > 0) view_.say(job.label() + ": " + error.message);
   if (!job.row.job().empty()) return;
   print_event(
       job,
@@ -315,12 +341,10 @@ Status Sweep::write_model_files(const SweepJob& job) {
   const bool is_done =
       std::ranges::none_of(parts, [](const SweepJob& part) { return part.error.has_value(); });
   if (is_done && !is_one_model() && !output_.json && !invocation().hides_pool())
-    view_.say(job.model + ": " + summary_line(job.row, job.page));
+    view_.say(job.label() + ": " + summary_line(job.row, job.page));
   std::vector<pb::ItemScores> item_scores;
-  for (SweepJob& part : parts) {
-    for (pb::ItemScores& scores : std::exchange(part.item_scores, {}))
-      item_scores.push_back(std::move(scores));
-  }
+  for (const SweepJob& part : parts)
+    item_scores.insert(item_scores.end(), part.item_scores.begin(), part.item_scores.end());
   Json& grouped = parts.front().grouped;
   Status status;  // The files are written even if the scores cannot be grouped.
   if (has_scores(runs)) {
@@ -411,9 +435,9 @@ void Sweep::show_progress() {
   const auto open = std::ranges::count_if(
       jobs_, [](const SweepJob& job) { return job.is_running() || job.is_unsubmitted(); });
   if (open == 0) return;
-  view_.set_prefix(std::to_string(std::ssize(jobs_) - open) + " of " +
-                   std::to_string(jobs_.size()) +
-                   (jobs_.back().part > 0 ? " jobs finished  " : " models finished  "));
+  view_.set_prefix(
+      std::to_string(std::ssize(jobs_) - open) + " of " + std::to_string(jobs_.size()) +
+      (jobs_.back().plan + jobs_.back().part > 0 ? " jobs finished  " : " models finished  "));
   view_.show(combined_progress(jobs_));
 }
 
@@ -498,13 +522,22 @@ void Sweep::print_model_results() {
 
 Status Sweep::print_summary() {
   const results::Summary summary = summary_of_jobs(jobs_);
-  const auto cost = read_quantization_cost(pool_, jobs_, output_.lead);
+  const auto ranking = read_sweep_ranking(pool_, jobs_, output_.lead);
   Json json = summary.json();
-  if (cost) json["quantization"] = cost->json();
+  if (ranking) json["ranking"] = ranking->json();
+  if (ranking && ranking->is_quantized) json["quantization"] = ranking->quantization_json();
+  const bool is_ranked = ranking && !ranking->tasks.empty();
+  const bool ranks_all = is_ranked && std::ranges::all_of(jobs_, [](const SweepJob& job) {
+                           return job.row.has_result() && !job.error &&
+                                  std::ranges::none_of(job.row.result().tasks(), wire::is_ungraded);
+                         });
+  const auto rows = rows_with_variants(summary, ranking, jobs_.back().part + 1);
+  const std::string scores = summary_text(rows);
+  const std::string ranks = is_ranked ? ranking_text(*ranking) + template_line(summary) : "";
   // Write the files before the table, because stdout may be a closed pipe.
   Status written;
   if (!output_.output_path.empty()) {
-    const std::string plot = cost && !cost->tasks.empty() ? quantization_svg(*cost) : "";
+    const std::string plot = is_ranked ? ranking_svg(*ranking) : "";
     written =
         write_summary_files(expanded(output_.output_path), summary, json, plot).map([&](Path csv) {
           view_.say("summary written to " + csv.string());
@@ -514,13 +547,16 @@ Status Sweep::print_summary() {
   if (output_.json) {
     Json line{{"type", "summary"}};
     line.update(json);
+    if (ranking) line["table"] = ranks_all ? ranks : scores + "\n" + ranks;
     print_json_line(line);
   } else {
-    std::printf("%s", summary_text(summary.rows()).c_str());
-    if (const SweepJob* job = job_with_example(jobs_))
-      std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
-    std::printf("%s", grouped_summary_text(summary.rows()).c_str());
-    if (cost) std::printf("%s", quantization_text(*cost).c_str());
+    if (!ranks_all || !invocation().is_brief) {
+      std::printf("%s", scores.c_str());
+      if (const SweepJob* job = job_with_example(jobs_))
+        std::printf("%s, %s\n", printable(job->label()).c_str(), job->example.c_str());
+      if (is_ranked) std::printf("\n");
+    }
+    std::printf("%s%s", ranks.c_str(), grouped_summary_text(rows).c_str());
     std::fflush(stdout);
     if (const std::string advice = how_to_compare_answers(jobs_); !advice.empty()) {
       view_.say(advice);
@@ -532,9 +568,13 @@ Status Sweep::print_summary() {
         linked == jobs_.end() ? "" : plot_link(linked->page, ended_runs(jobs_), output_.lead);
     if (!link.empty()) view_.say("plot of the scores over the steps: " + link);
   }
-  if (cost) {
-    for (const std::string& warning : cost->warnings) view_.say("muster: warning: " + warning);
+  if (ranking) {
+    for (const std::string& warning : ranking->warnings) view_.say("muster: warning: " + warning);
   }
+  const bool is_for_programs = output_.json || !output_.output_path.empty();
+  if (const std::string warning = summary.metric_warning();
+      is_for_programs && output_.lead == wire::Lead::kScorer && !warning.empty())
+    view_.say("muster: warning: " + warning);
   return written;
 }
 
@@ -566,7 +606,8 @@ Status Sweep::exit_status() const {
       failed.size() == models || first.code == Code::kTryLater || first.code == Code::kDisk;
   return fail(is_one_kind && keeps_code ? first.code : Code::kFailed,
               std::to_string(failed.size()) + " of " + std::to_string(models) +
-                  " models did not complete, the first being " + failed.front()->model + ": " +
+                  (jobs_.front().variant.is_null() ? " models" : " variants") +
+                  " did not complete, the first being " + failed.front()->label() + ": " +
                   first.message);
 }
 

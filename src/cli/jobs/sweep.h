@@ -14,15 +14,20 @@
 #include "cli/output/early_scores.h"
 #include "cli/output/progress.h"
 #include "client/pool_client.h"
+#include "results/ranking.h"
 #include "results/results_file.h"
 #include "wire/pb.h"
 
 namespace muster::cli {
 
-// One job of a sweep. The jobs of one model are adjacent, and are reported together.
+// One job of a sweep. The jobs of one model are adjacent, and are reported together. Each variant
+// of a model counts as a model of its own.
 struct SweepJob {
-  std::string model;       // As it is shown.
-  size_t part = 0;         // Its position among the jobs of its model.
+  std::string model;  // As it is shown.
+  size_t part = 0;    // Its position among the jobs of its model.
+  size_t plan = 0;    // Its position among the plans of `muster run`.
+  Json variant{};     // As in RunPlan, like `prompt`.
+  std::string prompt{};
   std::string run_name{};  // It is submitted under this name, unless that is empty.
   results::TypedNames names;
   pb::JobRow row;              // Empty until the pool has accepted the job.
@@ -37,6 +42,7 @@ struct SweepJob {
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
 
+  [[nodiscard]] std::string label() const { return results::label_with_variant(model, variant); }
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
 };

@@ -39,7 +39,10 @@ std::vector<results::MainScore> checkpoint_scores(const pb::JobRow& run, wire::L
   return scores;
 }
 
-Json checkpoint_column_json(const results::MainScore& score) {
+Json checkpoint_column_json(const pb::JobRow& run, const results::MainScore& score) {
+  std::vector<std::string> settings =
+      results::list_settings(results::score_settings(run, score.task));
+  if (wire::has_outdated_rules(score.metric)) settings.emplace_back("earlier rules");
   const wire::MetricName name = wire::split_metric_name(score.metric.name());
   return {{"task", score.task.task()},
           {"metric", name.metric},
@@ -47,6 +50,7 @@ Json checkpoint_column_json(const results::MainScore& score) {
           {"shots", score.task.num_fewshot()},
           {"n", wire::document_count(score.task)},
           {"settings_label", score.settings},
+          {"settings", settings},
           {"higher_is_better", !score.metric.traits().lower_is_better()}};
 }
 
@@ -70,7 +74,7 @@ class CheckpointTable {
       is_complete_ = columns_.size() < kMaxCheckpointColumns;
       if (!is_complete_) return;
       column_by_key_[score.key] = columns_.size();
-      columns_.push_back(checkpoint_column_json(score));
+      columns_.push_back(checkpoint_column_json(run, score));
     }
     const size_t column = column_by_key_.at(score.key);
     Row& row = row_of(run);

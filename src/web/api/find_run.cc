@@ -153,6 +153,7 @@ void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
+  wire::mark_readable_options(job_viewer(caller), run);
   if (wire::may_see_paths(job_viewer(caller), run)) return;
   wire::hide_paths(run);
   if (run.model().shared().owners().empty()) return;

@@ -155,6 +155,7 @@ tl::expected<Json, Problem> page_of(const ApiSources& sources, const JobQuery& q
       if (!query.takes(job)) continue;
       MUSTER_ANSWER_DONE(
           apply_verdict(sources.archive, query.verdict, query.filter.viewer, job.row));
+      wire::mark_readable_options(query.filter.viewer, job.row);
       page["items"].push_back(job_json(job));
       add_owner(job.row, query.caller, page["items"].back());
     }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/digest.h"
+#include "base/hex.h"
 #include "base/json.h"
 #include "base/name_key.h"
 #include "wire/job_options.h"
@@ -62,8 +63,26 @@ bool may_see_gradings(const JobViewer& viewer, const pb::JobRow& run) {
   return run.is_published() || is_owner(viewer, run);
 }
 
+std::string hidden_prompt(const std::string& prompt) {
+  constexpr size_t kTagDigits = 8;
+  const bool is_hidden = prompt.starts_with('#') && is_hex(prompt.substr(1), kTagDigits);
+  return is_hidden ? prompt : "#" + sha256(prompt).hex().substr(0, kTagDigits);
+}
+
+void mark_readable_options(const JobViewer& viewer, pb::JobRow& run) {
+  const auto is_given = [&](const JobOption& option) {
+    return option.is_private && !option.get(run.request()).is_null();
+  };
+  run.set_shows_private_options(
+      has_owner_texts(run) && text_access(viewer, run, {}) != TextAccess::kNone &&
+      (!run.request().prompt_template().empty() || std::ranges::any_of(kJobOptions, is_given)));
+}
+
 void hide_private_options(const JobViewer& viewer, pb::JobRow& run) {
+  mark_readable_options(viewer, run);
   if (text_access(viewer, run, {}) != TextAccess::kNone) return;
+  if (!run.request().prompt_template().empty())
+    run.mutable_request()->set_prompt_template(hidden_prompt(run.request().prompt_template()));
   const Json hidden = "(private)";
   std::string values;
   for (const JobOption& option : kJobOptions) {

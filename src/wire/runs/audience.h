@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "base/result.h"
 #include "wire/pb.h"
@@ -48,8 +49,15 @@ inline bool may_read(TextAccess access, bool is_gated) {
 // task's texts, and therefore also require may_read().
 bool may_see_gradings(const JobViewer& viewer, const pb::JobRow& run);
 
-// Replaces the options that count as texts (JobOption::is_private) unless the viewer may read them.
+// Sets JobRow.shows_private_options if the viewer may read the options that count as texts: those
+// with JobOption::is_private, and the prompt template. Labels then quote them instead of a hash.
+void mark_readable_options(const JobViewer& viewer, pb::JobRow& run);
+
+// The same, and it replaces those options unless the viewer may read them.
 void hide_private_options(const JobViewer& viewer, pb::JobRow& run);
+
+// What others see of a prompt template, such as "#033ad316". Hiding that again changes nothing.
+std::string hidden_prompt(const std::string& prompt);
 
 // kFailed: the run is private, is an upload, or has scores on gated data.
 Status check_publishable(const pb::JobRow& run);

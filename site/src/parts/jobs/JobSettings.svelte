@@ -10,6 +10,7 @@
     'Template arguments': pairs(settings.chat_template_args),
     'Few-shot examples': settings.apply_chat_template && (settings.fewshot_as_multiturn ? 'as turns of the conversation' : 'in one message'),
     ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, settings[key]])),
+    'Prompt template': settings.prompt,
     'End of thinking': settings.think_end_token,
     'Generation': pairs(settings.gen_kwargs),
     'Metadata': pairs(settings.metadata),

@@ -1,34 +1,36 @@
 <script lang="ts">
-  // Checkpoints by tasks. A score opens its run, and two selected scores lead to the answers that changed.
+  // Checkpoints and their variants by tasks. A score opens its run, and two selected scores lead to the answers that changed.
   import type { Schemas } from '../../lib/api.ts';
-  import { count, counted, range, score } from '../../lib/format.ts';
+  import { count, range, score } from '../../lib/format.ts';
   import { checkpoint_label, further_options, with_options } from '../../lib/model_options.ts';
   import { place } from '../../lib/router.svelte.ts';
   import { axis_of } from '../../lib/scale.ts';
-  import { metric_and_shots, run_path } from '../../lib/words.ts';
+  import { run_path } from '../../lib/words.ts';
   import { changed_path } from '../scores/comparison.ts';
   import Interval from '../scores/Interval.svelte';
   import ModelLink from '../scores/ModelLink.svelte';
   import NotesButton from '../scores/NotesButton.svelte';
   import { carrying } from '../scores/verdict.ts';
+  import { checkpoint_grid, type GridRow } from './checkpoint_grid.ts';
   let { table }: { table: Schemas['CheckpointTable'] } = $props();
 
-  type Row = Schemas['CheckpointTable']['rows'][number];
   interface Selected { job: string; run: number; task: string }
   const kRowsPerStep = 30;
   let limit = $state(kRowsPerStep), selected = $state.raw<Selected[]>([]);
 
   const phrase = $derived(place.query.get('q')?.toLowerCase() ?? '');
-  const matching = $derived(table.rows.map((row) => ({
-    ...row, cells: row.cells.filter((cell) => [checkpoint_label(row.model), cell.name, table.columns[cell.column]?.task].some((text) => text?.toLowerCase().includes(phrase))),
+  const grid = $derived(checkpoint_grid(table));
+  const matching = $derived(grid.rows.map((row) => ({
+    ...row, cells: row.cells.filter((cell) => [checkpoint_label(row.model), row.variant, cell.name, cell.task].some((text) => text?.toLowerCase().includes(phrase))),
   })).filter((row) => row.cells.length > 0));
   const rows = $derived(matching.slice(0, limit));
-  const columns = $derived(table.columns.flatMap((column, index) => {
-    const cells = rows.flatMap((row) => row.cells.filter((cell) => cell.column === index));
-    return cells.length === 0 ? [] : [{ ...column, index, axis: axis_of(cells.flatMap((cell) => [cell.value ?? NaN, cell.interval?.low ?? NaN, cell.interval?.high ?? NaN])) }];
+  const columns = $derived(grid.tasks.flatMap((column) => {
+    const cells = rows.flatMap((row) => row.cells.filter((cell) => cell.task === column.task));
+    return cells.length === 0 ? [] : [{ ...column, axis: axis_of(cells.flatMap((cell) => [cell.value ?? NaN, cell.interval?.low ?? NaN, cell.interval?.high ?? NaN])) }];
   }));
+  const row_label = (row: GridRow) => checkpoint_label(row.model) + (row.variant === '' ? '' : ` with ${row.variant}`);
   // The same folder can hold different weights over time.
-  const needs_facts = ({ model }: Row) => further_options(model) !== '' || rows.some((other) => other.model !== model && checkpoint_label(other.model) === checkpoint_label(model));
+  const needs_facts = ({ model }: GridRow) => further_options(model) !== '' || rows.some((other) => other.model !== model && checkpoint_label(other.model) === checkpoint_label(model));
 
   const is_same = (a: Selected, b: Selected) => a.job === b.job && a.run === b.run && a.task === b.task;
   // A third score replaces the second, so that one baseline can be compared with several others.
@@ -44,10 +46,10 @@
       <thead>
         <tr>
           <th scope="col">Checkpoint</th>
-          {#each columns as column (column.index)}
+          {#each columns as column (column.task)}
             <th scope="col">
               <bdi class="task">{column.task}</bdi>
-              <span class="caption" dir="auto">{column.metric === '' ? 'no score' : metric_and_shots(column)}{column.higher_is_better ? '' : ' ↓'} · {counted(column.n, 'item')}{column.settings_label === '' ? '' : ` · ${column.settings_label}`}</span>
+              <span class="caption" dir="auto">{column.facts.join(' · ')}</span>
             </th>
           {/each}
         </tr>
@@ -55,16 +57,16 @@
       <tbody>
         {#each rows as row, index (index)}
           <tr>
-            <th scope="row"><ModelLink model={row.model} with_commit />{#if needs_facts(row)}<span class="caption">{row.model.commit.slice(0, 8)}, {with_options(row.model.dtype, row.model)}</span>{/if}</th>
-            {#each columns as column (column.index)}
-              {@const cell = row.cells.find((one) => one.column === column.index)}
+            <th scope="row"><ModelLink model={row.model} with_commit />{#if needs_facts(row)}<span class="caption">{row.model.commit.slice(0, 8)}, {with_options(row.model.dtype, row.model)}</span>{/if}{#if row.variant !== ''}<span class="variant second" dir="auto">{row.variant}</span>{/if}</th>
+            {#each columns as column (column.task)}
+              {@const cell = row.cells.find((one) => one.task === column.task)}
               <td>
                 {#if cell}
                   {@const one = { job: cell.job, run: cell.run, task: column.task }}
                   <div class="cell">
-                    <input class="no-print" type="checkbox" aria-label="Compare {cell.name ?? checkpoint_label(row.model)} on {column.task}" checked={selected.some((other) => is_same(one, other))} onchange={() => toggle(one)} />
-                    <a class="cut" href={carrying(`${run_path(cell.job, cell.run)}?task=${encodeURIComponent(column.task)}`, place.query, ['by'])} data-row><strong>{column.metric === '' ? 'Answers' : score(cell.value)}</strong> <bdi>{cell.name ?? ''}</bdi></a>
-                    <span class="no-wrap"><NotesButton notes={cell.notes} about="{checkpoint_label(row.model)} on {column.task}" /></span>
+                    <input class="no-print" type="checkbox" aria-label="Compare {cell.name ?? row_label(row)} on {column.task}" checked={selected.some((other) => is_same(one, other))} onchange={() => toggle(one)} />
+                    <a class="cut" href={carrying(`${run_path(cell.job, cell.run)}?task=${encodeURIComponent(column.task)}`, place.query, ['by'])} data-row><strong>{cell.is_scored ? score(cell.value) : 'Answers'}</strong> <bdi>{cell.name ?? ''}</bdi></a>
+                    <span class="no-wrap"><NotesButton notes={cell.notes} about="{row_label(row)} on {column.task}" /></span>
                   </div>
                   {#if cell.interval}<div class="interval"><span class="caption no-wrap">{range(cell.interval.low, cell.interval.high)}</span><Interval axis={column.axis} value={cell.value} interval={cell.interval} height={16} /></div>{/if}
                 {/if}
@@ -96,7 +98,7 @@
   .table thead th:first-child, .task { color: var(--text); font-size: var(--size-15); font-weight: 600 }
   .table td { min-width: 13rem; padding-right: 1.5rem; vertical-align: top }
   tbody tr:last-child th { border-bottom: 0 }
-  th .caption { display: block; max-width: 26rem }
+  th .caption, .variant { display: block; max-width: 26rem }
   .cell { display: flex; align-items: center; gap: 0.6rem }
   .cell a { max-width: 14rem; min-height: 1.5rem }
   .cell a:not(:hover) { text-decoration: none }

@@ -1,22 +1,27 @@
-#include "cli/output/quantization_report.h"
+#include "cli/output/ranking_output.h"
 
 #include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdint>
 #include <cstdio>
+#include <map>
+#include <optional>
 #include <vector>
 
 #include "base/byte_size.h"
 #include "base/printable.h"
+#include "cli/output/ranking_labels.h"
 #include "cli/output/table.h"
 #include "eval/text.h"
+#include "wire/results/document_count.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::cli {
 namespace {
 
-using CostRow = results::QuantizationCost::Row;
-using CostTask = results::QuantizationCost::Task;
+using CostRow = results::Ranking::Row;
+using CostTask = results::Ranking::Task;
 
 std::string cost_number(double value) {
   std::array<char, 32> text{};
@@ -26,10 +31,10 @@ std::string cost_number(double value) {
 
 std::string signed_cost(double value) { return (value > 0 ? "+" : "") + cost_number(value); }
 
-std::string flipped_text(const CostRow& row) {
-  if (!row.counts) return "";
+std::string share_text(std::optional<double> share) {
+  if (!share) return "";
   std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f%%", 100 * *row.flipped());
+  std::snprintf(text.data(), text.size(), "%.1f%%", 100 * *share);
   return text.data();
 }
 
@@ -42,11 +47,9 @@ size_t label_columns(const std::string& text) {
   return static_cast<size_t>(eval::length(printable(text)));
 }
 
-size_t longest_model_label(const results::QuantizationCost& cost) {
+size_t widest_label(const std::vector<std::string>& labels) {
   size_t columns = 0;
-  for (const CostTask& task : cost.tasks) {
-    for (const CostRow& row : task.rows) columns = std::max(columns, label_columns(row.model));
-  }
+  for (const std::string& label : labels) columns = std::max(columns, label_columns(label));
   return columns;
 }
 
@@ -68,37 +71,66 @@ struct DifferenceAxis {
   }
 };
 
-std::string cost_table(const results::QuantizationCost& cost) {
-  std::vector<Table::Column> columns = {{"Task"}, {"Model"}, {"dtype"}};
-  for (const char* name : {"Size", "Score", "Difference", "95% interval", "Flipped"})
-    columns.push_back({name, Table::Align::kRight});
-  Table table(columns);
-  for (const CostTask& task : cost.tasks) {
-    for (const CostRow& row : task.rows) {
-      const bool is_baseline = &row == &task.rows.front();
-      const char* gap = is_baseline ? "baseline" : "N/A";
-      table.add_row({is_baseline ? task.name : "", row.model, row.dtype, format_bytes(row.bytes),
-                     cost_number(row.score), row.difference ? signed_cost(*row.difference) : gap,
-                     row.interval
-                         ? signed_cost(row.interval->low) + " to " + signed_cost(row.interval->high)
-                         : "",
-                     flipped_text(row)});
-    }
+// The columns to the right of the labels. One whose cells are all empty is left out.
+std::vector<TextColumn> figure_columns(const CostTask& task, bool with_sizes) {
+  std::vector<TextColumn> columns = {{"dtype"},        {"Size"},    {"Score"},  {"Difference"},
+                                     {"95% interval"}, {"Flipped"}, {"Changed"}};
+  for (const CostRow& row : task.rows) {
+    const char* gap = row.is_baseline ? "baseline" : "N/A";
+    const std::array<std::string, 7> cells = {
+        with_sizes ? row.dtype : "",
+        with_sizes ? format_bytes(row.bytes) : "",
+        cost_number(row.score.metric.value()),
+        row.difference ? signed_cost(*row.difference) : gap,
+        row.interval ? signed_cost(row.interval->low) + " to " + signed_cost(row.interval->high)
+                     : "",
+        share_text(row.flipped()),
+        share_text(row.changed)};
+    for (size_t i = 0; i < cells.size(); ++i) columns[i].cells.push_back(cells.at(i));
+  }
+  std::erase_if(columns, [](const TextColumn& column) { return widest_label(column.cells) == 0; });
+  return columns;
+}
+
+std::string cost_table(const CostTask& task, bool with_sizes) {
+  constexpr size_t kMaxTableWidth = 100, kMinLabelWidth = 24, kMinFileWidth = 40;
+  std::vector<TextColumn> figures = figure_columns(task, with_sizes);
+  const TextColumn runs{"Run", run_labels(task)};
+  size_t used = 2 + runs.width();  // Each column also has a border.
+  for (const TextColumn& column : figures) used += column.width() + 1;
+  const size_t room = std::max(kMaxTableWidth - std::min(used, kMaxTableWidth),
+                               with_sizes ? kMinFileWidth : kMinLabelWidth);
+  std::vector<TextColumn> columns = label_columns_of(task, room);
+  columns.insert(columns.begin(), runs);
+  std::vector<Table::Column> header;
+  for (const TextColumn& column : columns) header.push_back({column.header});
+  for (TextColumn& column : figures) {
+    header.push_back({column.header, Table::Align::kRight});
+    columns.push_back(std::move(column));
+  }
+  Table table(header);
+  for (size_t row = 0; row < task.rows.size(); ++row) {
+    std::vector<std::string> cells;
+    for (const TextColumn& column : columns) cells.push_back(column.cells[row]);
+    table.add_row(std::move(cells));
   }
   return table.text();
 }
 
-std::string cost_text_plot(const CostTask& task, size_t label_width) {
+std::string cost_text_plot(const CostTask& task) {
   constexpr int kLastCell = 40;
+  const std::vector<std::string> labels = plot_labels(task);
+  const size_t label_width = widest_label(labels) + 2;
   const DifferenceAxis axis(task);
   std::string lines;
-  for (const CostRow& row : task.rows) {
+  for (size_t i = 0; i < task.rows.size(); ++i) {
+    const CostRow& row = task.rows[i];
     if (!row.difference) continue;
     const int zero = axis.place(0, kLastCell), point = axis.place(*row.difference, kLastCell);
     const int from = row.interval ? axis.place(row.interval->low, kLastCell) : point;
     const int to = row.interval ? axis.place(row.interval->high, kLastCell) : point;
     const bool covers_zero = row.interval && row.interval->low <= 0 && row.interval->high >= 0;
-    lines += printable(row.model) + std::string(label_width - label_columns(row.model), ' ');
+    lines += labels[i] + std::string(label_width - label_columns(labels[i]), ' ');
     for (int cell = 0; cell <= std::max({zero, point, to}); ++cell) {
       const char* mark = cell >= from && cell <= to ? "─" : " ";
       if (cell == zero) mark = covers_zero ? "┼" : "│";
@@ -108,9 +140,39 @@ std::string cost_text_plot(const CostTask& task, size_t label_width) {
   }
   if (lines.empty()) return "";
   const std::string low = signed_cost(axis.low), high = signed_cost(axis.high);
-  return "\n" + cost_title(task) + ", difference from the baseline (│)\n" + lines +
-         std::string(label_width, ' ') + low +
+  return "\nDifference from the baseline (│)\n" + lines + std::string(label_width, ' ') + low +
          std::string(kLastCell + 1 - low.size() - high.size(), ' ') + high + "\n";
+}
+
+// Empty unless there are intervals, and each of them includes 0.
+std::string undecided_note(const CostTask& task) {
+  bool has_interval = false;
+  for (const CostRow& row : task.rows) {
+    if (!row.interval) continue;
+    if (row.interval->low > 0 || row.interval->high < 0) return "";
+    has_interval = true;
+  }
+  if (!has_interval) return "";
+  return "Every interval includes 0, so these " +
+         std::to_string(wire::document_count(task.baseline().score.task)) +
+         " items cannot decide which run is better.\n";
+}
+
+// A note that several runs share is given once.
+std::string cost_notes(const CostTask& task) {
+  const std::vector<std::string> labels = run_labels(task);
+  std::map<std::string, std::vector<std::string>> labels_by_note;
+  for (size_t i = 0; i < labels.size(); ++i)
+    labels_by_note[wire::actionable_note(task.rows[i].score.task)].push_back(labels[i]);
+  labels_by_note.erase("");
+  std::string lines = undecided_note(task);
+  for (const auto& [note, runs] : labels_by_note) {
+    std::string names;
+    for (const std::string& run : runs) names.append(names.empty() ? "" : ", ").append(run);
+    lines += (runs.size() == labels.size() ? "All runs" : names) + ": " + printable(note, 1000);
+    lines += '\n';
+  }
+  return lines.empty() ? "" : "\n" + lines;
 }
 
 // Draws a forest plot from top to bottom. All lengths are in pixels.
@@ -131,14 +193,17 @@ class CostDrawing {
     if (most_flipped >= 0) text(left_ + kFlippedStart, "Flipped answers", "dim");
     const uint64_t largest = std::ranges::max(task.rows, {}, &CostRow::bytes).bytes;
     const DifferenceAxis axis(task);
-    for (const CostRow& row : task.rows) {
+    const std::vector<std::string> labels = plot_labels(task);
+    for (size_t i = 0; i < task.rows.size(); ++i) {
+      const CostRow& row = task.rows[i];
       y_ += kLine;
-      text(kMargin, row.model);
+      text(kMargin, labels[i]);
       bar(left_, static_cast<double>(row.bytes), static_cast<double>(largest),
           format_bytes(row.bytes));
-      text(left_ + kScoreEnd, cost_number(row.score), "end");
-      difference(row, axis, &row == &task.rows.front() ? "baseline" : "N/A");
-      if (row.counts) bar(left_ + kFlippedStart, *row.flipped(), most_flipped, flipped_text(row));
+      text(left_ + kScoreEnd, cost_number(row.score.metric.value()), "end");
+      difference(row, axis, row.is_baseline ? "baseline" : "N/A");
+      if (row.counts)
+        bar(left_ + kFlippedStart, *row.flipped(), most_flipped, share_text(row.flipped()));
     }
     y_ += kLine / 2;
     box(left_ + kAxisStart, kAxisLength, 1, "axis");
@@ -164,7 +229,7 @@ class CostDrawing {
            number("height", height) + " viewBox='0 0 " + std::to_string(width) + " " +
            std::to_string(height) +
            "' font-family='sans-serif' font-size='13' fill='#1f2328'>\n"
-           "<title>What quantization costs</title>\n"
+           "<title>Differences from the baseline</title>\n"
            "<style>.title{font-weight:bold} .dim{fill:#59636e} .end{text-anchor:end} "
            ".bar{fill:#c5ced8} .axis{fill:#818b98} .data{fill:#0b62c4}</style>\n"
            "<rect width='100%' height='100%' fill='white'/>\n" +
@@ -219,18 +284,27 @@ class CostDrawing {
 
 }  // namespace
 
-std::string quantization_text(const results::QuantizationCost& cost) {
-  if (cost.tasks.empty()) return "";
-  std::string text = "\n" + cost_table(cost);
-  const size_t label_width = longest_model_label(cost) + 2;
-  for (const CostTask& task : cost.tasks) text += cost_text_plot(task, label_width);
+std::string ranking_text(const results::Ranking& ranking) {
+  std::string text;
+  for (const CostTask& task : ranking.tasks) {
+    const bool is_one_file = std::ranges::all_of(
+        task.rows, [&](const CostRow& row) { return row.model == task.rows.front().model; });
+    text += (text.empty() ? "" : "\n") + cost_title(task) + ", " +
+            std::to_string(wire::document_count(task.baseline().score.task)) + " items" +
+            (is_one_file ? ", " + printable(task.rows.front().model) : "") + "\n" +
+            cost_table(task, ranking.is_quantized && !is_one_file) + cost_text_plot(task) +
+            cost_notes(task);
+  }
   return text;
 }
 
-std::string quantization_svg(const results::QuantizationCost& cost) {
-  CostDrawing drawing(longest_model_label(cost));
-  for (const CostTask& task : cost.tasks) drawing.add_task(task);
-  for (const std::string& warning : cost.warnings) drawing.add_paragraph("Warning: " + warning);
+std::string ranking_svg(const results::Ranking& ranking) {
+  size_t label_width = 0;
+  for (const CostTask& task : ranking.tasks)
+    label_width = std::max(label_width, widest_label(plot_labels(task)));
+  CostDrawing drawing(label_width);
+  for (const CostTask& task : ranking.tasks) drawing.add_task(task);
+  for (const std::string& warning : ranking.warnings) drawing.add_paragraph("Warning: " + warning);
   return drawing.svg();
 }
 

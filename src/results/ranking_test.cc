@@ -1,4 +1,4 @@
-#include "results/quantization_cost.h"
+#include "results/ranking.h"
 
 #include <gtest/gtest.h>
 
@@ -13,6 +13,8 @@ namespace {
 // A finished run on the task "t", whose items are right and wrong as in "1100".
 RunItems run_of_size(uint64_t bytes, const std::string& right, double score) {
   RunItems run;
+  run.row.set_job(std::to_string(bytes) + right);
+  run.row.mutable_model()->set_quantization(bytes == 16 ? "" : "awq");
   run.row.set_state(pb::JOB_STATE_DONE);
   run.row.mutable_model()->set_bytes(bytes);
   run.row.mutable_request()->add_tasks("t");
@@ -28,16 +30,44 @@ RunItems run_of_size(uint64_t bytes, const std::string& right, double score) {
   return run;
 }
 
-QuantizationCost cost_of_runs(const std::vector<RunItems>& runs,
-                              const CompareSources& sources = {}) {
-  std::vector<ComparedModel> others;
-  for (size_t i = 1; i < runs.size(); ++i)
-    others.push_back(
-        {"q" + std::to_string(i), runs[i].row, compare_runs(runs[0], runs[i], sources)});
-  return quantization_cost({"original", runs[0].row}, others, wire::Lead::kScorer);
+std::vector<RankedRun> ranked(const std::vector<RunItems>& runs) {
+  std::vector<RankedRun> named;
+  for (const RunItems& run : runs) named.push_back({"q" + std::to_string(named.size()), run.row});
+  return named;
 }
 
-TEST(QuantizationCost, CountsFlipsInBothDirectionsAndSortsBySize) {
+Ranking cost_of_runs(const std::vector<RunItems>& runs, const CompareSources& sources = {}) {
+  const auto pair = [&](size_t a, size_t b) { return compare_runs(runs[a], runs[b], sources); };
+  return rank_runs(ranked(runs), pair, wire::Lead::kScorer);
+}
+
+TEST(Ranking, VariantsAreSortedByScoreAndNamedByWhatDiffers) {
+  std::vector runs{run_of_size(16, "1100", 0.5), run_of_size(16, "1000", 0.25),
+                   run_of_size(16, "1110", 0.75)};
+  EXPECT_FALSE(has_variants(ranked(runs)));
+  for (RunItems& run : runs) run.row.mutable_request()->set_gen_kwargs(R"({"max_gen_toks":8})");
+  runs[1].row.mutable_request()->mutable_lm_eval()->set_system_instruction("Be kind");
+  runs[2].row.mutable_request()->set_gen_kwargs(R"({"max_gen_toks":8,"top_k":2})");
+  runs.push_back(runs[0]);
+  EXPECT_TRUE(has_variants(ranked(runs)));
+  const Ranking ranking = cost_of_runs(runs);
+  const auto& rows = ranking.tasks.at(0).rows;
+  ASSERT_EQ(rows.size(), 3U);
+  EXPECT_EQ(rows[0].difference, 0.25);
+  EXPECT_EQ(describe_variant(rows[0].variant), "top_k=2, system_instruction=(default)");
+  EXPECT_TRUE(rows[1].is_baseline);
+  EXPECT_EQ(rows[2].difference, -0.25);
+  EXPECT_EQ(rows[2].variant.at("system_instruction"), "Be kind");
+  EXPECT_TRUE(ranking.warnings.empty());
+}
+
+TEST(Ranking, WarnsOfAQuantizedBaselineThatIsNotTheLargest) {
+  const auto cost = cost_of_runs({run_of_size(4, "10", 0.5), run_of_size(8, "11", 1)});
+  EXPECT_EQ(cost.tasks.at(0).rows.at(1).difference, 0.5);
+  EXPECT_TRUE(cost.warnings.at(0).starts_with("q0: it is the baseline because it is named first"));
+}
+
+TEST(Ranking, CountsFlipsInBothDirectionsAndSortsBySize) {
   const auto cost = cost_of_runs(
       {run_of_size(16, "1110", 0.75), run_of_size(4, "1001", 0.5), run_of_size(32, "1110", 0.75)});
   EXPECT_TRUE(cost.warnings.empty());
@@ -50,7 +80,7 @@ TEST(QuantizationCost, CountsFlipsInBothDirectionsAndSortsBySize) {
   EXPECT_EQ(rows[2].flipped(), 0.75);
 }
 
-TEST(QuantizationCost, GivesNoDifferenceThatTheItemsDoNotSupport) {
+TEST(Ranking, GivesNoDifferenceThatTheItemsDoNotSupport) {
   for (const RunItems& other : {run_of_size(4, "10", 0.5), run_of_size(4, "1000", 0.5)}) {
     const auto cost = cost_of_runs({run_of_size(16, "1110", 0.75), other});
     EXPECT_FALSE(cost.tasks.at(0).rows.at(1).difference);
@@ -59,7 +89,7 @@ TEST(QuantizationCost, GivesNoDifferenceThatTheItemsDoNotSupport) {
 }
 
 // Two documents with five words in all.
-TEST(QuantizationCost, GivesTheIntervalOfAPerplexityAsAPerplexity) {
+TEST(Ranking, GivesTheIntervalOfAPerplexityAsAPerplexity) {
   std::vector runs{run_of_size(16, "00", std::exp(2.0)), run_of_size(4, "00", std::exp(2.6))};
   for (RunItems& run : runs) {
     pb::Metric& metric = *run.row.mutable_result()->mutable_tasks(0)->mutable_metrics(0);

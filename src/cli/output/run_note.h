@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdio>
+#include <set>
+#include <string>
+
+#include "base/printable.h"
+
+namespace muster::cli {
+
+// Prints "muster: NOTE" on stderr, but only once, because each variant of a sweep reads the flags
+// and files again.
+inline void print_run_note(const std::string& note) {
+  static std::set<std::string> printed;
+  if (printed.insert(note).second)
+    std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
+}
+
+}  // namespace muster::cli
