@@ -30,7 +30,7 @@ if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
   # Real roles over simulated ports, as text. One test a script.
   add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc
     interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc
-    interaction/open_job_test.cc)
+    interaction/open_job_test.cc interaction/lopsided_pool_test.cc)
   target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
   # libc comes first for its regcomp(), as in cmake/muster.cmake.
   target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim source_folder GTest::gmock GTest::gtest_main)
@@ -40,6 +40,8 @@ if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
   muster_test(roles.partial_job interaction_test --gtest_filter=PartialJob.*)
   muster_test(roles.open_job interaction_test --gtest_filter=OpenJob*)
   muster_test(roles.repeated_job interaction_test --gtest_filter=Kinds/RepeatedJob.*)
+  muster_test(roles.lopsided_pool interaction_test
+    --gtest_filter=Shapes/Lopsided.*:ProvisionalScore.*:TrustedRedundancy.*:ReferenceClass.*)
   file(GLOB scripts CONFIGURE_DEPENDS interaction/*.txt)
   foreach(script ${scripts})
     get_filename_component(name "${script}" NAME_WE)

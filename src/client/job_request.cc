@@ -13,6 +13,7 @@
 #include "wire/model/capabilities.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
+#include "wire/runs/redundancy.h"
 #include "wire/task_options.h"
 
 namespace muster::client {
@@ -168,10 +169,7 @@ Result<pb::JobRequest> make_request(const RunOptions& options) {
   pb::JobRequest request = job_options_of(options);
   MUSTER_TRY_STATUS(set_selected_tasks(options, request));
   MUSTER_TRY_STATUS(set_model_and_options(options, request));
-  request.set_adaptive(options.redundancy == "auto");
-  if (!options.redundancy.empty())
-    request.set_redundancy(
-        request.adaptive() ? 2 : static_cast<uint32_t>(std::stoul(options.redundancy)));
+  if (!options.redundancy.empty()) wire::set_redundancy(options.redundancy, request);
   request.set_quorum_wait_ms(static_cast<uint32_t>(options.quorum_wait_seconds * 1000));
   request.set_username(options.username);
   request.set_force(options.force);

@@ -355,9 +355,11 @@ Status PoolClient::check_capabilities(const pb::JobRequest& request) {
   return fail(Code::kUnsupported,
               "the server at " + line_->address + " runs an older release of muster (release " +
                   std::to_string(std::max(server.release(), 1u)) + "; this program is release " +
-                  std::to_string(wire::kRelease) +
-                  "), which does not support this model, its options or these tasks; ask the "
-                  "pool's operator to upgrade the server",
+                  std::to_string(wire::kRelease) + "), which does not support " +
+                  (wire::unmet(capabilities, needs).features[pb::FEATURE_TRUSTED_ALONE]
+                       ? "--redundancy trusted"
+                       : "this model, its options or these tasks") +
+                  "; ask the pool's operator to upgrade the server",
               Cause::kOlderRelease);
 }
 

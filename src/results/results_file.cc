@@ -16,6 +16,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/route.h"
+#include "wire/runs/redundancy.h"
 #include "wire/task_options.h"
 #include "wire/token_limit.h"
 
@@ -125,27 +126,28 @@ Json about_muster(const pb::JobRow& row) {
   }
   Json classes = Json::array();
   for (const std::string& name : wire::scores_of(row).numeric_classes()) classes.push_back(name);
-  Json about{
-      {"version", MUSTER_VERSION},
-      {"job", row.job()},
-      {"run", row.run()},
-      {"votes", std::move(votes)},
-      {"redundancy", row.request().adaptive() ? Json("auto") : Json(row.request().redundancy())},
-      {"reference_classes", std::move(references)},
-      {"classes", std::move(classes)},
-      {"note", wire::whole_note(wire::scores_of(row))},
-      {"tolerance", std::move(tolerance)},
-      {"ties", std::move(ties)},
-      {"task_notes", std::move(task_notes)},
-      {"reused", by_task(row, &pb::TaskResult::reused)},
-      {"samples", by_task(row, &pb::TaskResult::items)},
-      {"cut_texts", by_task(row, &pb::TaskResult::cut_texts)},
-      {"unfinished_thinking", by_task(row, &pb::TaskResult::unfinished_thinking)},
-      {"misses", std::move(misses)},
-      {"reported", by_task(row, &pb::TaskResult::reported)},
-      {"generation", applied_generation(row)},
-      {"settings", run_settings(row.request())},
-      {"uploaded", wire::route_of(row).is_upload()}};
+  Json about{{"version", MUSTER_VERSION},
+             {"job", row.job()},
+             {"run", row.run()},
+             {"votes", std::move(votes)},
+             {"redundancy", wire::has_lone_voters(row.request())
+                                ? Json(wire::redundancy_text(row.request()))
+                                : Json(row.request().redundancy())},
+             {"reference_classes", std::move(references)},
+             {"classes", std::move(classes)},
+             {"note", wire::whole_note(wire::scores_of(row))},
+             {"tolerance", std::move(tolerance)},
+             {"ties", std::move(ties)},
+             {"task_notes", std::move(task_notes)},
+             {"reused", by_task(row, &pb::TaskResult::reused)},
+             {"samples", by_task(row, &pb::TaskResult::items)},
+             {"cut_texts", by_task(row, &pb::TaskResult::cut_texts)},
+             {"unfinished_thinking", by_task(row, &pb::TaskResult::unfinished_thinking)},
+             {"misses", std::move(misses)},
+             {"reported", by_task(row, &pb::TaskResult::reported)},
+             {"generation", applied_generation(row)},
+             {"settings", run_settings(row.request())},
+             {"uploaded", wire::route_of(row).is_upload()}};
   for (const auto& task : row.result().tasks()) {
     if (task.has_grading()) about["grading"][task.task()] = wire::grading_json(task.grading());
   }

@@ -42,6 +42,9 @@ struct Gauges {
   double pool_tokens_per_second = 0;
   uint64_t pool_running_texts = 0, pool_max_texts = 0;
   std::map<std::string, uint64_t> job_phases;
+  // Of the server: wire::Progress over the live jobs. The counts and the rate are sums.
+  std::map<std::string, uint64_t> pool_items;               // "total", "answered" and "settled".
+  double pool_items_per_second = 0, pool_seconds_left = 0;  // The latter of the longest job.
 };
 
 }  // namespace muster::roles

@@ -28,7 +28,7 @@ TEST(JobOptions, EveryFieldHasARowOrIsNoOption) {
       "tasks", "groups", "selection", "manifest", "lm_eval", "kinds", "features",
       "keeps_token_limit", "default_fewshot", "is_open", "prompt_template",
       // How the pool runs the job, which changes no score.
-      "redundancy", "adaptive", "quorum_wait_ms", "username", "force", "setup",
+      "redundancy", "adaptive", "trusted_alone", "quorum_wait_ms", "username", "force", "setup",
       "manifest_without_columns", "is_private"};
   for (const JobOption& option : kJobOptions) expected.insert(option.field);
   for (const auto* type : {pb::JobRequest::descriptor(), pb::LmEvalOptions::descriptor()}) {

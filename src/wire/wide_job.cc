@@ -61,7 +61,7 @@ bool is_wide(const pb::ResolvedTasks& tasks) { return is_wide_selection(tasks); 
 bool has_many_tasks(const pb::JobRow& row) { return row.request().tasks_size() > kMaxNarrowTasks; }
 
 pb::JobRow without_tasks(const pb::JobRow& row) {
-  pb::JobRow copy = copy_without(row, {"request", "result", "partial", "appended"});
+  pb::JobRow copy = copy_without(row, {"request", "result", "partial", "unchecked", "appended"});
   *copy.mutable_request() = copy_without(row.request(), {"tasks", "groups"});
   return copy;
 }
@@ -81,6 +81,7 @@ pb::JobRow abridged(const pb::JobRow& row) {
     request.add_tasks("and " + std::to_string(tasks - kAbridgedTasks) + " more");
   if (row.has_result()) *copy.mutable_result() = abridged_scores(row.result());
   if (row.has_partial()) *copy.mutable_partial() = abridged_scores(row.partial());
+  if (row.has_unchecked()) *copy.mutable_unchecked() = abridged_scores(row.unchecked());
   return copy;
 }
 

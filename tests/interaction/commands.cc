@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/world/stand_in_tasks.h"
+#include "wire/runs/redundancy.h"
 
 namespace muster::interaction {
 namespace {
@@ -72,9 +73,7 @@ pb::JobRequest request_of(const CommandLine& line) {
                                                    : "/m");
   if (line.get("kind") == "large") request.set_model(std::string("/m") + sim::kLargePromptModel);
   request.set_limit(line.number("items", 2));
-  const bool adaptive = line.get("redundancy") == "auto";
-  request.set_adaptive(adaptive);
-  request.set_redundancy(adaptive ? 2 : static_cast<uint32_t>(line.number("redundancy", 2)));
+  wire::set_redundancy(line.get("redundancy").empty() ? "2" : line.get("redundancy"), request);
   request.set_quorum_wait_ms(static_cast<uint32_t>(line.number("quorum_wait", 30) * 1000));
   request.set_force(line.get("force") == "yes");
   request.mutable_directory_pin()->set_name(request.model().substr(1));
@@ -181,13 +180,13 @@ const std::vector<Command> kCommands = {
 
     // The researcher.
     {"job",
-     "tasks=NAME items=N redundancy=N|auto quorum_wait=N force=yes|no key=NAME "
+     "tasks=NAME items=N redundancy=N|auto|trusted quorum_wait=N force=yes|no key=NAME "
      "researcher=NAME kind=generate|large loud",
      [](Stage& stage, const CommandLine& line) {
        stage.submit(request_of(line), line.get("key"), line.get("researcher"));
      }},
     // An open job, its requests for text, and a wait until each has a result.
-    {"open", "redundancy=N|auto quorum_wait=N researcher=NAME id=NAME loud", open_job},
+    {"open", "redundancy=N|auto|trusted quorum_wait=N researcher=NAME id=NAME loud", open_job},
     {"append", "items=N parent=N kind=impossible", append},
     {"await", "within=N",
      [](Stage& stage, const CommandLine& line) {

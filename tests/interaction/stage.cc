@@ -15,6 +15,7 @@
 #include "wire/pool_role.h"
 #include "wire/records/keys.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/notes.h"
 #include "wire/short_id.h"
 
 namespace muster::interaction {
@@ -209,6 +210,12 @@ void Stage::resume(const std::string& name) {
 void Stage::pardon(const std::string& name) {
   pb::Envelope envelope = wire::envelope_to_server();
   envelope.mutable_pardon()->set_machine(node(name).machine);
+  ask(std::move(envelope));
+}
+
+void Stage::distrust(const std::string& name) {
+  pb::Envelope envelope = wire::envelope_to_server();
+  envelope.mutable_trust_machine()->set_machine(node(name).machine);
   ask(std::move(envelope));
 }
 
@@ -493,6 +500,11 @@ std::string Stage::outcome() const {
     // Who is trusted to answer what alone depends on who was there.
     if (job.request().adaptive()) task.clear_items_below();
     if (job.request().adaptive()) task.clear_tolerance();  // It is 0 if no item had two votes.
+    // A provisional score depends on who answered first.
+    wire::Notes notes = wire::notes_of(task);
+    std::erase_if(
+        notes, [](const pb::Note& note) { return note.text().starts_with("the checks changed"); });
+    wire::set_notes(std::move(notes), task);
     // How many agree beyond those that are wanted, too: it depends on who was asked by then.
     task.set_least_votes(std::min(task.least_votes(), task.wanted_votes()));
     text += task.ShortDebugString() + "\n";

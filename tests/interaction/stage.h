@@ -77,6 +77,7 @@ class Stage final : private sim::Observer {
   void resume(const std::string& name);
 
   void pardon(const std::string& name);
+  void distrust(const std::string& name);
   // As `muster machine pause` and `resume`. Zero seconds: until it is resumed.
   void pause_machine(const std::string& name, int length_s);
   void resume_machine(const std::string& name);

@@ -29,6 +29,7 @@
 #include "io/weights/weight_store.h"
 #include "roles/server/server.h"
 #include "wire/release.h"
+#include "wire/runs/redundancy.h"
 #include "wire/runs/waiting_words.h"
 
 namespace muster::apps {
@@ -176,10 +177,8 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
 }
 
 io::SubmitSettings submit_settings(const ServerOptions& options) {
-  const bool adaptive = options.redundancy == "auto";
   return {.private_runs = options.private_runs,
-          .redundancy = adaptive ? 0 : static_cast<uint32_t>(std::stoul(options.redundancy)),
-          .adaptive = adaptive,
+          .redundancy = options.redundancy,
           .website_url = options.website_url};
 }
 
@@ -375,9 +374,10 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
   command
       ->add_option(
           "--redundancy", options->redundancy,
-          "The votes per item of jobs that name no --redundancy; 'auto' skips most second votes")
-      ->type_name("N|auto")
-      ->check(CLI::IsMember({"1", "2", "3", "4", "5", "auto"}))
+          "The votes per item of jobs that name no --redundancy; 'auto' and 'trusted' skip most "
+          "second votes")
+      ->type_name("N|auto|trusted")
+      ->check(CLI::IsMember(wire::redundancy_values()))
       ->capture_default_str();
   command
       ->add_option("--website_url", options->website_url,

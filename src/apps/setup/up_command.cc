@@ -23,6 +23,7 @@
 #include "identity/machine_login.h"
 #include "identity/token.h"
 #include "io/listening_socket.h"
+#include "wire/runs/redundancy.h"
 
 namespace muster::apps {
 namespace {
@@ -158,8 +159,8 @@ void add_up_command(CLI::App& app, cli::Commands& commands) {
   command
       ->add_option("--redundancy", flags->redundancy,
                    "The votes per item of jobs that name no --redundancy (default: 2)")
-      ->type_name("N|auto")
-      ->check(CLI::IsMember({"1", "2", "3", "4", "5", "auto"}));
+      ->type_name("N|auto|trusted")
+      ->check(CLI::IsMember(wire::redundancy_values()));
   command->add_flag("--no_worker", flags->no_worker,
                     "Do not compute or store answers on this machine");
   command->add_option("--state_dir", flags->state_dir,

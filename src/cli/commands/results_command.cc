@@ -19,6 +19,7 @@
 #include "cli/local/kept_runs.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/results/job_progress.h"
 #include "wire/route.h"
 #include "wire/runs/unfinished_run.h"
 #include "wire/runs/waiting_words.h"
@@ -49,6 +50,8 @@ Error still_running(const pb::JobRow& row) {
   if (row.total_items() > 0) {
     text += ", with " + std::to_string(row.settled_items()) + " of " +
             std::to_string(row.total_items()) + " items settled";
+    if (const int64_t answered = wire::progress_of(row).answered; answered > row.settled_items())
+      text += " and " + std::to_string(answered) + " answered";
   }
   if (!row.reason().empty()) text += " (" + wire::reason_with_queue(row) + ")";
   return {Code::kTryLater, text + "; add --wait to wait for it"};

@@ -1,6 +1,7 @@
 #include "cli/flags/job_flags.h"
 
 #include "cli/flags/flag_checks.h"
+#include "wire/runs/redundancy.h"
 
 namespace muster::cli {
 
@@ -10,9 +11,10 @@ void add_job_flags(CLI::App& command, client::RunOptions& run) {
       .add_option("--redundancy", run.redundancy,
                   "How many machines must agree on each item, from 1 to 5. With 'auto', a machine "
                   "that has agreed with others on 200 items in a row answers alone, and 1 in 20 of "
-                  "its items is checked (default: the pool's, usually 2)")
-      ->type_name("N|auto")
-      ->check(CLI::IsMember({"1", "2", "3", "4", "5", "auto"}))
+                  "its items is checked. With 'trusted', so does a machine that an operator "
+                  "trusts, and only spare machines check it (default: the pool's, usually 2)")
+      ->type_name("N|auto|trusted")
+      ->check(CLI::IsMember(wire::redundancy_values()))
       ->group(kGroup);
   command
       .add_option("--quorum_wait", run.quorum_wait_seconds,

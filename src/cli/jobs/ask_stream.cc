@@ -17,6 +17,7 @@
 #include "cli/output/ask_output.h"
 #include "client/item_stream.h"
 #include "wire/job_state.h"
+#include "wire/runs/redundancy.h"
 
 namespace muster::cli {
 namespace {
@@ -45,8 +46,10 @@ class StreamPrinter {
  public:
   void accepted(const pb::SubmitReply& reply, const pb::JobRow& row) {
     const std::lock_guard lock(mutex_);
-    if (jobs_.empty() && row.request().adaptive())
-      std::fprintf(stderr, "muster: with --stream, --redundancy auto means two votes\n");
+    if (jobs_.empty() && wire::has_lone_voters(row.request())) {
+      std::fprintf(stderr, "muster: with --stream, --redundancy %s means two votes\n",
+                   wire::redundancy_text(row.request()).c_str());
+    }
     jobs_.push_back(reply.job());
     print({{"type", "accepted"},
            {"job", reply.job()},

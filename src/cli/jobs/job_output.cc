@@ -17,6 +17,9 @@
 #include "results/samples_file.h"
 #include "wire/job_state.h"
 #include "wire/results/job_phase.h"
+#include "wire/results/job_progress.h"
+#include "wire/results/metric_traits.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/runs/unfinished_run.h"
 
 namespace muster::cli {
@@ -55,6 +58,20 @@ Status write_run_samples(client::PoolClient& pool, const pb::JobRow& row,
              path.parent_path().string());
   }
   return {};
+}
+
+Json unchecked_scores_json(const pb::JobRow& row) {
+  Json scores = Json::array();
+  for (const pb::TaskResult& task : wire::provisional_scores(row)) {
+    for (const pb::Metric& metric : task.metrics()) {
+      const wire::MetricName name = wire::split_metric_name(metric.name());
+      scores.push_back({{"task", task.task()},
+                        {"metric", name.metric},
+                        {"filter", name.filter},
+                        {"value", metric.value()}});
+    }
+  }
+  return scores;
 }
 
 }  // namespace
@@ -122,6 +139,7 @@ Json accepted_line(const pb::SubmitReply& reply) {
 }
 
 Json progress_line(const pb::JobRow& row) {
+  const wire::Progress progress = wire::progress_of(row);
   Json line{{"type", "progress"},
             {"settled", row.settled_items()},
             {"total", row.total_items()},
@@ -131,7 +149,11 @@ Json progress_line(const pb::JobRow& row) {
             {"running_texts", row.activity().running_texts()},
             {"max_texts", row.activity().max_texts()},
             {"limit", row.activity().limit()},
-            {"reason", row.reason()}};
+            {"reason", row.reason()},
+            {"answered", progress.answered},
+            {"items_per_second", progress.items_per_second},
+            {"seconds_left", progress.seconds_left ? Json(*progress.seconds_left) : Json()}};
+  if (row.has_unchecked()) line["unchecked_scores"] = unchecked_scores_json(row);
   if (computes_alone()) line["local_reason"] = local_wait_words(row);
   if (row.has_queue()) line["queue"] = queue_json(row);
   return line;

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/output/invocation.h"
 #include "wire/job_state.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/leading_metric.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/task_selection.h"
 
 namespace muster::cli {
@@ -42,14 +44,36 @@ std::vector<std::string> early_score_lines(const pb::JobRow& row, bool has_tasks
 
 }  // namespace
 
+// The tasks of a group wait for the group's line, unless the user has named them.
+void EarlyScores::add_provisional(const pb::JobRow& row, wire::Lead lead,
+                                  std::vector<std::string>& lines) {
+  const int answered = row.unchecked().tasks_size();
+  if (std::exchange(answered_tasks_, answered) == answered) return;
+  const bool is_complete = answered == row.request().tasks_size();
+  const std::vector<std::string> named = wire::selection_of(row.request());
+  const size_t before = lines.size();
+  for (const pb::TaskResult& score : wire::provisional_scores(row)) {
+    const bool is_due = is_complete || row.request().groups().empty() ||
+                        std::ranges::count(named, score.task()) > 0;
+    if (is_due && std::ssize(shown_provisional_) < kMaxScoreLines &&
+        shown_provisional_.insert(score.task()).second)
+      lines.push_back(early_score_line(score, lead));
+  }
+  if (is_complete && lines.size() > before && !invocation().hides_pool()) {
+    lines.push_back("every item has an answer. The checks go on, also after Ctrl-C, and " +
+                    quoted_command("results " + row.job()) + " prints the table");
+  }
+}
+
 std::vector<std::string> EarlyScores::take(const pb::JobRow& row, bool is_one_model,
                                            wire::Lead lead) {
   const auto& tasks = wire::scores_of(row).tasks();
   const int total = row.request().tasks_size(), before = std::exchange(scored_tasks_, tasks.size());
-  if (tasks.size() == before && !wire::is_over(row.state())) return {};
+  std::vector<std::string> lines;
+  add_provisional(row, lead, lines);
+  if (tasks.size() == before && !wire::is_over(row.state())) return lines;
   const bool is_large = total > kMaxScoreLines;
   const auto has_room = [&] { return std::ssize(shown_) < kMaxScoreLines; };
-  std::vector<std::string> lines;
   if (has_room()) {
     for (std::string& line :
          early_score_lines(row, is_one_model && !is_large, is_one_model, lead)) {

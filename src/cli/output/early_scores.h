@@ -14,6 +14,8 @@ namespace muster::cli {
 // The tasks and groups that the user named always get a line, as do incomplete ones. The others
 // get one only in a small job of a single model. A job has at most kMaxScoreLines of these, and a
 // large job of a single model also has a line for each tenth of its tasks.
+//
+// Provisional scores have as many lines again, for the outermost groups and tasks.
 class EarlyScores {
  public:
   static constexpr int kMaxScoreLines = 64;
@@ -23,8 +25,10 @@ class EarlyScores {
                                 wire::Lead lead = wire::Lead::kScorer);
 
  private:
-  int scored_tasks_ = 0;
-  std::set<std::string> shown_;
+  void add_provisional(const pb::JobRow& row, wire::Lead lead, std::vector<std::string>& lines);
+
+  int scored_tasks_ = 0, answered_tasks_ = 0;
+  std::set<std::string> shown_, shown_provisional_;
 };
 
 }  // namespace muster::cli

@@ -11,6 +11,7 @@
 #include "wire/model/model_label.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
+#include "wire/results/job_progress.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
 #include "wire/runs/submitters.h"
@@ -112,6 +113,7 @@ Json listed_job_json(const pb::JobRow& row) {
             {"typed_name", wire::public_model_name(row.model())},
             {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
             {"tasks", joined_tasks(row.request().tasks())},
+            {"answered", wire::progress_of(row).answered},
             {"settled", row.settled_items()},
             {"total", row.total_items()},
             {"reason", row.reason()},

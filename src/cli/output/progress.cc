@@ -13,6 +13,7 @@
 #include "cli/output/local_wait.h"
 #include "cli/output/terminal.h"
 #include "wire/failure.h"
+#include "wire/results/job_progress.h"
 #include "wire/runs/waiting_words.h"
 
 namespace muster::cli {
@@ -24,7 +25,6 @@ constexpr size_t kLeastColumns = 20;  // To draw in.
 constexpr auto kLineEvery = std::chrono::seconds(5);
 // A local run explains only a longer wait.
 constexpr auto kRoutineWait = std::chrono::seconds(10);
-constexpr double kMinRateSeconds = 3;  // A shorter measurement says little about the rest.
 
 std::string duration_text(double seconds) {
   const auto whole = static_cast<long>(std::ceil(seconds));
@@ -36,9 +36,9 @@ std::string machines_text(uint32_t count) {
   return std::to_string(count) + (count == 1 ? " machine" : " machines");
 }
 
-// First votes count, because few items have both votes early in a job.
-double items_done(const pb::JobRow& row) {
-  return std::max(static_cast<double>(row.settled_items()), row.activity().items_done());
+// Whether the answers that await a second vote are counted separately.
+bool shows_answered(const wire::Progress& progress) {
+  return progress.answered > progress.settled && !invocation().hides_pool();
 }
 
 // "waiting: machine 8ca2d714: it is asked again later"; empty: nobody waits.
@@ -70,6 +70,28 @@ std::vector<std::string> generation_words(const pb::Activity& activity) {
   return words;
 }
 
+std::string rate(const pb::JobRow& row) {
+  const pb::Activity& activity = row.activity();
+  // A waiting job has no rate.
+  if (activity.machines() == 0 && !(row.reason().empty() && phase_words(row).empty())) return "";
+  std::vector<std::string> words = generation_words(activity);
+  if (activity.machines() > 0 && !invocation().hides_pool())
+    words.insert(words.begin(), machines_text(activity.machines()));
+  const wire::Progress progress = wire::progress_of(row);
+  if (progress.items_per_second > 0 && activity.tokens_per_second() <= 0) {
+    std::array<char, 48> text{};
+    std::snprintf(text.data(), text.size(), "%.2f items/s", progress.items_per_second);
+    words.emplace_back(text.data());
+  }
+  if (progress.seconds_to_first_score)
+    words.push_back("first score in about " + duration_text(*progress.seconds_to_first_score));
+  if (progress.seconds_left)
+    words.push_back("about " + duration_text(*progress.seconds_left) + " left");
+  std::string line;
+  for (const std::string& word : words) line.append(line.empty() ? "  " : ", ").append(word);
+  return line;
+}
+
 // A line that wraps could not be drawn over.
 std::string fitting(const std::string& text, size_t columns) {
   return cut_to_columns(printable(text, kMostWords), columns - 1);
@@ -79,41 +101,25 @@ std::string fitting(const std::string& text, size_t columns) {
 
 ProgressView::ProgressView() : terminal_(can_draw_progress()) {}
 
-std::string ProgressView::rate(const pb::JobRow& row) const {
-  const pb::Activity& activity = row.activity();
-  // A waiting job has no rate.
-  if (activity.machines() == 0 && !(row.reason().empty() && phase_words(row).empty())) return "";
-  std::vector<std::string> words = generation_words(activity);
-  if (activity.machines() > 0 && !invocation().hides_pool())
-    words.insert(words.begin(), machines_text(activity.machines()));
-  const std::chrono::duration<double> passed = shown_at_ - first_at_;
-  const double done = items_done(row) - first_done_;
-  const bool has_only_open_texts = activity.open_tokens() > 0 && row.settled_items() == 0;
-  if (first_done_ >= 0 && done > 0 && passed.count() >= kMinRateSeconds && !has_only_open_texts) {
-    const double per_second = done / passed.count();
-    std::array<char, 48> text{};
-    std::snprintf(text.data(), text.size(), "%.2f items/s", per_second);
-    if (activity.tokens_per_second() <= 0) words.emplace_back(text.data());
-    const double left = static_cast<double>(row.total_items()) - items_done(row);
-    words.push_back("about " + duration_text(left / per_second) + " left");
-  }
-  std::string line;
-  for (const std::string& word : words) line.append(line.empty() ? "  " : ", ").append(word);
-  return line;
-}
-
-// The bar shrinks to leave room for the figures.
+// "[####++++....] 85/200 checked, 140 answered". The bar shrinks to leave room for the figures.
 std::string ProgressView::bar(const pb::JobRow& row, size_t columns) const {
   constexpr int64_t kMinBarWidth = 4, kFrameWidth = 4;
-  const int64_t total = std::max<int64_t>(1, row.total_items());
-  const int64_t settled = std::clamp<int64_t>(row.settled_items(), 0, total);
+  const wire::Progress progress = wire::progress_of(row);
   const std::string figures =
-      std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items()) + rate(row);
+      std::to_string(progress.settled) + "/" + std::to_string(progress.total) +
+      (shows_answered(progress) ? " checked, " + std::to_string(progress.answered) + " answered"
+                                : "") +
+      rate(row);
   const int64_t room = static_cast<int64_t>(columns) - std::ssize(prefix_ + figures) - kFrameWidth;
   const int64_t width = std::clamp(room, kMinBarWidth, kBarWidth);
-  const int64_t filled = width * settled / total;
-  return "[" + std::string(static_cast<size_t>(filled), '#') +
-         std::string(static_cast<size_t>(width - filled), '.') + "] " + figures;
+  const int64_t total = std::max<int64_t>(1, progress.total);
+  const auto cells = [&](int64_t items) {
+    return static_cast<size_t>(width * std::clamp<int64_t>(items, 0, total) / total);
+  };
+  std::string drawn(cells(progress.settled), '#');
+  if (shows_answered(progress)) drawn.resize(cells(progress.answered), '+');
+  drawn.resize(static_cast<size_t>(width), '.');
+  return "[" + drawn + "] " + figures;
 }
 
 // Every new job has the cause kNoCoordinator until a coordinator first reports on it. It is true
@@ -136,11 +142,6 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
   const std::string& limit = row.activity().limit();
   if (!limit.empty() && !invocation().hides_pool() && shown_limits_.insert(limit).second)
     say(limit);
-  // The rate is measured from the first answer, so that loading the model does not count.
-  if (first_done_ < 0 && items_done(row) > 0) {
-    first_done_ = items_done(row);
-    first_at_ = now;
-  }
   const std::string countdown = countdown_.text(row, now, terminal_ ? 1 : 10);
   const std::string reason = countdown.empty() ? reason_of(row) : countdown;
   const std::string behind = reason.empty() ? "" : "  ";
@@ -156,16 +157,19 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
     drawn_ = true;
     return;
   }
-  const bool moved = items_done(row) != last_done_ ||
-                     row.activity().open_tokens() != last_tokens_ ||
+  const wire::Progress progress = wire::progress_of(row);
+  const int64_t done = progress.answered + progress.settled;
+  const bool moved = done != last_done_ || row.activity().open_tokens() != last_tokens_ ||
                      row.activity().tokens_per_second() != last_token_rate_;
   const bool due = (moved && now - last_line_ > kLineEvery) || reason != last_reason_;
   if (!due || (!is_built && reason.empty())) return;
   const std::string items =
       prefix_ + std::to_string(row.settled_items()) + " of " + std::to_string(row.total_items()) +
-      (invocation().hides_pool() ? " items done" : " items settled") + rate(row) + behind;
+      (invocation().hides_pool() ? " items done" : " items settled") +
+      (shows_answered(progress) ? ", " + std::to_string(progress.answered) + " answered" : "") +
+      rate(row) + behind;
   std::fprintf(stderr, "%s%s\n", is_built ? items.c_str() : "", reason.c_str());
-  last_done_ = items_done(row);
+  last_done_ = done;
   last_tokens_ = row.activity().open_tokens();
   last_token_rate_ = row.activity().tokens_per_second();
   last_line_ = now;

@@ -27,14 +27,14 @@ class ProgressView {
  private:
   std::string reason_of(const pb::JobRow& row);
   [[nodiscard]] std::string bar(const pb::JobRow& row, size_t columns) const;
-  [[nodiscard]] std::string rate(const pb::JobRow& row) const;
 
   bool terminal_;
   bool drawn_ = false, was_unassigned_ = false;
   int waiting_phase_ = -1;  // The pb::Activity::Phase at `waits_since_`, or -1 if nothing waits.
   uint64_t last_tokens_ = 0;
-  double first_done_ = -1, last_done_ = -1, last_token_rate_ = 0;
-  std::chrono::steady_clock::time_point first_at_{}, last_line_{}, shown_at_{}, waits_since_{};
+  int64_t last_done_ = -1;
+  double last_token_rate_ = 0;
+  std::chrono::steady_clock::time_point last_line_{}, shown_at_{}, waits_since_{};
   std::string last_reason_, prefix_;
   std::set<std::string> shown_limits_;
   QuorumCountdown countdown_;

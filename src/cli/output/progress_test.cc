@@ -40,19 +40,26 @@ TEST(Progress, AJobThatGetsACoordinatorAtOnceDoesNotWaitForOne) {
   EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 
-TEST(Progress, TheEstimateLeavesOutTheTimeBeforeTheFirstItem) {
+TEST(Progress, ShowsTheCoordinatorsEstimatesAndTheFirstScoreIfItComesMuchEarlier) {
   testing::internal::CaptureStderr();
   ProgressView view;
   pb::JobRow row;
   row.set_total_items(41);
-  for (const auto& [second, settled] : {std::pair{10, 0}, {70, 1}, {80, 21}}) {
-    row.set_settled_items(settled);
+  const auto show = [&](int second) {
+    row.set_settled_items(row.settled_items() + 1);
     view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(second)));
-  }
+  };
+  show(10);
+  row.mutable_activity()->set_items_per_second(2);
+  row.mutable_activity()->set_seconds_left(600);
+  row.mutable_activity()->set_seconds_to_answers(500);
+  show(20);
+  row.mutable_activity()->set_seconds_to_answers(10);
+  show(30);
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
-            "0 of 41 items settled\n"
             "1 of 41 items settled\n"
-            "21 of 41 items settled  2.00 items/s, about 10 s left\n");
+            "2 of 41 items settled  2.00 items/s, about 10 min left\n"
+            "3 of 41 items settled  2.00 items/s, first score in about 10 s, about 10 min left\n");
 }
 
 TEST(Progress, CountsDownTheWaitForASecondVote) {
@@ -80,7 +87,7 @@ TEST(Progress, CountsFirstVotesAndShowsTheMachinesAndEachLimitOnce) {
   row.mutable_activity()->set_machines(4);
   row.mutable_activity()->set_limit("limited by owners");
   for (const int second : {10, 20}) {
-    row.mutable_activity()->set_items_done(2 * second);
+    row.mutable_activity()->set_answered(2 * second);
     view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(second)));
   }
   row.mutable_activity()->set_machines(0);
@@ -88,9 +95,9 @@ TEST(Progress, CountsFirstVotesAndShowsTheMachinesAndEachLimitOnce) {
   view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(30)));
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
             "limited by owners\n"
-            "0 of 100 items settled  4 machines\n"
-            "0 of 100 items settled  4 machines, 2.00 items/s, about 30 s left\n"
-            "0 of 100 items settled  waiting: no machine\n");
+            "0 of 100 items settled, 20 answered  4 machines\n"
+            "0 of 100 items settled, 40 answered  4 machines\n"
+            "0 of 100 items settled, 40 answered  waiting: no machine\n");
 }
 
 TEST(Progress, ShowsThePhaseAndTheEnginesWhileNoItemSettles) {

@@ -21,6 +21,7 @@
 #include "wire/records/link_key.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
+#include "wire/runs/redundancy.h"
 #include "wire/task_options.h"
 
 namespace muster::io {
@@ -164,6 +165,7 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
       outgoing_.set_is_change(true);
       outgoing_.mutable_row()->clear_request();
       outgoing_.mutable_row()->clear_partial();
+      outgoing_.mutable_row()->clear_unchecked();
       outgoing_.mutable_row()->clear_appended();
       outgoing_.clear_committed_items();
     }
@@ -190,7 +192,8 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
   };
 
   static bool supersedes(const pb::JobUpdate& later, const pb::JobUpdate& earlier) {
-    const bool has_only_progress = earlier.is_change() && !earlier.row().has_partial();
+    const bool has_only_progress =
+        earlier.is_change() && !earlier.row().has_partial() && !earlier.row().has_unchecked();
     return earlier.message().empty() && (!later.is_change() || has_only_progress) &&
            earlier.committed_items_size() < kMaxMergedItems;
   }
@@ -240,10 +243,8 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
   ask.mutable_submit()->set_received_at_ms(unix_ms_now());
   pb::JobRequest& job = *ask.mutable_submit()->mutable_request();
   if (settings_.private_runs) job.set_is_private(true);
-  if (job.redundancy() == 0 && !job.adaptive()) {
-    job.set_redundancy(settings_.redundancy);
-    job.set_adaptive(settings_.adaptive);
-  }
+  if (job.redundancy() == 0 && !wire::has_lone_voters(job))
+    wire::set_redundancy(settings_.redundancy, job);
   auto release = weights_.hold_files(*context, ask);
   if (!release) {
     lines_.half_said.find(context->peer())->heard(request->ByteSizeLong());

@@ -111,6 +111,14 @@ void add_server(Page& page, const Reading& reading) {
                   {"assigned", "waiting"});
   page.add_gauges("muster_job_phases", "Assigned jobs, by what they are doing.", gauges.job_phases,
                   "phase", {wire::kPhaseNames.begin() + 1, wire::kPhaseNames.end()});
+  page.add_gauges("muster_pool_items", "Items of the jobs that have not ended.", gauges.pool_items,
+                  "count", {"total", "answered", "settled"});
+  page.add(MetricType::Gauge, "muster_pool_items_per_second",
+           "Items that all jobs finish per second; one of two votes counts as half.",
+           gauges.pool_items_per_second);
+  page.add(MetricType::Gauge, "muster_pool_time_left_seconds",
+           "The longest estimated time left of a running job; 0 if none is known.",
+           gauges.pool_seconds_left);
   page.add(MetricType::Gauge, "muster_pool_tokens_per_second",
            "Tokens that all jobs generate per second.", gauges.pool_tokens_per_second);
   page.add(MetricType::Gauge, "muster_pool_running_texts",

@@ -28,7 +28,7 @@ class FailingTest : public SituationStage {
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{key,
                     setting.redundancy,
-                    setting.adaptive,
+                    setting.lone_voters,
                     {items, leases, machines, owners, standings, journal, leasing}};
   ReferenceClasses classes{key};
   Failing failing{setting.redundancy, kQuorumWait, situation(), settling, classes};

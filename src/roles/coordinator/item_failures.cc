@@ -25,7 +25,7 @@ bool may_still_be_tried(const Situation& s, const Item& item, Instant now, Insta
 
 void ItemFailures::on_failed_attempt(Instant now, const std::string& machine, const Item& item,
                                      bool is_objection, Effects& effects) {
-  if (!item.is_open()) return;
+  if (!item.is_open() || item.is_ahead) return;
   if (!items_.can_grow() && !items_.progress().answered_tasks().contains(item.task))
     suspect_task(item);
   if (!item.excludes(machine)) return;

@@ -17,6 +17,7 @@
 #include "wire/model/capabilities.h"
 #include "wire/records/run_key.h"
 #include "wire/route.h"
+#include "wire/runs/redundancy.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -39,8 +40,9 @@ uint64_t life_of(Rng stream, Instant began) {
 pb::JobRow row_to_run(pb::JobRow row) {
   row.clear_appended();
   pb::JobRequest& request = *row.mutable_request();
-  if (!wire::route_of(request).ends_by_itself() && request.adaptive()) {
+  if (!wire::route_of(request).ends_by_itself() && wire::has_lone_voters(request)) {
     request.set_adaptive(false);
+    request.set_trusted_alone(false);
     request.set_redundancy(2);
   }
   return row;
@@ -56,6 +58,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       rng_(rng),
       started_(now),
       server_keeps_partial_(supports(server, needs_of(pb::FEATURE_PARTIAL_RESULTS))),
+      server_keeps_unchecked_(supports(server, needs_of(pb::FEATURE_UNCHECKED_SCORES))),
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
       chunks_(key_, redundancy()),
@@ -65,7 +68,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       machines_(key_.epoch(), row_.model().bytes(), redundancy()),
       leasing_(key_, keys, items_, leases_, machines_, rng_, run_secret),
       standings_(key_),
-      settling_(key_, redundancy(), row_.request().adaptive(),
+      settling_(key_, redundancy(), lone_voters(),
                 {items_, leases_, machines_, owners_, standings_, journal_, leasing_,
                  wire::route_of(row_).is_upload()}),
       classes_(key_),
@@ -266,7 +269,8 @@ void Job::advance(Instant now, Effects& effects) {
     chunks_.send_due(now, items_, effects);
   }
   if (phase_ == Phase::kRunning && is_complete()) begin_evaluating(now, effects);
-  if (phase_ == Phase::kRunning) early_scores_.evaluate_due(now, situation(), effects);
+  if (phase_ == Phase::kRunning)
+    early_scores_.evaluate_due(now, situation(), work_log_.seconds_left(), effects);
   early_scores_.send_due(now, effects);
   if (phase_ == Phase::kEvaluating && route_of(row_).scored_by == ScoredBy::kLmEval)
     report(now, effects);  // It can take minutes.
@@ -310,7 +314,8 @@ void Job::run(Instant now, Effects& effects) {
   settling_.continue_texts(now, effects);
   supervising_.prepare_machines(now, effects);
   classes_.keep(now, situation(), leasing_.has_changed(), quorum_wait(), effects);
-  if (now - behind_since.value_or(now) < Feeds::kMaxLag)
+  if (classes_.allows_leases(now, items_.rules(), effects) &&
+      now - behind_since.value_or(now) < Feeds::kMaxLag)
     leasing_.grant_all(now, situation(), effects);
   settling_.settle_provisional(now, effects);
   quorum_waits_.watch(now, effects);
@@ -365,7 +370,8 @@ void Job::begin_running(Instant now, Effects& effects) {
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
-  if (server_keeps_partial_ && !items_.can_grow()) early_scores_.begin(now, tasks_);
+  if (server_keeps_partial_ && !items_.can_grow())
+    early_scores_.begin(now, tasks_, server_keeps_unchecked_);
 }
 
 // A row that was restored from an older copy may lack the class of what was settled since.
@@ -380,7 +386,9 @@ bool Job::classes_are_known(Instant now, Effects& effects) {
 void Job::on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects) {
   auto classes = classes_.on_committed(now, committed, items_.rules(), effects);
   if (!classes) return;
+  const bool is_first = items_.rules().classes.empty();
   items_.set_classes(std::move(*classes));
+  if (is_first && phase_ == Phase::kRunning) settling_.discard_other_drafts(effects);
   settling_.recount_all(now, effects);
 }
 
@@ -478,9 +486,7 @@ void Job::report(Instant now, Effects& effects) {
   pb::JobProgress& said = *progress.mutable_job_progress();
   *said.mutable_key() = key_;
   const bool has_items = phase_ != Phase::kFreezing;
-  said.set_settled(has_items ? static_cast<int64_t>(items_.progress().acknowledged() +
-                                                    items_.demand().provisional())
-                             : row_.settled_items());
+  said.set_settled(has_items ? items_settled(situation()) : row_.settled_items());
   said.set_total(has_items ? static_cast<int64_t>(items_.size()) : row_.total_items());
   const WaitReason reason = waiting_reason(now);
   said.set_reason(reason.text);

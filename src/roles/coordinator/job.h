@@ -45,7 +45,7 @@ namespace muster::roles::coordinator {
 //               votes count; what they settled is adopted and written again under this epoch.
 //   running     machines are made ready, leases granted, answers read from the view, items settled;
 //               what came of them is said to the server, as it comes and until it has kept it all.
-//               Finished tasks are scored.
+//               Answered and finished tasks are scored.
 //   evaluating  all items are settled or failed, and kept; Evaluate was asked for.
 //   flushing    the job is scored, has failed or was stopped; Finish waits until the server has
 //   kept
@@ -141,8 +141,12 @@ class Job {
   [[nodiscard]] Duration quorum_wait() const {
     return milliseconds(row_.request().quorum_wait_ms());
   }
+  [[nodiscard]] LoneVoters lone_voters() const {
+    if (row_.request().trusted_alone()) return LoneVoters::kTrusted;
+    return row_.request().adaptive() ? LoneVoters::kProven : LoneVoters::kNone;
+  }
   [[nodiscard]] Situation situation() const {
-    return {items_, leases_, machines_, owners_, standings_, row_.request().adaptive()};
+    return {items_, leases_, machines_, owners_, standings_, lone_voters()};
   }
 
   AppendedPages pages_;
@@ -152,7 +156,7 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
-  bool server_keeps_partial_;
+  bool server_keeps_partial_, server_keeps_unchecked_;
   bool is_closing_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;

@@ -12,19 +12,21 @@
 namespace muster::roles::coordinator {
 namespace {
 
-constexpr Duration kClassWait = seconds(2);       // For other machines to be ready too.
+constexpr Duration kClassWait = seconds(2);  // For other machines to be ready too.
+constexpr Duration kStartTogether = milliseconds(100);
 constexpr Duration kClassPatience = seconds(60);  // Without a vote.
 
 using Speeds = std::map<std::string, double>;  // By class.
 
-// A machine that was not measured counts for little, but counts.
+// A machine that was not measured counts for little, but counts. Speed does not choose the first
+// class, because a machine that loaded the model early could win by it.
 Speeds speeds_here(const Situation& s) {
   Speeds speeds;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || s.is_reference(name) || !s.machines.has_claim(name)) continue;
     const MachineSpeeds::Lent& measured = s.machines.speeds.of(name);
-    speeds[*s.machines.class_of(name)] +=
-        std::max(1.0, measured.bytes_per_second * measured.engines);
+    const double speed = s.items.rules().classes.empty() ? 0 : measured.bytes_per_second;
+    speeds[*s.machines.class_of(name)] += std::max(1.0, speed * measured.engines);
   }
   return speeds;
 }
@@ -107,12 +109,19 @@ Duration time_between_looks(const Items& items) {
 
 // Whether a class may give values without a wait: two of its machines are ready, of two owners
 // where the pool has several, or one that the operator trusts. Otherwise anybody could supply every
-// value by inventing a class.
+// value by inventing a class. Before the first class, a machine also counts if it has answered and
+// was given back.
 bool may_begin_with(const Situation& s, const std::string& numeric_class) {
   std::set<std::string> voices;
-  const bool by_owner = s.owners.able().size() > 1;
-  for (const auto& [name, machine] : s.machines.lent()) {
-    if (!machine.ready || *s.machines.class_of(name) != numeric_class) continue;
+  const bool by_owner =
+      s.owners.able().size() > 1 || (s.items.rules().classes.empty() && s.owners.are_many());
+  for (const auto& [name, known] : s.machines.known()) {
+    const Machines::Lent* lent = s.machines.find(name);
+    const bool counts = lent != nullptr ? lent->ready
+                                        : s.items.rules().classes.empty() &&
+                                              s.machines.speeds.known().at(name).answers > 0 &&
+                                              !s.standings.is_quarantined(name);
+    if (!counts || known.numeric_class != numeric_class) continue;
     if (s.machines.trust.is_vouched_for(name)) return true;
     voices.insert(by_owner ? *s.machines.owner(name) : name);
   }
@@ -203,6 +212,15 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
                  " is now a reference class too");
   }
   ask_for(now, next, effects);
+}
+
+bool ReferenceClasses::allows_leases(Instant now, const VotingRules& rules,
+                                     Effects& effects) const {
+  if (!rules.classes.empty()) return true;
+  if (is_asking() || !first_ready_) return false;
+  if (now >= *first_ready_ + kStartTogether) return true;
+  effects.wake_by(*first_ready_ + kStartTogether);
+  return false;
 }
 
 void ReferenceClasses::ask_for(Instant now, const std::string& numeric_class, Effects& effects) {

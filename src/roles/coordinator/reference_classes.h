@@ -13,7 +13,7 @@ namespace muster::roles::coordinator {
 // Whose answers may be the values of a job: which numeric class is to be committed to the job's row
 // next, and whether that is done.
 //
-// The first is committed before the first lease: the class with the most speed among the machines
+// Nothing settles before the first is committed: the class with the most machines
 // that are ready, once two of one class are, or all that may come. Another one is, when for the
 // quorum wait no machine of those on the list could give some item its value, or one alone could
 // while two or more of another class wait for it; and when most votes on an item agree on what none
@@ -30,6 +30,9 @@ class ReferenceClasses {
   // call.
   void keep(Instant now, const Situation& situation, bool changed, Duration quorum_wait,
             Effects& effects);
+  // Machines do not wait for the first class, unless it is about to be committed: those that become
+  // ready together then start together.
+  [[nodiscard]] bool allows_leases(Instant now, const VotingRules& rules, Effects& effects) const;
   // The class is to be committed.
   void ask_for(Instant now, const std::string& numeric_class, Effects& effects);
   // The same, again whenever it is due.

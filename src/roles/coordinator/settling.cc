@@ -129,6 +129,8 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
   if (vote.is_late) MUSTER_PROBE("an answer comes when its machine's turn is over");
   if (item.is_settled()) judge(now, item, vote, effects);
   const auto repaired = repaired_voters(item, vote);
+  if (running_ && !vote.responses.front().continues())
+    parts_.machines.speeds.note_answer(opened.machine, item.bytes);
   if (parts_.items.vote(item.index(), std::move(vote)) != ItemVotes::Added::kNew) return true;
   if (!repaired.empty()) withdraw_repaired(now, item, repaired, effects);
   parts_.owners.on_vote(now);
@@ -198,6 +200,7 @@ void Settling::add_first_vote(const Item& item) {
 }
 
 void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {
+  if (item.is_ahead) return;
   const auto found = adopted_.extract({item.index(), settled_digest(parts_.items, item)});
   if (found.empty() || !item.is_open()) return;
   if (std::ssize(found.mapped().responses) == item.request_count())
@@ -206,13 +209,21 @@ void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects)
 
 void Settling::continue_texts(Instant now, Effects& effects) {
   constexpr int kSegmentsPerRound = 256;  // A takeover can find more than one step has time for.
-  for (int i = 0; i < kSegmentsPerRound && parts_.items.texts().has_text_to_continue(); ++i) {
-    const Item* next = parts_.items.continue_text();
+  Items& items = parts_.items;
+  const auto has_more = [&] {
+    return items.has_changed_text() || items.texts().has_text_to_continue();
+  };
+  const auto end_leases = [&](const Item& stale) { parts_.leasing.recall_item(stale, effects); };
+  for (int i = 0; i < kSegmentsPerRound && has_more(); ++i) {
+    // A settled segment is replaced only after those ahead of it have been reviewed.
+    const Item* next =
+        items.has_changed_text() ? items.review_text(end_leases) : items.continue_text();
     if (next == nullptr) continue;
     MUSTER_PROBE("a text continues in another segment");
+    if (next->votes.size() > 0) MUSTER_PROBE("a segment was answered ahead of its predecessor");
     open_item(now, *next, effects);
   }
-  if (parts_.items.texts().has_text_to_continue()) effects.wake_by(now);
+  if (has_more()) effects.wake_by(now);
 }
 
 void Settling::open_item(Instant now, const Item& item, Effects& effects) {
@@ -229,6 +240,7 @@ void Settling::open_item(Instant now, const Item& item, Effects& effects) {
   early_answers_.erase(item.index());
   running_ = was_running;
   if (!running_) return;  // begin() does the rest.
+  if (item.votes.size() > 0) recount(item);
   add_first_vote(item);
   adopt_if_settled(now, item, effects);
   settle_if_agreed(now, item, redundancy_, effects);
@@ -249,7 +261,7 @@ void Settling::settle(const pb::Settled& settled, Responses responses, size_t vo
 }
 
 void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects) {
-  if (!item.is_open()) return;
+  if (!item.is_open() || item.is_ahead) return;
   const auto agreeing = item.votes.settled_by(enough, parts_.items.rules_of(item));
   if (!agreeing) return;
   const Vote& value = *agreeing->front();
@@ -290,9 +302,9 @@ bool Settling::is_held(const ItemVotes::Candidate& agreeing, size_t votes) const
 // Everything else is settled, and every check has come out well: what trusted machines said alone
 // stands.
 void Settling::settle_provisional(Instant now, Effects& effects) {
-  if (parts_.items.demand().provisional() == 0) return;
-  if (parts_.items.demand().provisional() == parts_.items.progress().open())
-    keep_provisional(now, effects);
+  const VoteDemand& demand = parts_.items.demand();
+  if (demand.provisional() == 0 || !demand.ahead().empty()) return;
+  if (demand.provisional() == parts_.items.progress().open()) keep_provisional(now, effects);
 }
 
 void Settling::keep_provisional(Instant now, Effects& effects) {
@@ -341,6 +353,22 @@ void Settling::recount_and_settle(Instant now, const Item& item, Effects& effect
   if (running_) settle_if_agreed(now, item, redundancy_, effects);
 }
 
+void Settling::discard_other_drafts(Effects& effects) {
+  const auto is_other = [this](const std::string& name) { return !situation().is_reference(name); };
+  for (const Item& item : parts_.items) {
+    if (!item.generates() || !item.is_open()) continue;
+    const Vote* draft = item.votes.size() == 0 ? nullptr : drafts_of(item).front();
+    const bool is_of_other =
+        draft == nullptr
+            ? std::ranges::any_of(parts_.leases.holders(item.index()), is_other)
+            : !draft->is_reused && !parts_.items.rules().may_give(draft->numeric_class);
+    if (!is_of_other) continue;
+    MUSTER_PROBE("a text from before the first class is discarded");
+    parts_.leasing.recall_item(item, effects);
+    parts_.items.withdraw_votes(item.index());
+  }
+}
+
 void Settling::recount_all(Instant now, Effects& effects) {
   for (const Item& item : parts_.items) recount_and_settle(now, item, effects);
 }
@@ -372,13 +400,13 @@ void Settling::watch_owners(Instant now, Effects& effects) {
 void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& effects) {
   if (vote.is_reused) return;
   if (item.votes_at_settling < 2 || parts_.standings.has_judged(item.index(), vote.machine)) return;
-  const bool was_trusted = parts_.standings.is_trusted(vote.machine);
+  const bool answered_alone = situation().may_answer_alone(vote.machine);
   const Judgement judgement = judgement_of(item, vote);
   if (judgement.agrees) credit(item, vote);
   if (judgement.is_outvoted) charge(now, item, vote, effects);
   if (judgement.is_contested) parts_.standings.on_contested(item.index(), vote.machine);
   // Its votes elsewhere are worth something else now.
-  if (parts_.standings.is_trusted(vote.machine) != was_trusted) refresh_votes_of(vote.machine);
+  if (situation().may_answer_alone(vote.machine) != answered_alone) refresh_votes_of(vote.machine);
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
@@ -409,6 +437,10 @@ void Settling::hear_standings(Instant now, const pb::Lend& lend, Effects& effect
     if (parts_.standings.set_before(loan.machine(), loan.agreed()))
       refresh_votes_of(loan.machine());
   }
+  const auto& listed = lend.trusted_machines();
+  for (const std::string& machine :
+       parts_.machines.trust.set_listed({listed.begin(), listed.end()}))
+    refresh_votes_of(machine);
   const auto& named = lend.quarantined();
   for (const std::string& machine :
        parts_.standings.set_quarantined({named.begin(), named.end()})) {
@@ -417,11 +449,13 @@ void Settling::hear_standings(Instant now, const pb::Lend& lend, Effects& effect
       const bool had_voted = !item.is_settled() && parts_.items.distrust(item.index(), machine);
       if (had_voted) recount_and_settle(now, item, effects);
     }
+    for (const auto& [index, ahead] : parts_.items.texts().ahead())
+      (void)parts_.items.distrust(index, machine);
   }
 }
 
 void Settling::refresh_votes_of(const std::string& machine) {
-  if (!adaptive_) return;
+  if (lone_voters_ == LoneVoters::kNone) return;
   parts_.items.refresh_votes_of(machine);
 }
 
@@ -484,6 +518,7 @@ bool Settling::settle_like_previous_segments(Instant now, Effects& effects) {
     const Item& item = parts_.items[i];
     const size_t enough = item.previous->votes_at_settling;
     if (enough >= redundancy_ || item.votes.size() < enough) continue;
+    if (item.is_ahead || item.previous->trusted_alone) continue;
     if (item.votes.disputed() || item.awaits_recheck()) continue;
     parts_.items.accept_late(i);
     settle_if_agreed(now, item, enough, effects);
@@ -516,14 +551,15 @@ void Settling::give_up_dispute(const Item& item, Effects& effects) {
                {.job = key_.job()});
   give_up(item, why, effects);
   for (const std::string& machine : machines) {
-    if (!parts_.standings.is_trusted(machine)) continue;
+    if (!parts_.standings.is_trusted(machine) && !situation().may_answer_alone(machine)) continue;
     parts_.standings.on_contested(item.index(), machine);
     refresh_votes_of(machine);
   }
 }
 
 Situation Settling::situation() const {
-  return {parts_.items, parts_.leases, parts_.machines, parts_.owners, parts_.standings, adaptive_};
+  return {parts_.items,  parts_.leases,    parts_.machines,
+          parts_.owners, parts_.standings, lone_voters_};
 }
 
 }  // namespace muster::roles::coordinator

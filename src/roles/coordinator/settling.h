@@ -22,8 +22,8 @@ namespace muster::roles::coordinator {
 // settled is adopted as it is: the value and the votes stay, the record is this epoch's. Where the
 // rules change, or whose votes count, the votes are counted anew.
 //
-// With --redundancy auto a trusted machine answers alone, and its item is provisional: open again
-// should the machine be charged, settled at the very end. A machine that could read earlier answers
+// An item with the answer of one of the LoneVoters is provisional: it needs votes again if the
+// machine loses that right, and settles at the very end. A machine that could read earlier answers
 // (pb::Loan) earns no trust by an answer after them.
 //
 // A client may execute an open job's replies. They therefore settle with the votes of too few
@@ -41,8 +41,8 @@ class Settling {
     Leasing& leasing;
     bool is_upload = false;
   };
-  Settling(const pb::JobKey& key, size_t redundancy, bool adaptive, const Parts& parts)
-      : key_(key), redundancy_(redundancy), adaptive_(adaptive), parts_(parts) {}
+  Settling(const pb::JobKey& key, size_t redundancy, LoneVoters lone_voters, const Parts& parts)
+      : key_(key), redundancy_(redundancy), lone_voters_(lone_voters), parts_(parts) {}
 
   // ---- What was read, and what comes in.
 
@@ -60,7 +60,7 @@ class Settling {
   void take_appended(Instant now, uint32_t first, Effects& effects);
   // All is read.
   void begin(Instant now, Effects& effects);
-  // Opens the segments that follow settled ones, with what was already read about them.
+  // Opens the segments that follow settled or answered ones, with what was already read about them.
   void continue_texts(Instant now, Effects& effects);
   // Nothing is settled any more.
   void end() { running_ = false; }
@@ -75,6 +75,9 @@ class Settling {
   // Whoever could still vote on an item may be gone.
   void look_again_at_disputes();
   void recount(const Item& item);
+  // The first reference class is committed. Only its machines may write drafts, so the texts that
+  // others have begun are generated again.
+  void discard_other_drafts(Effects& effects);
   // The rules have changed.
   void recount_all(Instant now, Effects& effects);
 
@@ -136,7 +139,7 @@ class Settling {
 
   const pb::JobKey& key_;
   size_t redundancy_;
-  bool adaptive_;
+  LoneVoters lone_voters_;
   Parts parts_;
   bool running_ = false;
   FirstVotes first_votes_;

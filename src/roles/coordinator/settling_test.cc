@@ -79,7 +79,7 @@ class SettlingTest : public SituationStage {
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{key,
                     setting.redundancy,
-                    setting.adaptive,
+                    setting.lone_voters,
                     {items, leases, machines, owners, standings, journal, leasing}};
 };
 
@@ -315,7 +315,7 @@ TEST_F(ThreeMustAgreeTest, MachinesOfOneOwnerDoNotOutvoteTwoOthers) {
 
 class AdaptiveSettlingTest : public SettlingTest {
  protected:
-  AdaptiveSettlingTest() : SettlingTest({.items = 2, .adaptive = true}) {}
+  AdaptiveSettlingTest() : SettlingTest({.items = 2, .lone_voters = LoneVoters::kProven}) {}
 };
 
 TEST_F(AdaptiveSettlingTest, WhatATrustedMachineSaidAloneStandsAtTheEnd) {

@@ -62,7 +62,7 @@ class SupervisingTest : public SituationStage {
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{key,
                     setting.redundancy,
-                    setting.adaptive,
+                    setting.lone_voters,
                     {items, leases, machines, owners, standings, journal, leasing}};
   ReferenceClasses classes{key};
   Failing failing{setting.redundancy, seconds(30), situation(), settling, classes};

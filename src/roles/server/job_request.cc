@@ -214,7 +214,9 @@ Status check_request(const pb::JobRequest& request) {
   const bool limited = std::isfinite(limit) && limit > 0 && limit <= kMostLimit;
   if (request.has_limit() && !limited) return refuse("--limit must be more than 0");
   if (request.redundancy() > wire::kMostRedundancy)
-    return refuse("--redundancy must be 1 to 5, or auto");
+    return refuse("--redundancy must be 1 to 5, auto or trusted");
+  if (request.trusted_alone() && (request.adaptive() || request.redundancy() != 2))
+    return refuse("--redundancy trusted asks for two votes on the answers of other machines");
   if (request.quorum_wait_ms() > kLongestQuorumWaitMs) {
     return refuse("--quorum_wait must be at most one day");
   }

@@ -14,6 +14,7 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/records/run_key.h"
 #include "wire/results/job_phase.h"
+#include "wire/results/job_progress.h"
 #include "wire/role_flag.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
@@ -214,6 +215,13 @@ void count_all(const Situation& pool, Gauges& gauges) {
     gauges.pool_tokens_per_second += row.activity().tokens_per_second();
     gauges.pool_running_texts += row.activity().running_texts();
     gauges.pool_max_texts += row.activity().max_texts();
+    const wire::Progress progress = wire::progress_of(row);
+    gauges.pool_items["total"] += static_cast<uint64_t>(progress.total);
+    gauges.pool_items["answered"] += static_cast<uint64_t>(progress.answered);
+    gauges.pool_items["settled"] += static_cast<uint64_t>(progress.settled);
+    gauges.pool_items_per_second += progress.items_per_second;
+    gauges.pool_seconds_left =
+        std::max(gauges.pool_seconds_left, progress.seconds_left.value_or(0));
   }
 }
 

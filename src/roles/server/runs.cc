@@ -15,6 +15,7 @@
 #include "wire/model/capabilities.h"
 #include "wire/model/model_needs.h"
 #include "wire/records/record_batch.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
 #include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
@@ -123,6 +124,7 @@ void Runs::say_again(Instant now, const JobTable::Job& job, Effects& effects) {
     pb::Envelope envelope = envelope_to(address(pb::ROLE_COORDINATOR, job.row.coordinator()));
     *envelope.mutable_assign()->mutable_row() = job.row;
     envelope.mutable_assign()->mutable_row()->clear_partial();
+    envelope.mutable_assign()->mutable_row()->clear_unchecked();
     *envelope.mutable_assign()->mutable_capabilities() = own_capabilities();
     envelope.mutable_assign()->set_run_secret(wire::run_secret(pool_secret_, run_key(job.row)));
     envelope.mutable_assign()->set_revision(parts_.nodes.next_revision());
@@ -228,7 +230,11 @@ void Runs::on_commit_scores(const std::string& from, const pb::CommitScores& com
   *answer.mutable_scores_committed()->mutable_key() = commit.key();
   answer.mutable_scores_committed()->set_revision(commit.revision());
   JobChange change{.row = job->row, .replies = {std::move(answer)}, .only_adds = true};
-  add_partial_scores(commit.scores(), change.row);
+  if (commit.has_unchecked()) {
+    wire::add_unchecked_scores(commit.unchecked(), change.row);
+  } else {
+    add_partial_scores(commit.scores(), change.row);
+  }
   parts_.jobs.write(std::move(change), effects);
 }
 

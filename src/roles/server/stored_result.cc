@@ -44,8 +44,10 @@ bool is_result_sufficient(const Situation& pool, const pb::JobRow& run) {
   if (run.state() != pb::JOB_STATE_DONE || can_correct_scores(pool, run)) return false;
   uint32_t least = UINT32_MAX;
   for (const pb::TaskResult& task : run.result().tasks()) {
-    // With --redundancy auto, single votes are what the user asked for.
-    const int64_t lacking = run.request().adaptive() ? task.items_revoked() : task.items_below();
+    // With --redundancy auto or trusted, single votes are what the user asked for.
+    const int64_t unwanted =
+        run.request().adaptive() ? 0 : task.items_below() - task.items_trusted_alone();
+    const int64_t lacking = std::max(unwanted, task.items_revoked());
     if (lacking > 0) least = std::min(least, task.least_votes());
   }
   if (least == UINT32_MAX) return true;

@@ -62,7 +62,10 @@ pb::Envelope Watchers::update_for(const std::string& client, Watcher& watcher,
 
 void Watchers::send_first(const pb::JobRow& row, const std::string& client, Effects& effects) {
   Watched& watched = by_job_.at(row.job());
-  if (watched.clients.size() == 1) watched.scores.next(row.partial());
+  if (watched.clients.size() == 1) {
+    watched.scores.next(row.partial());
+    watched.unchecked.next(row.unchecked());
+  }
   effects.send.push_back({update_for(client, watched.clients.at(client), row, std::nullopt)});
 }
 
@@ -70,10 +73,12 @@ void Watchers::tell(const pb::JobRow& row, const std::string& message, Effects& 
   const auto found = by_job_.find(row.job());
   if (found == by_job_.end()) return;
   std::optional<pb::JobRow> change;
-  if (auto scores = found->second.scores.next(row.partial());
-      scores && !wire::is_over(row.state())) {
+  auto scores = found->second.scores.next(row.partial());
+  auto unchecked = found->second.unchecked.next(row.unchecked());
+  if (scores && unchecked && !wire::is_over(row.state())) {
     change = wire::without_tasks(row);
     if (row.has_partial()) *change->mutable_partial() = *std::move(scores);
+    if (row.has_unchecked()) *change->mutable_unchecked() = *std::move(unchecked);
   }
   for (auto& [client, watcher] : found->second.clients) {
     pb::Envelope update = update_for(client, watcher, row, change);

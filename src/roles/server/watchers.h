@@ -52,7 +52,7 @@ class Watchers {
   };
   struct Watched {
     std::map<std::string, Watcher> clients;
-    wire::ScoreChanges scores;
+    wire::ScoreChanges scores, unchecked;
   };
 
   // Without a `change`, the update has the whole row.

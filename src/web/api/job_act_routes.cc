@@ -24,6 +24,7 @@
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
 #include "wire/route.h"
+#include "wire/runs/redundancy.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -49,6 +50,8 @@ pb::JobRequest read_request(Body& body, size_t least) {
   if (body.has("private")) request.set_is_private(body.flag("private"));
   if (body.is_word("redundancy", "auto")) {
     request.set_adaptive(true);
+  } else if (body.is_word("redundancy", "trusted")) {
+    wire::set_redundancy("trusted", request);
   } else if (const auto votes = body.number_if_any("redundancy", 1, wire::kMostRedundancy)) {
     request.set_redundancy(static_cast<uint32_t>(*votes));
   }
@@ -256,10 +259,9 @@ tl::expected<std::vector<pb::JobRow>, Problem> runs_of_model(const ApiSources& s
 
 // Whether a run was asked for what this request asks for, of the same model.
 bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
-  const auto votes = [](const pb::JobRequest& one) -> uint32_t {
-    constexpr uint32_t kUnlessAsked = 2;
-    if (one.adaptive()) return 0;
-    return one.redundancy() == 0 ? kUnlessAsked : one.redundancy();
+  const auto votes = [](const pb::JobRequest& one) {
+    const std::string text = wire::redundancy_text(one);
+    return text == "0" ? "2" : text;
   };
   const auto are_equal = [](const auto& a, const auto& b) {
     return std::equal(a.begin(), a.end(), b.begin(), b.end());
@@ -283,9 +285,9 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
 // What machines answer for so many items.
 double votes_for(int64_t items, const pb::JobRequest& request) {
   constexpr double kUnlessAsked = 2, kMostlyTrusted = 1.1;
-  const double each = request.adaptive()          ? kMostlyTrusted
-                      : request.redundancy() == 0 ? kUnlessAsked
-                                                  : request.redundancy();
+  const double each = wire::has_lone_voters(request) ? kMostlyTrusted
+                      : request.redundancy() == 0    ? kUnlessAsked
+                                                     : request.redundancy();
   return static_cast<double>(items) * each;
 }
 

@@ -287,6 +287,8 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
     if (report) json["report"] = report_json(report->report, report->at_ms);
   }
   add_verdict_to_run(verdict, job.row, gradings, items, json);
+  if (!wire::is_over(job.row.state()) && wire::may_see_paths(job_viewer(caller), job.row))
+    json["unchecked"] = job.row.has_unchecked() ? unchecked_json(job.row) : Json();
   add_owner(job.row, caller, json);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;

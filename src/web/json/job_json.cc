@@ -20,11 +20,14 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/job_phase.h"
+#include "wire/results/job_progress.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/results/task_notes.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
+#include "wire/runs/redundancy.h"
 #include "wire/runs/submitters.h"
 #include "wire/runs/unfinished_run.h"
 #include "wire/task_options.h"
@@ -39,13 +42,23 @@ constexpr int64_t kShareToJudgeBy = 20;
 
 bool is_over(const pb::JobRow& row) { return wire::is_over(row.state()); }
 
+// A coordinator before release 6 reports neither a rate nor a time, so the website measures them.
 Json items_per_s(const JobNow& job) {
-  return is_over(job.row) ? Json(nullptr) : Json(job.items_per_s);
+  if (is_over(job.row)) return nullptr;
+  const bool is_reported = job.row.activity().has_answered();
+  return is_reported ? wire::progress_of(job.row).items_per_second : job.items_per_s;
+}
+
+Json seconds_or_null(const std::optional<double>& seconds) {
+  return seconds ? Json(*seconds) : Json(nullptr);
 }
 
 Json seconds_left(const JobNow& job) {
+  if (job_state(job.row) != "running") return nullptr;
+  if (job.row.activity().has_answered())
+    return seconds_or_null(wire::progress_of(job.row).seconds_left);
   const int64_t settled = job.row.settled_items(), total = job.row.total_items();
-  const bool is_known = job_state(job.row) == "running" && total > 0 && job.items_per_s > 0 &&
+  const bool is_known = total > 0 && job.items_per_s > 0 &&
                         wire::route_of(job.row.request()).ends_by_itself() &&
                         settled * kShareToJudgeBy >= total;
   if (!is_known) return nullptr;
@@ -54,10 +67,15 @@ Json seconds_left(const JobNow& job) {
 
 void add_activity(const pb::JobRow& row, Json& json) {
   if (is_over(row) || wire::phase_name(row).empty()) return;
+  const wire::Progress progress = wire::progress_of(row);
   json["activity"] = {{"phase", wire::phase_name(row)},
                       {"tokens_per_s", row.activity().tokens_per_second()},
                       {"running_texts", row.activity().running_texts()},
-                      {"max_texts", row.activity().max_texts()}};
+                      {"max_texts", row.activity().max_texts()},
+                      {"answered", progress.answered},
+                      {"answered_tasks", row.unchecked().tasks_size()},
+                      {"seconds_to_first_score", seconds_or_null(progress.seconds_to_first_score)},
+                      {"limit", row.activity().limit()}};
 }
 
 Json total_of(const pb::JobRow& row) {
@@ -413,6 +431,7 @@ Json job_json(const JobNow& job) {
   add_activity(row, json);
   if (wire::is_snapshot(row)) json["unfinished"] = wire::state_word(row);
   if (request.is_private()) json["private"] = true;
+  if (request.trusted_alone()) json["trusted_alone"] = true;
   if (wire::route_of(request).takes_appends()) json["open"] = true;
   if (const Json settings = results::public_settings(row); !settings.empty())
     json["settings_label"] = results::describe_settings(settings);
@@ -499,11 +518,22 @@ std::string command_of(const pb::JobRow& row) {
   }
   if (route.scored_by == wire::ScoredBy::kClient) command += " --score_locally";
   if (request.is_private()) command += " --private";
-  if (request.adaptive()) return command + " --redundancy auto";
   // Two votes are named too, because the pool's default may be another.
-  return request.redundancy() == 0
-             ? command
-             : command + " --redundancy " + std::to_string(request.redundancy());
+  const std::string redundancy = wire::redundancy_text(request);
+  return redundancy == "0" ? command : command + " --redundancy " + redundancy;
+}
+
+Json unchecked_json(const pb::JobRow& row) {
+  const pb::JobResult so_far = wire::scores_so_far(row);
+  pb::JobRow unranked = row;  // A partial result marks each score as not ranked.
+  *unranked.mutable_partial() = so_far;
+  Json scores = Json::array();
+  for (const pb::TaskResult& task : so_far.tasks()) {
+    for (Json& score : scores_json(unranked, task)) scores.push_back(std::move(score));
+  }
+  return {{"answered_tasks", row.unchecked().tasks_size()},
+          {"scores", std::move(scores)},
+          {"groups", groups_json(unranked, so_far)}};
 }
 
 Json job_event(const JobNow& job) {

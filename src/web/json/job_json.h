@@ -53,4 +53,8 @@ Json job_event(const JobNow& job);
 Json marks_event(const pb::JobRow& row, const MarksHistory::Change& change);
 Json result_event(uint64_t revision, const pb::JobRow& row);
 
+// A running job's latest score of each task, provisional or not. Only for the readers that
+// wire/results/unchecked_scores.h names.
+Json unchecked_json(const pb::JobRow& row);
+
 }  // namespace muster::web

@@ -112,6 +112,7 @@ pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
   hide_jobs_ahead(viewer, job);
   job.clear_history();
   if (sees_paths) return job;
+  job.clear_unchecked();
   const pb::ModelPin whole = job.model();
   hide_paths(job);
   if (whole.path().empty()) return job;

@@ -81,6 +81,7 @@ void add_group_member(const pb::TaskResult& task, pb::TaskResult& sum) {
   sum.set_evaluated_documents(sum.evaluated_documents() + document_count(task));
   sum.set_least_votes(std::min(sum.least_votes(), task.least_votes()));
   sum.set_items_below(sum.items_below() + task.items_below());
+  sum.set_items_trusted_alone(sum.items_trusted_alone() + task.items_trusted_alone());
   sum.set_items_revoked(sum.items_revoked() + task.items_revoked());
   sum.set_ties(sum.ties() + task.ties());
   sum.set_cut_prompts(sum.cut_prompts() + task.cut_prompts());

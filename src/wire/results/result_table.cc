@@ -37,6 +37,10 @@ std::string metric_label(const std::string& name) {
 // "2" when every item has the votes it wants; else how many have fewer.
 std::string votes_cell(const pb::TaskResult& task) {
   if (task.items_below() == 0) return std::to_string(task.wanted_votes());
+  if (task.items_trusted_alone() == task.items_below() && task.items_revoked() == 0) {
+    return "1 (" + std::to_string(task.items_below()) + " of " + std::to_string(task.items()) +
+           " items by a trusted machine alone)";
+  }
   if (task.wanted_votes() == 2 && task.least_votes() == 1 && task.items_below() == task.items())
     return "1 (not cross-checked)";
   return std::to_string(task.least_votes()) + " (" + std::to_string(task.items_below()) + " of " +

@@ -47,6 +47,11 @@ void apply_update(const pb::JobUpdate& update, pb::JobRow& row) {
   } else if (before.has_partial()) {
     row.mutable_partial()->Swap(before.mutable_partial());
   }
+  if (row.has_unchecked()) {
+    add_unchanged_scores(*before.mutable_unchecked(), row.request(), *row.mutable_unchecked());
+  } else if (before.has_unchecked()) {
+    row.mutable_unchecked()->Swap(before.mutable_unchecked());
+  }
 }
 
 }  // namespace muster::wire

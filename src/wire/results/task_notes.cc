@@ -198,8 +198,7 @@ void add_partial_notes(const pb::JobResult& result, std::vector<std::string>& li
         "bounds the complete score.");
   }
   if (is_provisional) {
-    lines.emplace_back(
-        "Provisional scores include answers that --redundancy auto had not finished checking.");
+    lines.emplace_back("Provisional scores include answers that had not been checked yet.");
   }
 }
 

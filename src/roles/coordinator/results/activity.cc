@@ -7,8 +7,21 @@
 namespace muster::roles::coordinator {
 
 double items_done(const Situation& s, size_t redundancy) {
-  return static_cast<double>(s.items.size()) -
-         static_cast<double>(s.items.demand().votes_wanted()) / static_cast<double>(redundancy);
+  const auto wanted = static_cast<double>(s.items.demand().votes_wanted());
+  return std::max(0.0,
+                  static_cast<double>(s.items.size()) - wanted / static_cast<double>(redundancy));
+}
+
+int64_t items_answered(const Situation& s) {
+  const size_t missing = s.items.demand().unanswered() + s.items.progress().failed();
+  return std::max<int64_t>(0, std::ssize(s.items) - static_cast<int64_t>(missing));
+}
+
+// The first segment of a text can be provisional long before the text ends.
+int64_t items_settled(const Situation& s) {
+  const auto acknowledged = static_cast<int64_t>(s.items.progress().acknowledged());
+  const int64_t with_lone = acknowledged + static_cast<int64_t>(s.items.demand().provisional());
+  return std::max(acknowledged, std::min(with_lone, items_answered(s)));
 }
 
 void add_engine_load(const Situation& s, Instant now, pb::Activity& activity) {

@@ -12,6 +12,10 @@ namespace muster::roles::coordinator {
 // An item with one of two votes counts as half.
 double items_done(const Situation& situation, size_t redundancy);
 
+// The items that are settled or have a first answer, and those of them that need no further vote.
+int64_t items_answered(const Situation& situation);
+int64_t items_settled(const Situation& situation);
+
 // Sets how full the engines are, while any text is leased. It counts the machines that have the
 // model and report their capacity, except those that are busy scoring.
 void add_engine_load(const Situation& situation, Instant now, pb::Activity& activity);

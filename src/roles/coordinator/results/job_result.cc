@@ -150,13 +150,17 @@ void add_classes(std::span<const Item> items, const VotingRules& rules, pb::Task
   }
 }
 
-void add_votes(std::span<const Item> items, uint32_t wanted, pb::TaskResult& out) {
+// An open item counts as having one vote, except in an open job, where it was dropped.
+void add_votes(std::span<const Item> items, const pb::JobRequest& request, pb::TaskResult& out) {
+  const uint32_t wanted = request.redundancy();
   uint32_t least = UINT32_MAX;
   for (const Item& item : items) {
-    if (item.has_failed || (item.is_open() && !item.provisional)) continue;
-    const auto votes = static_cast<uint32_t>(item.provisional ? 1 : item.votes_at_settling);
+    if (item.has_failed || (item.is_open() && request.is_open())) continue;
+    const auto votes = static_cast<uint32_t>(item.is_open() ? 1 : item.votes_at_settling);
     least = std::min(least, votes);
     if (votes < wanted) out.set_items_below(out.items_below() + 1);
+    if (item.trusted_alone && request.trusted_alone())
+      out.set_items_trusted_alone(out.items_trusted_alone() + 1);
     if (item.is_reused) out.set_reused(out.reused() + 1);
   }
   out.set_wanted_votes(wanted);
@@ -184,12 +188,6 @@ pb::TaskResult describe_task(const FrozenTask& task) {
   return out;
 }
 
-// Empty if the item has failed.
-Responses responses_to_score(const Items& items, const Item& item) {
-  if (!item.provisional) return item.value.responses;
-  return item.votes.settled_by(1, items.rules_of(item))->front()->responses;
-}
-
 std::string first_failure(const Items& items, size_t task) {
   const auto own = items.of_task(task);
   const auto failed = std::ranges::find_if(own, &Item::has_failed);
@@ -205,7 +203,7 @@ Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks>
   for (size_t i = 0; i < (selected.empty() ? tasks->size() : selected.size()); ++i) {
     const size_t task = selected.empty() ? i : selected[i];
     for (const Item& item : items.of_task(task))
-      (*responses)[task].push_back(responses_to_score(items, item));
+      (*responses)[task].push_back(items.answer_of(item));
     causes[task] = first_failure(items, task);
   }
   const auto& groups = row.request().groups();
@@ -243,7 +241,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   pb::TaskResult added = describe_task(task);
   added.set_task_digest(items.frozen().task_digest(index));
   added.set_uploaded(wire::route_of(row).is_upload());
-  add_votes(own, row.request().redundancy(), added);
+  add_votes(own, row.request(), added);
   add_classes(own, items.rules(), added);
   add_thinking(row, task, own, added);
   add_cuts(own, row.model(), added);
@@ -257,6 +255,14 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);
   added.set_provisional(std::ranges::any_of(own, &Item::provisional));
   return added;
+}
+
+pb::TaskResult unchecked_result(const pb::JobRow& row, const Items& items, size_t index) {
+  pb::TaskResult result = describe_task(items.frozen().tasks()[index]);
+  result.set_uploaded(wire::route_of(row).is_upload());
+  add_votes(items.of_task(index), row.request(), result);
+  result.set_provisional(true);
+  return result;
 }
 
 pb::JobResult job_result(const pb::JobRow& row, const Items& items, double seconds,

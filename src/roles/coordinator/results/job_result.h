@@ -10,13 +10,16 @@
 namespace muster::roles::coordinator {
 
 // The command that computes the metrics of the `selected` tasks, or else of all. Each of their
-// items is settled, provisional or failed.
+// items is answered (Items::is_answered).
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
                        const Items& items, const std::vector<size_t>& selected = {});
 
 // One task of job_result().
 pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t index,
                            const wire::Notes& notes);
+
+// The same for JobRow.unchecked. It lacks the notes, whose counts cover only settled items.
+pb::TaskResult unchecked_result(const pb::JobRow& row, const Items& items, size_t index);
 
 // Why the job has failed although it has this result; empty if every task is complete.
 std::string incomplete_reason(const pb::JobResult& result);

@@ -79,13 +79,22 @@ std::string note_on_weak_checks(const Situation& s) {
       [&](const Vote& vote) { return is_weak_check(s.machines, vote); });
 }
 
+std::string note_on_trust(const Situation& s) {
+  const bool has_none = s.lone_voters == LoneVoters::kTrusted && s.machines.any_was_ready() &&
+                        s.machines.trust.listed().empty();
+  if (!has_none) return "";
+  return "--redundancy trusted meant two votes, because no machine of this run is trusted; an "
+         "operator can change that with 'muster machine trust'";
+}
+
 }  // namespace
 
 wire::Notes job_notes(const Situation& s) {
   wire::Notes notes = {wire::make_note(pb::Note::MODEL, note_of_machines(s)),
                        wire::make_note(pb::Note::COPYABLE_CHECK, note_on_readers(s)),
                        wire::make_note(pb::Note::COPYABLE_CHECK, note_on_weak_checks(s)),
-                       wire::make_note(pb::Note::MODEL, note_on_fallbacks(s))};
+                       wire::make_note(pb::Note::MODEL, note_on_fallbacks(s)),
+                       wire::make_note(pb::Note::OTHER, note_on_trust(s))};
   std::erase_if(notes, [](const pb::Note& note) { return note.text().empty(); });
   return notes;
 }

@@ -16,15 +16,31 @@ void WorkLog::on_leases_changed(Instant now, const std::string& machine) {
   timeline_.set_busy(now, machine, !situation_.leases.of(machine).empty());
 }
 
+bool WorkLog::do_checks_dominate(Instant now) {
+  if (!situation_.machines.any_was_ready() || first_ready_ == Instant()) first_ready_ = now;
+  const bool is_answered = situation_.items.demand().unanswered() == 0;
+  if (!is_answered || last_unanswered_ < first_ready_) last_unanswered_ = now;
+  if (redundancy_ < 2 || (!is_answered && !forecast_.seconds_to_answers)) return false;
+  const double answering =
+      to_seconds(last_unanswered_ - first_ready_) + forecast_.seconds_to_answers.value_or(0);
+  return to_seconds(now - first_ready_) + forecast_.seconds_left.value_or(0) > 2 * answering;
+}
+
 pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& released) {
   const std::string before = bottlenecks_.warning();
+  forecast_ = forecaster_.update(now, situation_);
   // The client sets an open job's pace.
-  bottlenecks_.note(now, situation_.items.can_grow()
-                             ? Bottleneck()
-                             : find_bottleneck(situation_, redundancy_, released, now));
+  bottlenecks_.note(
+      now, situation_.items.can_grow()
+               ? Bottleneck()
+               : find_bottleneck(situation_, redundancy_, released, now, do_checks_dominate(now)));
   pb::Activity activity;
   activity.set_machines(static_cast<uint32_t>(situation_.leases.busy_machines()));
   activity.set_items_done(items_done(situation_, redundancy_));
+  activity.set_answered(items_answered(situation_));
+  activity.set_items_per_second(forecast_.items_per_second);
+  if (forecast_.seconds_left) activity.set_seconds_left(*forecast_.seconds_left);
+  if (forecast_.seconds_to_answers) activity.set_seconds_to_answers(*forecast_.seconds_to_answers);
   activity.set_tokens_per_second(
       token_rate_.update(now, situation_.machines.speeds.generated_tokens()));
   add_engine_load(situation_, now, activity);

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "roles/coordinator/results/activity.h"
+#include "roles/coordinator/results/forecast.h"
 #include "roles/coordinator/results/report.h"
 #include "roles/coordinator/results/timeline.h"
 #include "roles/coordinator/scheduling/bottleneck.h"
@@ -27,18 +29,25 @@ class WorkLog {
   void on_leases_changed(Instant now, const std::string& machine);
   // The figures of a running job. A new bottleneck also becomes an event of the report.
   pb::Activity activity(Instant now, const std::vector<std::string>& released);
+  // As in the last activity().
+  [[nodiscard]] std::optional<double> seconds_left() const { return forecast_.seconds_left; }
   // Adds the timeline so far to a report every few seconds, so that it outlasts this assignment.
   void report_timeline(Instant now, pb::JobProgress& progress);
   // Called once, at the end. The job began to lease items at `started`.
   void add_timeline(Instant now, Instant started, pb::JobResult& result);
 
  private:
+  [[nodiscard]] bool do_checks_dominate(Instant now);
+
   size_t redundancy_;
   Situation situation_;
   Report& report_;
   Timeline timeline_;
   Bottlenecks bottlenecks_;
   TokenRate token_rate_;
+  Forecaster forecaster_;
+  Forecast forecast_;
+  Instant first_ready_{}, last_unanswered_{};
   Instant timeline_due_{};
 };
 

@@ -49,9 +49,9 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
   const std::set<std::string>& at_it = s.holders(item);
   if (is_answered_alone(s, item)) return 0;
   if (item.needs_lot()) return item.chosen == machine ? at_it.size() + 1 : 0;
-  if (item.generates() && item.votes.size() == 0) return s.is_reference(machine) ? 1 : 0;
+  if (item.generates() && item.votes.size() == 0) return s.may_be_reference(machine) ? 1 : 0;
   if (has_better_checker(s, machine, item)) return 0;
-  const bool keep = item.votes.lacks_candidate() && !s.is_reference(machine) &&
+  const bool keep = item.votes.lacks_candidate() && !s.may_be_reference(machine) &&
                     std::none_of(at_it.begin(), at_it.end(),
                                  [&](const std::string& other) { return s.is_reference(other); });
   return item.needed - (keep && item.needed > 0 ? 1 : 0);
@@ -142,7 +142,7 @@ size_t Allocator::claims(const Item& item, const std::string& except) const {
   for (auto [next, end] = claimants_.equal_range(item.block); next != end; ++next) {
     const std::string& name = next->second;
     if (name == except || !may_vote(s, name, item)) continue;
-    votes += s.adaptive && s.standings.is_trusted(name) ? item.needed : 1;
+    votes += s.may_answer_alone(name) ? item.needed : 1;
   }
   return votes;
 }
@@ -175,7 +175,7 @@ size_t machines_wanted(const Situation& s, Instant now) {
   // An open job would keep a machine that it borrowed for the copy of a young lease.
   for (const auto& [id, lease] : s.leases.all()) {
     const bool is_young = s.items.can_grow() && now - lease.granted < Lease::kExclusiveFor;
-    wanted += lease.is_copy || is_young ? 0 : 1;
+    wanted += lease.is_copy || lease.is_spot_check || is_young ? 0 : 1;
   }
   if (!s.items.can_grow()) return wanted;
   const size_t lent = s.machines.lent().size();
@@ -191,9 +191,7 @@ std::vector<std::string> released(const Situation& s, Instant now) {
     const bool retires = s.machines.supply.is_retiring(name) && s.machines.find(name) != nullptr &&
                          s.leases.of(name).empty();
     const bool is_held_back = s.machines.backoffs().waits(now, name);
-    // Until a reference class is committed, any machine may turn out to belong to it.
-    const bool is_useless = !s.items.can_grow() && !s.items.rules().classes.empty() &&
-                            !is_useful(s, name) && !awaits_check(s, name);
+    const bool is_useless = !s.items.can_grow() && !is_useful(s, name) && !awaits_check(s, name);
     if (retires || is_held_back || is_useless) names.push_back(name);
   }
   return names;

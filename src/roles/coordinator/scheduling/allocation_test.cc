@@ -71,7 +71,7 @@ TEST_F(AllocationTest, WhereAVoterIsDrawnOnlyHeHasAPlace) {
 
 class AdaptiveAllocationTest : public AllocationTest {
  protected:
-  AdaptiveAllocationTest() : AllocationTest({.items = 100, .adaptive = true}) {}
+  AdaptiveAllocationTest() : AllocationTest({.items = 100, .lone_voters = LoneVoters::kProven}) {}
 };
 
 TEST_F(AdaptiveAllocationTest, WhoMayAnswerAloneIsLeftAloneBeItACheck) {

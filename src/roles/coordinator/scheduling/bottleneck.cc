@@ -50,10 +50,12 @@ std::string dominant_owner(const Situation& s, size_t redundancy,
 }  // namespace
 
 Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
-                           const std::vector<std::string>& released, Instant now) {
-  if (const std::string machine = starved_machine(s, now); !machine.empty()) {
-    return {"limited by other programs on machine " + short_id(machine) +
-                "; stop them, or start its worker with --priority normal",
+                           const std::vector<std::string>& released, Instant now,
+                           bool checks_dominate) {
+  const std::string starved = starved_machine(s, now);
+  if (!starved.empty() && !checks_dominate) {
+    return {"limited by other programs on machine " + short_id(starved) +
+                "; its owner can stop them, or start its worker with --priority normal",
             true};
   }
   if (s.items.demand().wanting().empty()) return {"limited by storing the results"};
@@ -72,15 +74,26 @@ Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
                 "with 'muster token trust' or 'muster machine trust'",
             true};
   }
-  if (working == 0)
-    return {"limited by waiting for a machine that can vote; add one, or use --redundancy 1"};
-  if (const std::string pace = pace_note(s, redundancy); !pace.empty()) {
-    return {pace + "; add a fast machine, or use --redundancy auto", true};
+  const bool is_trusted_job = s.lone_voters == LoneVoters::kTrusted;
+  if (working == 0) {
+    const bool has_trusted = std::ranges::any_of(s.machines.known(), [&](const auto& entry) {
+      return s.machines.trust.is_vouched_for(entry.first);
+    });
+    return {std::string("limited by waiting for a machine that can vote; add one, or use ") +
+            (has_trusted && !is_trusted_job ? "--redundancy trusted" : "--redundancy 1")};
+  }
+  if (checks_dominate) {
+    return {
+        std::string("limited by second votes, which slower machines give; ") +
+            (is_trusted_job ? "an operator can trust the fast ones with 'muster machine trust'"
+                            : "with --redundancy trusted, a trusted machine's answer needs none"),
+        true};
   }
   if (2 * working <= lent.size())
     return {"limited by its last items; more machines would not help"};
-  return {std::string("limited by the machines' speed; add machines") +
-          (redundancy > 1 && !s.adaptive ? ", or use --redundancy auto" : "")};
+  return {
+      std::string("limited by the machines' speed; add machines") +
+      (redundancy > 1 && s.lone_voters == LoneVoters::kNone ? ", or use --redundancy auto" : "")};
 }
 
 void Bottlenecks::note(Instant now, const Bottleneck& bottleneck) {

@@ -14,9 +14,11 @@ struct Bottleneck {
   bool needs_attention = false;  // The researcher should see it while the job runs.
 };
 
-// `released` are the machines that the job has given back (allocation.h).
+// `released` are the machines that the job has given back (allocation.h). `checks_dominate`: the
+// checks after the last first answer take longer than all first answers.
 Bottleneck find_bottleneck(const Situation& situation, size_t redundancy,
-                           const std::vector<std::string>& released, Instant now);
+                           const std::vector<std::string>& released, Instant now,
+                           bool checks_dominate = false);
 
 // Adds up how long each bottleneck lasts.
 class Bottlenecks {

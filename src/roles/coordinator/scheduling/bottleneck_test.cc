@@ -45,6 +45,14 @@ TEST_F(BottleneckTest, NamesAStarvedMachineWhileItReportsThat) {
   EXPECT_THAT(found(), HasSubstr("the machines' speed"));
 }
 
+TEST_F(BottleneckTest, SecondVotesComeBeforeALendersOtherPrograms) {
+  work({"a1"});
+  machines.on_preparing(now, "a1", "busy", Cause::kYielding);
+  const Bottleneck bottleneck = find_bottleneck(situation(), 2, {}, now, true);
+  EXPECT_THAT(bottleneck.text, HasSubstr("--redundancy trusted"));
+  EXPECT_TRUE(bottleneck.needs_attention);
+}
+
 TEST_F(BottleneckTest, NamesLoadingAndAMissingVoter) {
   EXPECT_THAT(found(), HasSubstr("a machine that can vote"));
   arrive({"a1"});

@@ -6,6 +6,7 @@
 #include "compat/releases.h"
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/grant.h"
+#include "roles/coordinator/scheduling/spot_checks.h"
 #include "roles/coordinator/scheduling/stragglers.h"
 #include "roles/coordinator/state/voters.h"
 #include "wire/bounds.h"
@@ -47,15 +48,28 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
     if (due_ > now) effects.wake_by(due_);
     return;
   }
-  if (items_.rules().classes.empty()) return;
   seen_ = changes();
   due_ = {};
   draw_voters(now, s, effects);
   const std::vector<std::string> idle = idle_machines(now, effects);
   if (idle.empty()) return;
   const VoteDemand& demand = items_.demand();
-  if (demand.text_positions().empty() && demand.check_positions().empty())
-    return grant_scoring(now, s, idle, effects);
+  if (demand.open_texts() == 0 && demand.check_positions().empty()) {
+    grant_scoring(now, s, idle, effects);
+  } else {
+    grant_with_texts(now, s, idle, effects);
+  }
+  for (const std::string& name : idle) {
+    if (demand.spot_checks().empty() || !leases_.of(name).empty()) continue;
+    auto check = spot_check_for(s, name, now, rng_);
+    if (!check || !can_receive(now, name, effects)) continue;
+    MUSTER_PROBE("a spare machine checks a lone answer");
+    grant(std::move(*check), effects);
+  }
+}
+
+void Leasing::grant_with_texts(Instant now, const Situation& s,
+                               const std::vector<std::string>& idle, Effects& effects) {
   // Texts come first, because the job would otherwise end with a few long ones.
   using Source = TextAllocator::Source;
   TextAllocator texts(s, now);
@@ -214,7 +228,8 @@ void Leasing::grant(Lease granted, Effects& effects) {
   const Lease& lease = *leases_.find(id);
   if (lease.is_in_transit) transfers_.push_back(id);
   effects.note("lease " + std::to_string(id.number) + " to " + short_id(lease.machine) + ": " +
-                   describe(lease.items) + (lease.is_copy ? ", a copy" : ""),
+                   describe(lease.items) + (lease.is_copy ? ", a copy" : "") +
+                   (lease.is_spot_check ? ", a spot check" : ""),
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
   const std::string& owner = *machines_.owner(lease.machine);
@@ -356,6 +371,15 @@ void Leasing::recall(const LeaseId& id, const std::vector<uint32_t>& items, Effe
   if (items.size() == lease.items.size()) return withdraw(id, effects);
   say_withdraw(lease.machine, id, effects, items);
   for (const uint32_t item : items) leases_.remove_item(id, item);
+}
+
+void Leasing::recall_item(const Item& item, Effects& effects) {
+  for (const LeaseId& id : std::set(leases_.with(item.index()))) {
+    const Lease& lease = *leases_.find(id);
+    const MachineSpeeds::Lent* machine = machines_.speeds.find(lease.machine);
+    const bool takes_single_items = machine != nullptr && machine->reports_capacity();
+    recall(id, takes_single_items ? std::vector{item.index()} : std::vector(lease.items), effects);
+  }
 }
 
 void Leasing::recall_from_others(const Lease& lease, Effects& effects) {

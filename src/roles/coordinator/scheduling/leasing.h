@@ -57,6 +57,8 @@ class Leasing {
   // The item has settled or got a vote. Withdraws the leases of its holders that have only settled
   // items left, and the text from those who would generate it again.
   void stop_needless(const Item& item, Effects& effects);
+  // Takes the text from all its holders, whose answers to it are then ignored.
+  void recall_item(const Item& item, Effects& effects);
   // Withdraws the machine's latest leases until it holds no more texts than its BatchLimit.
   void trim_batch(const std::string& machine, Effects& effects);
   // The lease has come to nothing.
@@ -80,6 +82,8 @@ class Leasing {
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
   [[nodiscard]] bool needs_lease(const std::string& name, const MachineSpeeds::Lent& machine) const;
   [[nodiscard]] bool takes_lease(const std::string& name) const;
+  void grant_with_texts(Instant now, const Situation& situation,
+                        const std::vector<std::string>& idle, Effects& effects);
   void grant_texts(Instant now, TextAllocator& allocator, TextAllocator::Source source,
                    const std::vector<std::string>& names, Effects& effects);
   void grant_scoring(Instant now, const Situation& situation, const std::vector<std::string>& names,

@@ -41,9 +41,10 @@ double Pace::seconds_left(const Lease& lease) const {
 
 double Pace::fair_share(const std::string& machine) const {
   const Situation& s = situation_;
-  // With --redundancy auto, one answer per item may be all that is left.
-  const auto answers = static_cast<double>(s.adaptive ? s.items.demand().wanting().size()
-                                                      : s.items.demand().votes_wanted());
+  // With lone voters, one answer per item may be all that is left.
+  const auto answers =
+      static_cast<double>(s.lone_voters != LoneVoters::kNone ? s.items.demand().wanting().size()
+                                                             : s.items.demand().votes_wanted());
   // Until a machine is measured, its engines divide the share of one.
   const MachineSpeeds::Lent* lent = s.machines.speeds.find(machine);
   const double sharers = lent != nullptr && lent->bytes_per_second <= 0 ? lent->engines : 1;

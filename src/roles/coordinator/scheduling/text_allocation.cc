@@ -93,6 +93,19 @@ bool TextAllocator::may_send_to(const TextBatch& batch) const {
          (batch.unconfirmed_bytes < kMaxBytesToMachine && unconfirmed_bytes_ < kMaxBytesOfJob);
 }
 
+// A trusted machine keeps no text for an untrusted one that is still loading the model.
+bool TextAllocator::takes_leftovers(const std::string& machine) const {
+  const Machines& machines = situation_.machines;
+  if (situation_.items.can_grow()) return true;
+  if (open_texts().empty() || !machines.trust.is_vouched_for(machine)) return false;
+  const TextBatch& batch = batches_.at(machine);
+  return batch.texts < batch.capacity &&
+         std::ranges::none_of(machines.lent(), [&](const auto& entry) {
+           return machines.trust.is_vouched_for(entry.first) &&
+                  machines.is_ready_soon(entry.first, now_);
+         });
+}
+
 std::optional<Lease> TextAllocator::next_lease(const std::string& machine, Source source,
                                                Rng& rng) {
   TextBatch& batch = batches_.at(machine);
@@ -114,7 +127,7 @@ std::optional<Lease> TextAllocator::next_lease(const std::string& machine, Sourc
       offer_texts(rng, draft);
       break;
     case Source::kMoreTexts:
-      if (situation_.items.can_grow()) offer_from(open_texts(), 0, batch.capacity, draft);
+      if (takes_leftovers(machine)) offer_from(open_texts(), 0, batch.capacity, draft);
       break;
     case Source::kRetries:
       if (batch.texts + batch.checks == 0) offer_own(true, draft);
@@ -180,13 +193,14 @@ void TextAllocator::offer_texts(Rng& rng, TextDraft& draft) const {
   const Situation& s = situation_;
   const TextBatch& batch = draft.batch();
   const std::set<uint32_t>& open = open_texts();
-  if (open.empty() || batch.texts >= batch.text_share) return;
+  if (batch.texts >= batch.text_share) return;
   // Each lease costs signatures, so a full engine's queue is refilled in few large steps.
   if (batch.texts > batch.capacity + batch.queue / 2) return;
   for (const Item* segment : later_segments_) {
     if (draft.is_closed() || batch.texts >= batch.text_share) return;
     offer(*segment, batch.text_share, draft);
   }
+  if (open.empty()) return;
   uint32_t start = random_block(open, rng);
   if (const std::optional<uint32_t>& index = s.machines.find(draft.machine())->last_item) {
     const Item& last = s.items[*index];

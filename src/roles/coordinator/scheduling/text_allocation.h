@@ -25,7 +25,7 @@ class TextAllocator {
     kChecks,      // Its share of them, from a random place, so that machines cannot pair up.
     kMoreChecks,  // Those that are left because other machines may not check them.
     kTexts,       // Its share of them: later segments, then texts with its last prefix, then any.
-    kMoreTexts,   // In an open job: those that are left because another machine is pausing.
+    kMoreTexts,   // Those that are left because another machine is pausing or loading.
     kRetries,     // With nothing else to do: an item that it has just failed on.
     kWaiting,     // Texts in another machine's queue. The caller recalls them from that machine.
     kLate,        // Copies of what slow or stalled machines hold.
@@ -44,6 +44,7 @@ class TextAllocator {
   }
   void find_turns();
   void find_room_for_limited();
+  [[nodiscard]] bool takes_leftovers(const std::string& machine) const;
   [[nodiscard]] bool may_send_to(const TextBatch& batch) const;
   bool offer(const Item& item, size_t limit, TextDraft& draft) const;
   void offer_own(bool takes_retries, TextDraft& draft) const;

@@ -154,9 +154,10 @@ void set_shares(const Situation& s, Instant now, TextBatches& batches) {
       generators.push_back({&batch, static_cast<double>(largest)});
     if (!s.machines.may_work(name) || batch.is_overdue) continue;
     checkers.push_back({&batch});
-    if (s.is_reference(name)) generators.push_back({&batch, static_cast<double>(batch.capacity)});
+    if (s.may_be_reference(name))
+      generators.push_back({&batch, static_cast<double>(batch.capacity)});
   }
-  share_texts(std::move(generators), s.items.demand().text_positions().size());
+  share_texts(std::move(generators), s.items.demand().open_texts());
   share_checks(std::move(checkers), s.items.demand().check_positions().size());
 }
 

@@ -47,6 +47,21 @@ bool TextStragglers::would_overtake(const TextBatch& copier, const TextBatch& ho
          to_seconds(now_ - lease.granted);
 }
 
+// A holder that has finished no text counts as the median machine, and may be far slower. A trusted
+// machine does not wait to find that out about an untrusted one.
+bool TextStragglers::may_be_much_slower(const std::string& machine, const Lease& lease) const {
+  constexpr double kMargin = 1.5;
+  const Situation& s = situation_;
+  if (s.items.can_grow() || lease.without_draft.empty()) return false;
+  if (batches_.at(lease.machine).is_measured && s.machines.speeds.of(lease.machine).has_generated)
+    return false;
+  if (s.machines.trust.is_vouched_for(machine) && !s.machines.trust.is_vouched_for(lease.machine))
+    return true;
+  const TextBatch& copier = batches_.at(machine);
+  return copier.is_measured &&
+         to_seconds(now_ - lease.granted) > kMargin * copier.seconds_per_token * lease.max_tokens;
+}
+
 bool TextStragglers::is_late_for(const std::string& machine, const Lease& lease,
                                  const Item& item) const {
   const Situation& s = situation_;
@@ -62,7 +77,7 @@ bool TextStragglers::is_late_for(const std::string& machine, const Lease& lease,
   const double patience = kMaxGenerations * copier.seconds_per_token * lease.max_tokens;
   const bool is_old = !is_exclusive && patience > 0 && to_seconds(now_ - lease.granted) > patience;
   if (is_old && idle_.contains(machine)) return true;
-  if (!would_overtake(copier, holder, lease)) return false;
+  if (!would_overtake(copier, holder, lease) && !may_be_much_slower(machine, lease)) return false;
   return !is_exclusive || item.needed == 1 || s.standings.is_trusted(machine) ||
          s.machines.trust.is_vouched_for(machine);
 }
@@ -79,7 +94,8 @@ bool TextStragglers::may_copy(const std::string& machine, const Item& item,
 }
 
 // The latest leases come first, because their texts are the furthest from their end. A share leaves
-// the slow machines theirs, so copies may exceed it by a quarter.
+// the slow machines theirs, so copies may exceed it by a quarter. The share of a holder of unknown
+// speed means little, so copies of its texts may fill the batch.
 void TextStragglers::copy_late(TextDraft& draft) const {
   const Situation& s = situation_;
   const TextBatch& batch = draft.batch();
@@ -88,17 +104,18 @@ void TextStragglers::copy_late(TextDraft& draft) const {
   const bool is_idle = idle_.contains(draft.machine());
   std::map<uint32_t, size_t> late_holders;  // By item.
   for (auto next = s.leases.all().rbegin(); next != s.leases.all().rend(); ++next) {
-    if (draft.is_closed() || (batch.texts >= max_texts && !is_idle)) return;
+    if (draft.is_closed() || (batch.texts >= batch.capacity && !is_idle)) return;
     const Lease& lease = next->second;
     const auto holder = batches_.find(lease.machine);
     if (!lease.generates() || holder == batches_.end()) continue;
-    if (!is_idle && !holder->second.is_overdue && !would_overtake(batch, holder->second, lease))
-      continue;
+    const bool is_unknown = may_be_much_slower(draft.machine(), lease);
+    const bool is_slow = holder->second.is_overdue || would_overtake(batch, holder->second, lease);
+    if (!is_idle && !is_unknown && (!is_slow || batch.texts >= max_texts)) continue;
     for (const uint32_t i : lease.items) {
       const Item& item = s.items[i];
       if (!is_late_for(draft.machine(), lease, item) || draft.contains(item)) continue;
       if (may_copy(draft.machine(), item, ++late_holders[i]))
-        draft.add(item, item.votes.size() == 0 ? max_texts : batch.capacity);
+        draft.add(item, item.votes.size() == 0 && !is_unknown ? max_texts : batch.capacity);
     }
   }
 }

@@ -21,14 +21,16 @@ class TextStragglers {
   // Adds copies. The first answer counts, and the other machine is told to stop.
   //
   // A text is copied if its machine is overdue, if the copier generates twice as fast and would
-  // reach the token limit first, or if the copier is idle and could have generated it four times. A
-  // check is copied only by an idle machine. A dishonest machine could seem fast, so it gets no
-  // copy of a young lease unless one vote is enough anyway.
+  // reach the token limit first, if the copier is idle and could have generated it four times, or
+  // if its machine has not shown its speed (may_be_much_slower()). A check is copied only by an
+  // idle machine. A dishonest machine could seem fast, so it gets no copy of a young lease unless
+  // one vote is enough anyway.
   void copy_late(TextDraft& draft) const;
 
  private:
   [[nodiscard]] bool would_overtake(const TextBatch& copier, const TextBatch& holder,
                                     const Lease& lease) const;
+  [[nodiscard]] bool may_be_much_slower(const std::string& machine, const Lease& lease) const;
   [[nodiscard]] bool is_late_for(const std::string& machine, const Lease& lease,
                                  const Item& item) const;
   [[nodiscard]] bool may_copy(const std::string& machine, const Item& item,

@@ -115,23 +115,6 @@ const Error* nobody_has_the_model(const Situation& s) {
   return missing != nullptr ? missing : cannot;
 }
 
-std::string pace_note(const Situation& s, size_t redundancy) {
-  constexpr double kMuchFaster = 5;
-  constexpr size_t kItemsToMeasure = 20;  // The first leases mostly measure latency.
-  if (s.items.progress().settled() < kItemsToMeasure || s.items.demand().wanting().empty())
-    return "";
-  std::vector<double> speeds;
-  // A fast machine is given back once it has voted on every item.
-  for (const auto& [name, machine] : s.machines.speeds.known()) {
-    if (machine.last_speed > 0) speeds.push_back(machine.last_speed);
-  }
-  if (speeds.size() < redundancy) return "";
-  std::sort(speeds.rbegin(), speeds.rend());
-  if (speeds.front() < kMuchFaster * speeds[redundancy - 1]) return "";
-  return "slow machines set the pace, because each item needs " + std::to_string(redundancy) +
-         " votes and fewer machines than that are fast";
-}
-
 WaitReason too_few_voters(bool has_queued_workers) {
   return has_queued_workers ? WaitReason{kQueuedVoters}
                             : WaitReason{kTooFewVoters, Cause::kTooFewVoters};

@@ -26,9 +26,6 @@ bool is_stuck(const Situation& situation, Instant now);
 // answered, or there is hope.
 const Error* nobody_has_the_model(const Situation& situation);
 
-// For `muster why`: says so if there are fewer fast machines than votes per item; otherwise empty.
-std::string pace_note(const Situation& situation, size_t redundancy);
-
 // The reason during a quorum wait.
 WaitReason too_few_voters(bool has_queued_workers);
 

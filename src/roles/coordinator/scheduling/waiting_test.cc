@@ -187,23 +187,6 @@ TEST_F(WaitingTest, ForMoreVotersAfterTheOnlyMachineWasReleased) {
   EXPECT_EQ(reason(), "too few machines can vote; waiting for another");
 }
 
-class PaceTest : public SituationStage {
- protected:
-  PaceTest() : SituationStage({.items = 30}) {}
-};
-
-TEST_F(PaceTest, IsSetBySlowMachinesOnlyWhileFewerAreFastThanVotes) {
-  ready({"a1", "b1", "c1"});
-  measure("a1", 1000);
-  measure("b1", 100);
-  EXPECT_EQ(pace_note(situation(), 2), "") << "too little has been measured";
-  for (uint32_t item = 0; item < 20; ++item) settle(item);
-  EXPECT_TRUE(pace_note(situation(), 2).starts_with("slow machines set the pace"));
-  EXPECT_EQ(pace_note(situation(), 1), "");
-  measure("c1", 900);
-  EXPECT_EQ(pace_note(situation(), 2), "");
-}
-
 class QueuedVoterTest : public SituationStage {};
 
 TEST_F(QueuedVoterTest, AnAnsweredItemWaitsForAnHour) {

@@ -17,10 +17,18 @@ bool Item::excludes(const std::string& machine) const {
   return found != failures.end() && found->second >= kExcludedAt;
 }
 
-bool Item::needs_all_votes() const {
-  const auto continues = [](const Vote& vote) { return vote.responses.front().continues(); };
-  return votes.disputed() || repairs > 0 ||
-         (generates() && std::ranges::any_of(votes.all(), continues));
+bool Item::continues() const {
+  const auto has_more = [](const Vote& vote) { return vote.responses.front().continues(); };
+  return generates() && std::ranges::any_of(votes.all(), has_more);
+}
+
+const Vote* Item::first_answer(const VotingRules& rules) const {
+  if (continued_text) {
+    const auto found = std::ranges::find(votes.all(), *continued_text, &Vote::text);
+    return found == votes.all().end() ? nullptr : &*found;
+  }
+  if (const auto candidate = votes.settled_by(1, rules)) return candidate->front();
+  return votes.size() == 0 ? nullptr : &*std::ranges::min_element(votes.all(), {}, &Vote::arrival);
 }
 
 bool Item::awaits_recheck() const {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,8 +39,17 @@ struct Item {
   [[nodiscard]] bool needs_lot() const {
     return votes.disputed() || !failures.empty() || repairs > 0 || is_probe;
   }
-  // A proven machine may not answer it alone. Later segments cannot rest on a provisional one.
-  [[nodiscard]] bool needs_all_votes() const;
+  // No machine may answer it alone.
+  [[nodiscard]] bool needs_all_votes() const { return votes.disputed() || repairs > 0; }
+  // Some vote on it is a segment that another follows.
+  [[nodiscard]] bool continues() const;
+  // It is open, and has no answer, or only the beginning of a text that nothing continues yet.
+  [[nodiscard]] bool lacks_answer() const {
+    return is_open() && (votes.size() == 0 || (!continued_text && continues()));
+  }
+  // The vote that stands for an open item: the one that its text is continued from, or else one
+  // that could give its value, or else any. Null if there is none.
+  [[nodiscard]] const Vote* first_answer(const VotingRules& rules) const;
   // A machine whose vote was withdrawn has not voted again.
   [[nodiscard]] bool awaits_recheck() const;
   // The items that were voted on: a whole text's segments, or else itself.
@@ -84,10 +94,11 @@ struct Item {
   std::string first;                    // Who answered when nobody else had.
   size_t votes_at_settling = 0;         // 0: open.
   size_t needed = 0;                    // Agreeing votes it still wants, open leases not counted.
-  bool is_check = false;                // Adaptive: it gets all votes, whoever answers.
-  bool provisional = false;             // Adaptive: one trusted answer is all it wants.
+  bool is_check = false;                // A lone answer to it gets a spot check.
+  bool provisional = false;             // It has a lone answer, and wants no other.
   bool by_machine = false;              // Every owner has voted: votes of machines count.
   bool trusted_alone = false;           // Settled so: one trusted answer was all it wanted.
+  bool is_unanswered = false;           // lacks_answer(), as VoteDemand last counted it.
   bool acknowledged = false;
   bool is_reused = false;  // An earlier job computed its value. It has no votes.
   std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
@@ -105,6 +116,10 @@ struct Item {
   const Item* previous = nullptr;        // The segment before it.
   std::vector<const Item*> segments;     // Of a whole text that has several.
   std::vector<uint32_t> earlier_tokens;  // Of the segments before an open one.
+  // These three are explained at LongTexts.
+  bool is_ahead = false;
+  std::optional<uint64_t> continued_text;  // Vote::text of the vote that the next segment follows.
+  bool waits_to_settle = false;            // The next segment has failed while it was ahead.
   uint32_t repairs = 0;
   std::set<std::string> repaired;  // The machines whose votes a repair has withdrawn.
   bool was_deadlocked = false;     // Votes were withdrawn because no further machine could decide.

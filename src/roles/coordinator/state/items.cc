@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/probe.h"
 #include "roles/coordinator/state/lease_order.h"
 
 namespace muster::roles::coordinator {
@@ -89,15 +90,31 @@ ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   if (!is_reused) progress_.note_class(numeric_class);
   const Item& result = items_[place_of(index)];
   if (result.acknowledged && !result.is_settled_segment()) changed_results_.insert(place_of(index));
-  demand_.refresh(item);
+  if (item.is_ahead) item.earlier_tokens = std::vector<uint32_t>();
+  on_changed(item);
   return added;
+}
+
+// An open job has no use for segments that are ahead, because its client waits for checked replies.
+void Items::on_changed(Item& item) {
+  demand_.refresh(item);
+  if (!can_grow() && (item.is_ahead || item.continued_text || item.continues()))
+    changed_texts_.insert(place_of(item.index()));
 }
 
 bool Items::distrust(uint32_t index, const std::string& machine) {
   Item& item = at(index);
   const bool had_voted = item.votes.distrust(machine, rules_of(item));
-  if (had_voted) demand_.refresh(item);
+  if (had_voted) on_changed(item);
   return had_voted;
+}
+
+void Items::withdraw_votes(uint32_t index) {
+  Item& item = at(index);
+  while (item.votes.size() > 0)
+    item.votes.withdraw(std::string(item.votes.all().front().machine), rules_of(item));
+  item.first.clear();
+  on_changed(item);
 }
 
 void Items::repair(uint32_t index, const std::vector<std::string>& machines) {
@@ -106,7 +123,7 @@ void Items::repair(uint32_t index, const std::vector<std::string>& machines) {
   item.chosen.clear();
   item.repaired.insert(machines.begin(), machines.end());
   for (const std::string& machine : machines) item.votes.withdraw(machine, rules_of(item));
-  demand_.refresh(item);
+  on_changed(item);
 }
 
 void Items::accept_late(uint32_t index) {
@@ -130,7 +147,7 @@ void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone)
   item.votes_at_settling = votes;
   item.trusted_alone = trusted_alone;
   item.is_settled_segment() ? texts_.pause(place_of(index)) : progress_.note_settled();
-  demand_.refresh(item);
+  on_changed(item);
 }
 
 void Items::reuse(uint32_t index, Vote value, size_t votes) {
@@ -143,13 +160,46 @@ void Items::reuse(uint32_t index, Vote value, size_t votes) {
 const Item* Items::continue_text() {
   const uint32_t place = texts_.take_paused();
   Item& item = items_[place];
+  if (const Item* next = texts_.next_ahead(item, frozen_.stride())) demand_.forget(*next);
   texts_.advance(item, frozen_.stride());
-  demand_.refresh(item);
+  item.votes.recount(rules_of(item));
+  on_changed(item);
   if (!item.is_settled()) return &item;
   text_store_.store(item.value.responses);
   progress_.note_settled();
   acknowledge_text(place);
   return nullptr;
+}
+
+const Item* Items::review_text(const std::function<void(const Item&)>& before_drop) {
+  const uint32_t stride = frozen_.stride();
+  Item& item = items_[changed_texts_.extract(changed_texts_.begin()).value()];
+  Item& last = texts_.last_valid(item, stride);
+  for (const Item* stale = texts_.next_ahead(last, stride); stale != nullptr;) {
+    MUSTER_PROBE("a segment that was ahead is dropped");
+    before_drop(*stale);
+    demand_.forget(*stale);
+    texts_.drop_ahead(std::exchange(stale, texts_.next_ahead(*stale, stride))->index());
+  }
+  Item* opened = texts_.open_ahead(item, last, stride, rules_);
+  demand_.refresh(last);
+  if (opened != nullptr) demand_.refresh(*opened);
+  return opened;
+}
+
+bool Items::is_answered(const Item& item) const {
+  if (!item.is_open()) return !item.is_settled_segment();
+  if (changed_texts_.contains(place_of(item.index()))) return false;
+  const Item* last = &item;
+  while (const Item* next = texts_.next_ahead(*last, frozen_.stride())) last = next;
+  return !last->lacks_answer();
+}
+
+Responses Items::answer_of(const Item& item) const {
+  if (!item.is_open()) return item.value.responses;
+  if (item.segment == 0 && !item.continued_text)
+    return item.first_answer(rules_of(item))->responses;
+  return {texts_.text_so_far(item, frozen_.stride(), rules_of(item))};
 }
 
 void Items::acknowledge_text(uint32_t place) {
@@ -171,7 +221,7 @@ void Items::fail(uint32_t index, const std::string& machine, int weight, const s
   Item& item = at(index);
   item.failures[machine] += weight;
   if (!item.has_failed) item.last_failure = why;
-  demand_.refresh(item);
+  on_changed(item);
 }
 
 void Items::give_up(uint32_t index, const std::string& why, bool is_impossible) {
@@ -182,7 +232,7 @@ void Items::give_up(uint32_t index, const std::string& why, bool is_impossible) 
   item.last_failure = why;
   progress_.note_failed();
   changed_results_.insert(place_of(index));
-  demand_.refresh(item);
+  on_changed(item);
 }
 
 void Items::set_probe(uint32_t index, bool is_probe) {
@@ -206,7 +256,7 @@ void Items::choose(uint32_t index, const std::string& machine, Instant until) {
 }
 
 void Items::check() const {
-  demand_.check(items_);
+  demand_.check(items_, texts_.ahead());
   progress_.check(items_);
   for (const Item& item : items_) {
     MUSTER_CHECK(&item == &items_[place_of(item.index())] && &item == &at_position(item.position));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <span>
@@ -48,6 +49,8 @@ class Items {
   ItemVotes::Added vote(uint32_t index, Vote vote);
   // The machine's vote does not count any more; whether it had one.
   bool distrust(uint32_t index, const std::string& machine);
+  // The item is as if nobody had answered it.
+  void withdraw_votes(uint32_t index);
   // Withdraws the votes of the machines whose text was repaired.
   void repair(uint32_t index, const std::vector<std::string>& machines);
   void note_deadlock(uint32_t index) { at(index).was_deadlocked = true; }
@@ -61,6 +64,11 @@ class Items {
   void reuse(uint32_t index, Vote value, size_t votes);
   // Replaces the first settled segment by the next one, which it returns, or by the whole text.
   [[nodiscard]] const Item* continue_text();
+  // Reviews one text whose votes have changed; there must be one (has_changed_text()). It drops the
+  // segments that can no longer stay ahead, each after `before_drop` has ended its leases. Returns
+  // the segment that it opens ahead, or null.
+  [[nodiscard]] const Item* review_text(const std::function<void(const Item&)>& before_drop);
+  [[nodiscard]] bool has_changed_text() const { return !changed_texts_.empty(); }
   // It has the texts of all votes and values.
   [[nodiscard]] TextStore& text_store() { return text_store_; }
   // Its record is kept by all stores. A second time changes nothing.
@@ -92,6 +100,10 @@ class Items {
   [[nodiscard]] auto end() const { return items_.end(); }
   [[nodiscard]] std::span<const Item> of_task(size_t task) const;
 
+  // Whether one of the job's items has failed, or has a whole answer, checked or not.
+  [[nodiscard]] bool is_answered(const Item& item) const;
+  // That answer. Empty if the item has failed.
+  [[nodiscard]] Responses answer_of(const Item& item) const;
   [[nodiscard]] const VotingRules& rules() const { return rules_; }
   [[nodiscard]] const VotingRules& rules_of(const Item& item) const {
     return item.by_machine ? rules_by_machine_ : rules_;
@@ -108,6 +120,7 @@ class Items {
   Item& at(uint32_t index) { return const_cast<Item&>((*this)[index]); }
   [[nodiscard]] uint32_t place_of(uint32_t index) const { return index % frozen_.stride(); }
   void acknowledge_text(uint32_t place);
+  void on_changed(Item& item);
 
   FrozenRequests frozen_;
   VoteDemand demand_;
@@ -118,6 +131,7 @@ class Items {
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
   ItemIndices changed_results_;
+  ItemIndices changed_texts_;  // By place.
 };
 
 }  // namespace muster::roles::coordinator

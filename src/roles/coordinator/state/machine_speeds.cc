@@ -60,6 +60,13 @@ void MachineSpeeds::note_speed(const std::string& name, size_t bytes, Duration e
   set_speed(name, weight * speed + (1 - weight) * average);
 }
 
+void MachineSpeeds::note_answer(const std::string& name, size_t cost) {
+  const auto machine = known_.find(name);
+  if (machine == known_.end()) return;
+  ++machine->second.answers;
+  machine->second.answered_cost += cost;
+}
+
 void MachineSpeeds::set_speed(const std::string& name, double bytes_per_second) {
   Lent& machine = lent_.at(name);
   machine.bytes_per_second = bytes_per_second;
@@ -72,6 +79,7 @@ void MachineSpeeds::note_text(const std::string& name, const AnsweredText& text)
   if (found == lent_.end()) return;
   Lent& machine = found->second;
   known_.at(name).batch_limit.on_answer();
+  machine.has_generated |= !text.was_check;
   if (!text.was_check && !machine.reports_capacity()) generated_tokens_ += text.tokens;
   if (text.time <= Duration() || (text.was_check && machine.meter.has_generated())) return;
   if (!text.was_check) machine.meter.add_text(text.tokens, text.time);

@@ -25,6 +25,7 @@ class MachineSpeeds {
     uint32_t running_texts = 0;  // This and the next are as in pb::EngineLoad.
     std::optional<uint64_t> generated_tokens;
     TextMeter meter;
+    bool has_generated = false;  // It has finished a text. Being overtaken also sets `meter`.
 
     [[nodiscard]] bool reports_capacity() const { return max_texts > 0; }
   };
@@ -32,6 +33,8 @@ class MachineSpeeds {
   struct Known {
     double last_speed = 0;  // Unlike Lent::bytes_per_second, it outlasts a loan.
     BatchLimit batch_limit;
+    // Its votes under this assignment, and their Item::bytes. A long text counts once.
+    uint64_t answers = 0, answered_cost = 0;
   };
 
   // Machines calls these four.
@@ -45,6 +48,7 @@ class MachineSpeeds {
   void note_load(const std::string& machine, const pb::EngineLoad& load);
   // It has answered so much in that time. Less than a second changes a known speed only in part.
   void note_speed(const std::string& machine, size_t bytes, Duration elapsed);
+  void note_answer(const std::string& machine, size_t cost);
   struct AnsweredText {
     uint32_t tokens = 0;
     bool was_check = false;

@@ -1,5 +1,9 @@
 #include "roles/coordinator/state/machine_trust.h"
 
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
 #include "wire/owner.h"
 
 namespace muster::roles::coordinator {
@@ -19,6 +23,13 @@ void MachineTrust::note_loan(const pb::Loan& loan, const std::string& owner) {
   known.reads_answers |= loan.reads_answers();
   known.gives_logprobs = loan.gives_logprobs();
   known.is_own = owner == researcher_;
+}
+
+std::vector<std::string> MachineTrust::set_listed(std::set<std::string> machines) {
+  std::vector<std::string> changed;
+  std::ranges::set_symmetric_difference(listed_, machines, std::back_inserter(changed));
+  listed_ = std::move(machines);
+  return changed;
 }
 
 bool MachineTrust::is_vouched_for(const std::string& name) const {

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "roles/role.h"
 
@@ -18,7 +19,11 @@ class MachineTrust {
   void note_plain_answers(const pb::View& view);
   // `owner` is as in Machines::Known.
   void note_loan(const pb::Loan& loan, const std::string& owner);
+  // Replaces listed(). Returns the machines that were added or removed.
+  std::vector<std::string> set_listed(std::set<std::string> machines);
 
+  // As in pb::Lend.trusted_machines. Unlike a loan, it stays current after a machine has left.
+  [[nodiscard]] const std::set<std::string>& listed() const { return listed_; }
   // These two are as in Known, and false for a machine that was never lent.
   [[nodiscard]] bool is_vouched_for(const std::string& machine) const;
   [[nodiscard]] bool gives_logprobs(const std::string& machine) const;
@@ -43,7 +48,7 @@ class MachineTrust {
 
   std::string researcher_;  // As in Machines::Known::owner; empty for an operator.
   std::map<std::string, Known> known_;
-  std::set<std::string> plain_stores_;
+  std::set<std::string> plain_stores_, listed_;
 };
 
 }  // namespace muster::roles::coordinator

@@ -18,7 +18,7 @@ struct StageSetting {
   size_t redundancy = 2;
   size_t items = 4;
   size_t bytes = 100;  // Of text, each item.
-  bool adaptive = false;
+  LoneVoters lone_voters = LoneVoters::kNone;
   uint32_t max_tokens = 0;  // Above 0, every item generates text.
   size_t prefixes = 1;      // Items whose indices differ by this number have the same context.
   size_t samples = 1;       // Items of each document.
@@ -54,7 +54,7 @@ class SituationStage : public testing::Test {
   }
 
   [[nodiscard]] Situation situation() const {
-    return {items, leases, machines, owners, standings, setting.adaptive};
+    return {items, leases, machines, owners, standings, setting.lone_voters};
   }
 
   // ---- Machines.

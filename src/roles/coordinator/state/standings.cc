@@ -82,6 +82,11 @@ bool Standings::is_trusted(const std::string& machine) const {
          !quarantined_.contains(machine);
 }
 
+bool Standings::is_doubted(const std::string& machine) const {
+  const auto standing = standings_.find(machine);
+  return is_quarantined(machine) || (standing != standings_.end() && standing->second.charged);
+}
+
 void Standings::check() const {
   for (const auto& [answer, open] : charges_) {
     MUSTER_CHECK(judged_.contains(answer));

@@ -53,6 +53,8 @@ class Standings {
   [[nodiscard]] std::vector<pb::Tally> tallies(size_t most) const;
 
   [[nodiscard]] bool is_trusted(const std::string& machine) const;
+  // It is quarantined, or was charged or contested in this job.
+  [[nodiscard]] bool is_doubted(const std::string& machine) const;
   [[nodiscard]] bool is_quarantined(const std::string& machine) const {
     return quarantined_.contains(machine);
   }

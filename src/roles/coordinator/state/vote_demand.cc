@@ -12,6 +12,7 @@ void put(ItemIndices& items, uint32_t index, bool in) {
 }  // namespace
 
 size_t VoteDemand::needed(const Item& item, size_t enough) const {
+  if (item.is_ahead) return item.earlier_tokens.empty() ? 0 : 1;
   const bool wants_none = !item.is_open() || (is_full(item) && !item.votes.lacks_candidate());
   return wants_none ? 0 : item.votes.wanted(enough);
 }
@@ -20,19 +21,32 @@ void VoteDemand::refresh(Item& item) {
   ++changes_;
   const size_t enough = enough_(item);
   const size_t wants = needed(item, enough);
-  const bool provisional = item.is_open() && enough < redundancy_ && item.votes.wanted(enough) == 0;
+  const bool provisional =
+      item.is_open() && !item.is_ahead && enough < redundancy_ && item.votes.wanted(enough) == 0;
   const bool was_wanting = item.needed > 0;
   votes_wanted_ += wants - item.needed;
   provisional_ += (provisional ? 1 : 0) - (item.provisional ? 1 : 0);
   item.needed = wants;
   item.provisional = provisional;
+  unanswered_ -= item.is_unanswered ? 1 : 0;
+  item.is_unanswered = item.lacks_answer();
+  unanswered_ += item.is_unanswered ? 1 : 0;
   // A settled segment shares its position with the open one, and must not remove it.
   if (wants > 0 || was_wanting) update_positions(item);
   update_sets(item);
 }
 
+void VoteDemand::forget(const Item& item) {
+  ++changes_;
+  votes_wanted_ -= item.needed;
+  unanswered_ -= item.is_unanswered ? 1 : 0;
+  for (ItemIndices* set : {&wanting_, &continued_, &limited_, &tried_, &by_lot_, &ahead_})
+    set->erase(item.index());
+}
+
 void VoteDemand::update_positions(const Item& item) {
   const bool wants = item.needed > 0;
+  if (item.is_ahead) return put(ahead_, item.index(), wants);
   if (!item.generates()) return put(scoring_, item.position, wants);
   put(texts_, item.position, wants && item.votes.size() == 0);
   put(checks_, item.position, wants && item.votes.size() > 0);
@@ -47,19 +61,28 @@ void VoteDemand::update_sets(const Item& item) {
   put(limited_, item.index(), wants && item.max_batch != UINT32_MAX);
   put(tried_, item.index(), wants && touched && item.votes.lacks_candidate());
   put(by_lot_, item.index(), wants && item.needs_lot());
-  put(outvoted_, item.index(), item.is_open() && item.votes.outvotes_candidates());
+  put(outvoted_, item.index(),
+      item.is_open() && !item.is_ahead && item.votes.outvotes_candidates());
+  put(spot_checks_, item.index(),
+      item.provisional && item.is_check && item.votes.size() == 1 && item.failures.empty());
 }
 
-void VoteDemand::check(const std::vector<Item>& items) const {
+void VoteDemand::check(const std::vector<Item>& items,
+                       const std::map<uint32_t, Item>& ahead) const {
   VoteDemand fresh(redundancy_, enough_);
-  for (const Item& item : items) {
+  const auto count = [&](const Item& item) {
     MUSTER_CHECK(item.needed == needed(item, enough_(item)));
     MUSTER_CHECK(!item.provisional || (item.is_open() && item.needed == 0));
     fresh.votes_wanted_ += item.needed;
     fresh.provisional_ += item.provisional ? 1 : 0;
+    fresh.unanswered_ += item.lacks_answer() ? 1 : 0;
     fresh.update_positions(item);
     fresh.update_sets(item);
-  }
+  };
+  for (const Item& item : items) count(item);
+  for (const auto& [index, item] : ahead) count(item);
+  MUSTER_CHECK(fresh.spot_checks_ == spot_checks_ && fresh.ahead_ == ahead_);
+  MUSTER_CHECK(fresh.unanswered_ == unanswered_);
   MUSTER_CHECK(fresh.scoring_ == scoring_ && fresh.texts_ == texts_ && fresh.checks_ == checks_);
   MUSTER_CHECK(fresh.wanting_ == wanting_ && fresh.continued_ == continued_);
   MUSTER_CHECK(fresh.by_lot_ == by_lot_ && fresh.tried_ == tried_ && fresh.outvoted_ == outvoted_);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -25,6 +26,8 @@ class VoteDemand {
   // Sets the item's `needed` and `provisional`, and updates the sets, in logarithmic time. It must
   // follow every change of the item or of what `enough` returns for it.
   void refresh(Item& item);
+  // Takes a segment that is ahead out of the sets and counts, before it is removed.
+  void forget(const Item& item);
 
   // So many have voted on it that nobody else is asked, though they may not agree.
   [[nodiscard]] bool is_full(const Item& item) const {
@@ -46,6 +49,14 @@ class VoteDemand {
   [[nodiscard]] const ItemIndices& limited() const { return limited_; }
   // The open items on which a majority disagrees with the reference classes.
   [[nodiscard]] const ItemIndices& outvoted() const { return outvoted_; }
+  // The provisional items that a spare machine should check.
+  [[nodiscard]] const ItemIndices& spot_checks() const { return spot_checks_; }
+  // The segments that are ahead and need their first vote. They are in no set of positions.
+  [[nodiscard]] const ItemIndices& ahead() const { return ahead_; }
+  // The texts that need a first vote, whether they are ahead or not.
+  [[nodiscard]] size_t open_texts() const { return texts_.size() + ahead_.size(); }
+  // The items for which Item::lacks_answer() holds. A long text counts once.
+  [[nodiscard]] size_t unanswered() const { return unanswered_; }
   [[nodiscard]] size_t redundancy() const { return redundancy_; }
   [[nodiscard]] size_t votes_wanted() const { return votes_wanted_; }
   [[nodiscard]] size_t provisional() const { return provisional_; }
@@ -53,7 +64,7 @@ class VoteDemand {
   [[nodiscard]] uint64_t changes() const { return changes_; }
 
   // Recomputes everything from the job's items.
-  void check(const std::vector<Item>& items) const;
+  void check(const std::vector<Item>& items, const std::map<uint32_t, Item>& ahead = {}) const;
 
  private:
   [[nodiscard]] size_t needed(const Item& item, size_t enough) const;
@@ -63,8 +74,9 @@ class VoteDemand {
   size_t redundancy_;
   Enough enough_;
   ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_, turns_, limited_;
+  ItemIndices spot_checks_, ahead_;
   std::set<uint32_t> scoring_, texts_, checks_;
-  size_t votes_wanted_ = 0, provisional_ = 0;
+  size_t votes_wanted_ = 0, provisional_ = 0, unanswered_ = 0;
   uint64_t changes_ = 0;
 };
 

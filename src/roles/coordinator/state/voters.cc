@@ -51,6 +51,12 @@ bool is_preferred_checker(const Situation& s, const std::string& machine) {
   return !s.machines.trust.reads_answers(machine) && s.machines.is_reliable(machine);
 }
 
+// With --redundancy auto, a segment that another follows gets all its votes at once.
+bool may_stand_alone(const Situation& s, const Item& item) {
+  if (s.lone_voters == LoneVoters::kNone || item.needs_all_votes()) return false;
+  return s.lone_voters == LoneVoters::kTrusted || !item.continues();
+}
+
 // All the owner's machines have failed on the item.
 bool is_excluded(const Situation& s, const std::string& owner, const Item& item) {
   const auto& lent = s.machines.lent();
@@ -69,7 +75,7 @@ bool may_vote(const Situation& s, const std::string& machine, const Item& item) 
   if (!any_owner && !brings_an_owner(s, machine, item)) return false;
   if (s.holders(item).contains(machine)) return false;
   const bool wants_reference = item.needed < 2 && item.votes.lacks_candidate();
-  return !wants_reference || s.machines.class_of(machine) == nullptr || s.is_reference(machine);
+  return !wants_reference || s.machines.class_of(machine) == nullptr || s.may_be_reference(machine);
 }
 
 bool brings_an_owner(const Situation& s, const std::string& machine, const Item& item) {
@@ -174,18 +180,19 @@ size_t count_voices(const Situation& s, const std::set<std::string>& machines) {
 }
 
 bool is_answered_alone(const Situation& s, const Item& item) {
-  if (!s.adaptive || item.needs_all_votes()) return false;
+  if (!may_stand_alone(s, item)) return false;
   const std::set<std::string>& at_it = s.holders(item);
   return std::any_of(at_it.begin(), at_it.end(), [&](const std::string& machine) {
-    return s.standings.is_trusted(machine) && s.is_reference(machine);
+    return s.may_answer_alone(machine) && s.may_be_reference(machine);
   });
 }
 
 size_t votes_enough(const Situation& s, const Item& item, size_t redundancy) {
-  if (!s.adaptive || item.is_check || item.needs_all_votes()) return redundancy;
+  const bool is_due_for_check = item.is_check && s.lone_voters == LoneVoters::kProven;
+  if (is_due_for_check || !may_stand_alone(s, item)) return redundancy;
   const auto& votes = item.votes.all();
   const bool has_trusted = std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
-    return s.standings.is_trusted(vote.machine) && s.items.rules().may_give(vote.numeric_class);
+    return s.may_answer_alone(vote.machine) && s.items.rules().may_give(vote.numeric_class);
   });
   return has_trusted ? 1 : redundancy;
 }

@@ -55,7 +55,7 @@ bool needs_another_machine(const Situation& situation, const Item& item);
 // of one count once, because they may share a fault.
 size_t count_voices(const Situation& situation, const std::set<std::string>& machines);
 
-// With --redundancy auto: a machine that may answer alone holds the item.
+// A machine that may answer alone holds the item.
 bool is_answered_alone(const Situation& situation, const Item& item);
 
 // How many agreeing votes are enough for the item now: `redundancy`, or one where a trusted machine

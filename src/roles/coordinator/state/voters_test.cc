@@ -280,7 +280,8 @@ TEST_F(VotersTest, NobodyIsLeftForAnItemThatAllHaveFailedOn) {
 
 class AdaptiveVotersTest : public VotersTest {
  protected:
-  AdaptiveVotersTest() : VotersTest({.redundancy = 3, .items = 100, .adaptive = true}) {}
+  AdaptiveVotersTest()
+      : VotersTest({.redundancy = 3, .items = 100, .lone_voters = LoneVoters::kProven}) {}
 
   size_t enough(const Item& item) { return votes_enough(situation(), item, 3); }
 };

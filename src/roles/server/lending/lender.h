@@ -7,6 +7,7 @@
 
 #include "base/rng.h"
 #include "roles/server/lending/open_shares.h"
+#include "roles/server/lending/trusted_voters.h"
 #include "roles/server/state/situation.h"
 #include "roles/server/state/start.h"
 
@@ -79,6 +80,7 @@ class Lender {
   Instant next_loss_report_{};
   bool expects_no_other_worker_ = false;
   std::map<std::string, Instant> queued_until_;  // By token.
+  TrustedVoters trusted_voters_;
 };
 
 }  // namespace muster::roles::server

@@ -14,7 +14,9 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
+#include "wire/runs/redundancy.h"
 #include "wire/task_options.h"
 
 namespace muster::roles::server {
@@ -105,7 +107,7 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   for (const std::string& field : {pin.name(), pin.commit(), pin.dtype()}) hasher.add_field(field);
   MUSTER_TRY_STATUS(hash_tasks(request, researcher, hasher));
   hasher.add_field(request.has_limit() ? text_of(request.limit()) : "all");
-  hasher.add_field(request.adaptive() ? "auto" : text_of(request.redundancy()));
+  hasher.add_field(wire::redundancy_text(request));
   // With how few votes it may end up, and where its model is looked for.
   hasher.add_field(text_of(request.quorum_wait_ms()));
   hasher.add_field(pin.path());
@@ -183,6 +185,7 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
   row.set_reason(finish.failure().message());
   if (!finish.has_failure()) {
     *row.mutable_result() = finish.result();
+    wire::note_changed_scores(row.unchecked(), *row.mutable_result());
     row.set_settled_items(row.total_items());  // What was last heard is older.
     row.clear_partial();
   } else if (finish.has_result()) {
@@ -192,6 +195,7 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
       settled -= std::min(settled, std::max<int64_t>(0, task.incomplete().failed_items()));
     row.set_settled_items(settled);
   }
+  row.clear_unchecked();
   return row;
 }
 
@@ -200,6 +204,7 @@ pb::JobRow ended(pb::JobRow row, pb::JobState state, const std::string& reason, 
   row.set_ended_at_ms(now_ms);
   row.clear_activity();
   row.clear_cause();
+  row.clear_unchecked();
   row.set_state(state);
   row.set_epoch(row.epoch() + 1);
   row.set_reason(reason);

@@ -7,30 +7,12 @@
 #include <utility>
 
 #include "wire/job_limits.h"
+#include "wire/results/unchecked_scores.h"
 
 namespace muster::roles::server {
 
 void add_partial_scores(const pb::JobResult& scores, pb::JobRow& row) {
-  const pb::JobResult before = std::exchange(*row.mutable_partial(), {});
-  pb::JobResult& partial = *row.mutable_partial();
-  *partial.mutable_model() = row.model();
-  std::map<std::string, const pb::TaskResult*> tasks;
-  for (const pb::JobResult* source : {&before, &scores}) {
-    for (const pb::TaskResult& task : source->tasks()) tasks[task.task()] = &task;
-  }
-  for (const std::string& name : row.request().tasks()) {
-    if (const auto task = tasks.find(name); task != tasks.end())
-      *partial.add_tasks() = *task->second;
-  }
-  // A group is never finished before its children, so new ones go first.
-  std::map<std::string, const pb::GroupResult*> groups;
-  for (const pb::GroupResult& group : before.groups()) groups[group.group()] = &group;
-  for (const pb::GroupResult& group : scores.groups()) {
-    const bool is_new = groups.insert_or_assign(group.group(), &group).second;
-    if (is_new && groups.size() <= wire::kMaxJobGroups) *partial.add_groups() = group;
-  }
-  for (const pb::GroupResult& group : before.groups())
-    *partial.add_groups() = *groups.at(group.group());
+  wire::add_scores(scores, row, *row.mutable_partial());
 }
 
 void set_final_partial_scores(pb::JobResult scores, pb::JobRow& row) {

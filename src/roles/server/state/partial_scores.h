@@ -4,8 +4,7 @@
 
 namespace muster::roles::server {
 
-// Adds the tasks and groups to `row.partial`, replacing those of the same name. Tasks keep the
-// job's order, and a group precedes its children. Tasks of other jobs are ignored.
+// Adds the tasks and groups to `row.partial`, as wire::add_scores() does.
 void add_partial_scores(const pb::JobResult& scores, pb::JobRow& row);
 
 // Replaces `row.partial`. A task on which only the scorer failed keeps its complete earlier score.
