@@ -44,7 +44,8 @@
   const is_over = $derived(detail.data !== null && !['running', 'waiting'].includes(detail.data.state));
   // Events only count the scored tasks. Thousands may finish in a minute, so their scores are fetched after a pause.
   let scored_tasks = $state(0);
-  const lacks_scores = $derived(!is_over && scored_tasks > (detail.data?.partial?.scored_tasks ?? 0));
+  const lacks_unchecked = $derived(detail.data?.unchecked !== undefined && (detail.data.activity?.answered_tasks ?? 0) > (detail.data.unchecked?.answered_tasks ?? 0));
+  const lacks_scores = $derived(!is_over && (lacks_unchecked || scored_tasks > (detail.data?.partial?.scored_tasks ?? 0)));
   $effect(() => {
     if (!lacks_scores) return;
     detail.soon();
@@ -103,7 +104,7 @@
     if (data.limit !== null) query.set('limit', String(data.limit));
     const shots = shots_text(data.shots_to_repeat, data.task_fewshot);
     if (shots !== '') query.set('shots', shots);
-    query.set('votes', data.adaptive ? 'auto' : String(data.votes_wanted));
+    query.set('votes', data.trusted_alone ? 'trusted' : data.adaptive ? 'auto' : String(data.votes_wanted));
     if (data.private) query.set('private', '1');
     if (form_settings) add_to_query(form_settings, query);
     return `/submit?${query}`;

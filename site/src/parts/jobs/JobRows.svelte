@@ -6,8 +6,9 @@
   import { session } from '../../lib/session.svelte.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { about, span } from '../../lib/time.ts';
-  import { because, kJobWords, progress, run_path } from '../../lib/words.ts';
+  import { because, kJobWords, run_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
+  import { progress_words } from './activity.ts';
   import Progress from '../display/Progress.svelte';
   import Shape from '../display/Shape.svelte';
   import When from '../display/When.svelte';
@@ -27,7 +28,7 @@
   // Those wanted; of a run that is done, how many the item with the fewest has.
   function votes(job: Schemas['Job']): string {
     const least = Math.min(job.votes_wanted, ...[...job.scores, ...(job.upload_scores ?? [])].map((value) => value.votes));
-    return job.adaptive ? 'auto' : least < job.votes_wanted ? `${least} of ${job.votes_wanted}` : String(job.votes_wanted);
+    return job.trusted_alone ? 'trusted' : job.adaptive ? 'auto' : least < job.votes_wanted ? `${least} of ${job.votes_wanted}` : String(job.votes_wanted);
   }
 </script>
 
@@ -57,8 +58,8 @@
         {#if job.state === 'running' && job.open}
           <span class="small-text">Open: {counted(job.settled, 'item')} answered</span>
         {:else if job.state === 'running'}
-          <Progress settled={job.settled} total={job.total} label={progress(job.settled, job.total)} />
-          <span class="row apart small-text"><span>{progress(job.settled, job.total)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
+          <Progress settled={job.settled} answered={job.activity?.answered} total={job.total} label={progress_words(job)} />
+          <span class="row apart small-text"><span>{progress_words(job)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
         {:else if job.state === 'done'}
           {@const all = listed_scores(job, session.is_local)}
           {@const shown = all.slice(0, kMaxScores)}

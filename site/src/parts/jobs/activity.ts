@@ -1,6 +1,8 @@
 // What a running job is doing, in a few words each.
 import type { Schemas } from '../../lib/api.ts';
 import { count, rate } from '../../lib/format.ts';
+import { about } from '../../lib/time.ts';
+import { progress } from '../../lib/words.ts';
 
 const kPhaseWords: Record<Schemas['JobActivity']['phase'], string> = {
   building: 'building the requests',
@@ -18,4 +20,16 @@ export function activity_words(activity: Schemas['JobActivity'] | undefined): st
     tokens_per_s > 0 ? `${rate(tokens_per_s)} tokens/s` : '',
     running_texts > 0 ? `batches ${fullness}% full (${count(running_texts)} of ${count(max_texts)} texts)` : '',
   ].filter((words) => words !== '');
+}
+
+type Running = Pick<Schemas['Job'], 'settled' | 'total' | 'seconds_left' | 'activity'>;
+
+export function progress_words({ settled, total, activity }: Running): string {
+  const answered = activity?.answered ?? 0;
+  return answered > settled ? `${progress(answered, total)} answered, ${count(settled)} checked` : progress(settled, total);
+}
+
+export function time_words({ seconds_left, activity }: Running): string {
+  const first = activity?.seconds_to_first_score ?? null;
+  return [first === null ? '' : `first score in ${about(first).replace(/ left$/, '')}`, seconds_left === null ? '' : about(seconds_left)].filter((words) => words !== '').join(', ');
 }

@@ -47,7 +47,7 @@
   <span class="job">job <Ident id={data.job} what="job" /></span><span>run {data.run}{#if data.runs.length > 1}&nbsp;of&nbsp;<a href="#runs">{data.runs.length}</a>{/if}</span>
   {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
   <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
-  {#if !session.is_local}<span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>{/if}
+  {#if !session.is_local}<span>{data.trusted_alone ? 'trusted machines answer alone' : data.adaptive ? 'proven machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive && !data.trusted_alone ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>{/if}
   {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
 </p>
 {#if disputed.length > 0}

@@ -5,11 +5,11 @@
   import { count, counted, rate } from '../../lib/format.ts';
   import { linked } from '../../lib/linked.ts';
   import { with_query } from '../../lib/router.svelte.ts';
-  import { about } from '../../lib/time.ts';
-  import { because, capital, item_path, progress } from '../../lib/words.ts';
+  import { session } from '../../lib/session.svelte.ts';
+  import { because, capital, item_path } from '../../lib/words.ts';
   import Linked from '../display/Linked.svelte';
   import Progress from '../display/Progress.svelte';
-  import { activity_words } from '../jobs/activity.ts';
+  import { activity_words, progress_words, time_words } from '../jobs/activity.ts';
   import IncompleteScores from '../jobs/IncompleteScores.svelte';
   let { detail: data, is_over, is_scored }: { detail: Schemas['JobDetail']; is_over: boolean; is_scored: boolean } = $props();
 
@@ -26,15 +26,17 @@
     <p class="big">{counted(data.settled, 'item')} answered</p>
     {#if data.state === 'waiting'}<p><strong>Waiting</strong>{because(data)}</p>{/if}
     <p class="second small-text">The job is open: its submitter adds items until they close it.</p>
-  {:else if data.state === 'running' || (data.state === 'waiting' && data.settled > 0)}
-    <div class="row apart baseline"><p class="big">{progress(data.settled, data.total)}</p><p class="second">{data.seconds_left === null ? '' : about(data.seconds_left)}</p></div>
-    <Progress settled={data.settled} total={data.total} label={progress(data.settled, data.total)} />
+  {:else if data.state === 'running' || (data.state === 'waiting' && (data.activity?.answered ?? data.settled) > 0)}
+    <div class="row apart baseline"><p class="big">{progress_words(data)}</p><p class="second">{time_words(data)}</p></div>
+    <Progress settled={data.settled} answered={data.activity?.answered} total={data.total} label={progress_words(data)} />
+    {#if data.activity?.limit && !session.is_local}<p>{capital(data.activity.limit)}.</p>{/if}
     {#if data.state === 'waiting'}<p><strong>Waiting</strong>{because(data)}</p>{/if}
     <p class="row small-text second">
       <span><a href="{with_query({ tab: 'details' })}#machines">{counted(data.machines_at_work, 'machine')}</a> working</span>
       {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
       {#each activity_words(data.activity) as words, i (i)}<span>{words}</span>{/each}
-      {#if is_scored}<span>{data.partial ? `${count(data.partial.scored_tasks)} of ${counted(data.tasks.length, 'task')} scored` : 'A task’s scores appear when all its items are settled.'}</span>{/if}
+      {#if data.unchecked}<span>A provisional score can change until its answers are checked.</span>
+      {:else if is_scored}<span>{data.partial ? `${count(data.partial.scored_tasks)} of ${counted(data.tasks.length, 'task')} scored` : 'A task’s scores appear when all its items are settled.'}</span>{/if}
     </p>
   {:else if data.state === 'waiting'}
     <p class="big">Waiting</p>

@@ -13,8 +13,9 @@
 
   const kMaxScores = 3;
   const is_done = $derived(detail.state === 'done');
-  const groups = $derived(detail.partial?.groups ?? detail.groups ?? []);
-  const all = $derived([...(detail.partial?.scores ?? []), ...[...detail.task_details, ...groups].flatMap((one) => one.scores)]);
+  const so_far = $derived(detail.unchecked ?? detail.partial);
+  const groups = $derived(so_far?.groups ?? detail.groups ?? []);
+  const all = $derived([...(so_far?.scores ?? []), ...[...detail.task_details, ...groups].flatMap((one) => one.scores)]);
   const scores_of = $derived(by_task(all));
   const outermost = $derived(task_tree(detail.tasks, groups).filter((row) => scores_of.has(row.name) && !row.ancestors.some((group) => scores_of.has(group))).map((row) => row.name));
   const names = $derived(outermost.slice(0, kMaxScores).includes(task.task) ? outermost.slice(0, kMaxScores) : [...outermost.slice(0, kMaxScores - 1), task.task]);
