@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/envelope.h"
+
 namespace muster::sim {
 namespace {
 
@@ -15,6 +17,16 @@ constexpr Duration kSlow = milliseconds(1500);  // A disk or a database, when it
 const NodePlan& plan_of(const Plan& plan, const Node& node) {
   return *std::find_if(plan.nodes.begin(), plan.nodes.end(),
                        [&](const NodePlan& planned) { return planned.name == node.name; });
+}
+
+// The pause ends by itself, because a call to resume could be lost with the server.
+pb::Envelope pause_call(const Node& node, const Fault& fault) {
+  pb::Envelope call = wire::envelope_to_server();
+  pb::RemoveMachine& pause = *call.mutable_remove_machine();
+  pause.set_machine(node.machine);
+  pause.set_pause(true);
+  pause.set_pause_s(1 + static_cast<uint32_t>((fault.until - fault.at) / seconds(1)));
+  return call;
 }
 
 }  // namespace
@@ -113,6 +125,9 @@ void Faults::turn_node(Node& node, const Fault& fault, bool on) {
       return;
     case FaultKind::kPause:
       return on ? world_.pause(node) : world_.resume(node);
+    case FaultKind::kLenderPauses:
+      if (on) world_.lines.ask_server(kOperator, pause_call(node, fault));
+      return;
     case FaultKind::kDiskFull:
       node.disk.full = on;
       return;

@@ -7,6 +7,9 @@
 
 namespace muster::sim {
 
+// The client that makes an operator's calls. Nobody reads its replies.
+inline constexpr const char* kOperator = "operator";
+
 // Makes the faults of a plan strike and pass.
 class Faults {
  public:

@@ -32,6 +32,7 @@ pb::Envelope Researcher::submission() const {
   request.set_limit(plan_.items);
   request.set_redundancy(plan_.redundancy);
   request.set_adaptive(plan_.adaptive);
+  request.set_trusted_alone(plan_.trusted_alone);
   request.set_quorum_wait_ms(plan_.quorum_wait_ms);
   request.set_force(force_);
   if (plan_.turns > 0) make_open(name_, request);

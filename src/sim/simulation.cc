@@ -5,6 +5,7 @@
 #include "sim/world/process.h"
 #include "sim/world/stand_in_tasks.h"
 #include "wire/bounds.h"
+#include "wire/envelope.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
 
@@ -52,10 +53,17 @@ void Simulation::build() {
     node.engine.failing = planned.always_crashes;
     node.disk.latency = planned.disk_latency;
     node.clock_drift_ppm = planned.clock_drift_ppm;
-    if (planned.agreed > 0) {
+    if (planned.agreed > 0 || planned.trusted) {
       pb::MachineRow& row = world_.node("server").database.machines[node.machine];
       row.set_machine(node.machine);
       row.set_agreed(planned.agreed);
+      if (planned.trusted) row.set_trusted(true);
+    }
+    if (planned.loses_trust) {
+      pb::Envelope call = wire::envelope_to_server();
+      call.mutable_trust_machine()->set_machine(node.machine);
+      world_.agenda.at(*planned.loses_trust,
+                       [this, call] { world_.lines.ask_server(kOperator, call); });
     }
     world_.agenda.at(planned.joins, [this, &node] {
       if (!node.process) world_.start(node);
@@ -76,6 +84,7 @@ void Simulation::build() {
     researchers_.back()->start();
   }
   world_.lines.to_client = [this](const std::string& client, const pb::Envelope& envelope) {
+    if (client == kOperator) return;
     const size_t number = std::stoul(client.substr(client.find('-') + 1));
     researchers_.at(number - 1)->hear(envelope);
   };
@@ -198,12 +207,26 @@ Simulation::Verdict Simulation::spins() {
   return Verdict::kStuck;
 }
 
+// An item fails only after it has crashed every machine twice by itself, and perhaps once in a
+// longer lease. Each crash costs that machine a pause, and may cost a load of the model.
+Duration Simulation::time_for_crashes() const {
+  constexpr int64_t kCrashesPerMachine = 3;
+  constexpr Duration kPause = milliseconds(2500);
+  if (!plan_.some_items_crash) return {};
+  Duration loading{};
+  for (const NodePlan& node : plan_.nodes)
+    loading = std::max(loading, node.reloads ? node.loading : Duration());
+  int64_t items = 0;
+  for (const JobPlan& job : plan_.jobs) items += job.items * std::ssize(job.tasks);
+  return (kPause + loading) * kCrashesPerMachine * (items / kCrashingItemEvery);
+}
+
 Duration Simulation::ends_within() const {
   const bool crawls = std::any_of(plan_.nodes.begin(), plan_.nodes.end(), [](const NodePlan& node) {
     return node.per_item >= kCrawlersHold ||
            std::find(node.acts.begin(), node.acts.end(), Act::kOnlyProgress) != node.acts.end();
   });
-  return kEndsWithin +
+  return kEndsWithin + time_for_crashes() +
          (crawls ? kCrawlersHold * static_cast<int64_t>(plan_.jobs.size()) : Duration());
 }
 

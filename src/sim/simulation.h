@@ -63,6 +63,7 @@ class Simulation final : private Observer {
   [[nodiscard]] bool all_over() const;
   [[nodiscard]] bool may_fail() const;
   [[nodiscard]] bool was_without_model(const Researcher& researcher) const;
+  [[nodiscard]] Duration time_for_crashes() const;
   [[nodiscard]] Duration ends_within() const;
   Verdict stuck();
   Verdict spins();

@@ -70,6 +70,7 @@ void add_checkers_of_items(AllCheckers& all);
 void add_checkers_of_failures(AllCheckers& all);
 void add_checkers_of_open_jobs(AllCheckers& all);
 void add_checkers_of_trust(AllCheckers& all);
+void add_checkers_of_lone_answers(AllCheckers& all);
 void add_checkers_of_shares(AllCheckers& all);
 void add_checkers_of_mail(AllCheckers& all);
 

@@ -162,6 +162,7 @@ class VotesAreSound final : public Checker {
     const Instant then = first_written_[verdict_of(known.record)];
     const bool many = has_many_owners(known.record.job(), then) &&
                       another_could_vote(known.record, settled.item(), owners, then);
+    if (settled.trusted_alone()) return;  // See checkers_of_lone_answers.cc.
     check_count(key, many ? owners.size() : machines.size());
   }
   void on_stored(const Node&, const roles::RecordChange& change) override {

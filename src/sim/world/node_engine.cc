@@ -201,8 +201,8 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
   if (questions.empty()) return roles::Scores{{}, model_digest()};
   const std::string& first_context = questions.front().context;
   const uint64_t question = mix(questions.front().continuation, mix(first_context));
-  const bool crashes =
-      node_.engine.crashes_on_some && node_.engine.lie.empty() && question % 32 == 1;
+  const bool crashes = node_.engine.crashes_on_some && node_.engine.lie.empty() &&
+                       question % kCrashingItemEvery == 1;
   if (node_.engine.failing || crashes) {
     begin_child();
     return fail(Code::kFailed, "the engine crashed");

@@ -185,6 +185,7 @@ constexpr KindDraw kMoreKinds[] = {
     {FaultKind::kOlderDatabase, "older database", 10, seconds(15)},
     {FaultKind::kNewDatabase, "new database", 12, seconds(15)},
     {FaultKind::kLeave, "leave", 4, seconds(60)},
+    {FaultKind::kLenderPauses, "lender pauses", 5, seconds(40)},
 };
 
 const KindDraw* find_kind(const std::function<bool(const KindDraw&)>& is_it) {
@@ -589,6 +590,37 @@ static void open_jobs(Rng& rng, Plan& plan) {
   }
 }
 
+static bool has_open_job(const Plan& plan) {
+  return std::ranges::any_of(plan.jobs, [](const JobPlan& job) { return job.turns > 0; });
+}
+
+// One trusted machine is 10 to 100 times as fast as all others.
+static void make_lopsided(Rng& rng, Plan& plan) {
+  if (has_open_job(plan) || plan.jobs.front().items > 1000) return;
+  for (NodePlan& node : plan.nodes) {
+    if (node.name.starts_with('w')) node.per_item = between(rng, milliseconds(200), seconds(2));
+  }
+  worker_one(plan).per_item = milliseconds(20);
+  worker_one(plan).trusted = true;
+}
+
+// Jobs use --redundancy trusted. Some workers are trusted, perhaps wrongly, and may lose that.
+static void trust_some(Rng& rng, Plan& plan) {
+  if (has_open_job(plan) || plan.jobs.front().items > 1000) return;
+  if (one_in(rng, 3)) lengthen_texts(rng, plan);
+  for (NodePlan& node : plan.nodes) {
+    if (!node.name.starts_with('w')) continue;
+    node.trusted |= one_in(rng, 3);
+    if (node.trusted && one_in(rng, 3))
+      node.loses_trust = plan.jobs.front().submitted + between(rng, {}, seconds(20));
+  }
+  for (JobPlan& job : plan.jobs) {
+    job.trusted_alone = true;
+    job.adaptive = false;
+    job.redundancy = 2;
+  }
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -617,6 +649,8 @@ constexpr NatureDraw kNatures[] = {
     {"huge claim", 20, bring_a_huge_claim},
     {"small memory", 20, shrink_memory},
     {"open job", 8, open_jobs},
+    {"lopsided", 8, make_lopsided},
+    {"trusted alone", 6, trust_some},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -677,7 +711,8 @@ std::string describe(const Plan& plan) {
             (node.objects_to_model || node.objects_to_items ? ", objects" : "") + ", " +
             std::to_string(node.max_texts) + " texts" +
             (node.memory_texts == 0 ? "" : ", memory for " + std::to_string(node.memory_texts)) +
-            (node.healthy ? ", healthy" : "");
+            (node.healthy ? ", healthy" : "") + (node.trusted ? ", trusted" : "") +
+            (node.loses_trust ? " until " + seconds_text(*node.loses_trust) : "");
     for (const Act act : node.acts) text += std::string(", ") + to_string(act);
     if (node.careful) text += ", carefully";
     text += '\n';
@@ -685,8 +720,8 @@ std::string describe(const Plan& plan) {
   for (const JobPlan& job : plan.jobs) {
     text += "  job " + job.model + ": " + std::to_string(job.items) + " items of " +
             std::to_string(job.tasks.size()) + " tasks, redundancy " +
-            (job.adaptive ? "auto" : std::to_string(job.redundancy)) + ", at " +
-            seconds_text(job.submitted) +
+            (job.adaptive ? "auto" : std::to_string(job.redundancy)) +
+            (job.trusted_alone ? " or trusted" : "") + ", at " + seconds_text(job.submitted) +
             (job.cancelled ? ", cancelled at " + seconds_text(*job.cancelled) : "") +
             (job.turns > 0 ? ", open for " + std::to_string(job.turns) + " turns each" : "") +
             (job.closed ? ", closed at " + seconds_text(*job.closed) : "") +

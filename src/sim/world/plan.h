@@ -21,6 +21,8 @@ struct NodePlan {
   bool always_crashes = false;
   uint64_t agreed = 0;  // Items in a row on which it agreed with others before the first job.
   Instant joins{};
+  bool trusted = false;  // By the operator, from the start.
+  std::optional<Instant> loses_trust;
   bool healthy = false;                      // Of the core that is left in peace in the end.
   std::vector<Act> acts;                     // Not empty: an intruder, until the end.
   bool careful = false;                      // It says nothing that the server would not pass on.
@@ -37,9 +39,10 @@ struct JobPlan {
   uint32_t redundancy = 2, quorum_wait_ms = 30'000;
   Instant submitted{};
   std::optional<Instant> cancelled;
-  bool adaptive = false;    // --redundancy auto.
-  bool force = false;       // The same request once more when it is over.
-  bool nobody_has = false;  // The model: it can only fail.
+  bool adaptive = false;       // --redundancy auto.
+  bool trusted_alone = false;  // --redundancy trusted.
+  bool force = false;          // The same request once more when it is over.
+  bool nobody_has = false;     // The model: it can only fail.
   // Above 0, the job is open, and has `items` conversations of so many turns.
   int turns = 0;
   Duration poll{milliseconds(250)};  // How often its client looks for replies.
@@ -75,6 +78,7 @@ enum class FaultKind {
   kOlderDatabase,  // The server is started again on a copy of some seconds before.
   kNewDatabase,    // The same, on an empty one.
   kLeave,          // The process is told to end, and does when it may; it starts again at `until`.
+  kLenderPauses,   // `muster machine pause`, until the fault passes.
   kStorm,          // Envelopes of the whole pool lost, late, repeated, overtaken.
 };
 const char* to_string(FaultKind kind);

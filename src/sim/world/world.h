@@ -22,6 +22,8 @@
 
 namespace muster::sim {
 
+constexpr int kCrashingItemEvery = 32;
+
 // How a node's engine behaves.
 struct EngineTraits {
   ModelClass model_class;
@@ -30,7 +32,7 @@ struct EngineTraits {
   Duration loading{};
   std::string lie;               // Not empty: answers are wrong; equal lies agree.
   bool failing = false;          // Every item ends in a crash.
-  bool crashes_on_some = false;  // One item in 32 does; a liar answers it.
+  bool crashes_on_some = false;  // One item in kCrashingItemEvery does; a liar answers it.
   bool refuses_some = false;     // One item in 16 is impossible.
   bool missing_model = false;
   bool objects_to_model = false;  // Broken: says of each that it cannot work anywhere.

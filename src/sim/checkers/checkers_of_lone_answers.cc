@@ -1,0 +1,114 @@
+// What may rest on one vote: a trusted machine's answers, and provisional scores.
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "sim/checkers/checkers.h"
+#include "wire/job_state.h"
+#include "wire/runs/redundancy.h"
+
+namespace muster::sim {
+namespace {
+
+// An answer stands alone only where the job allows it. Under --redundancy trusted, its machine is
+// trusted and has not been charged in the run.
+class LoneAnswersAreTrusted final : public Checker {
+ public:
+  using Checker::Checker;
+
+  void on_send(const Node&, const pb::Envelope& envelope) override {
+    if (envelope.has_assign())
+      requests_[envelope.assign().row().job()] = envelope.assign().row().request();
+    if (!envelope.has_report_charge()) return;
+    const pb::Charge& charge = envelope.report_charge().charge();
+    charged_.try_emplace({charge.job(), charge.run(), charge.machine()}, world_.now());
+  }
+
+  void on_committed(const Node&, const roles::Change& change) override {
+    const auto* save = std::get_if<roles::SaveMachine>(&change);
+    if (save != nullptr && save->row.has_trusted() && !save->row.trusted())
+      distrusted_.try_emplace(save->row.machine(), world_.now());
+  }
+
+  void on_stored(const Node&, const roles::RecordChange& change) override {
+    for (const KnownRecord* known : ledger_.entries_of(change)) {
+      const pb::Settled& settled = known->record.settled();
+      if (!settled.trusted_alone() || !ledger_.is_genuine(*known)) continue;
+      // A successor writes the same verdict again.
+      if (seen_.emplace(settled.votes(0), settled.item()).second) look_at(known->record);
+    }
+  }
+
+ private:
+  void look_at(const pb::Record& record) {
+    const pb::JobRequest& request = requests_[record.job()];
+    const std::string item = "item " + std::to_string(record.settled().item());
+    if (!wire::has_lone_voters(request)) return wrong(item + " stands alone in a job of two votes");
+    if (!request.trusted_alone()) return;
+    // A late vote may precede the one that counts.
+    bool has_trusted_vote = false;
+    for (const std::string& digest : record.settled().votes()) {
+      const KnownRecord* vote = ledger_.find_vote(digest, record.settled().item());
+      has_trusted_vote |= vote != nullptr && may_stand_alone(record, vote->author);
+    }
+    if (!has_trusted_vote) wrong(item + " stands on the answer of a machine that is not trusted");
+  }
+
+  [[nodiscard]] bool may_stand_alone(const pb::Record& record, const std::string& machine) const {
+    const bool was_trusted = std::ranges::any_of(plan_.nodes, [&](const NodePlan& node) {
+      return node.trusted && world_.node(node.name).machine == machine;
+    });
+    return was_trusted && !is_known_by_now(distrusted_, machine) &&
+           !is_known_by_now(charged_, {record.job(), record.run(), machine});
+  }
+
+  // Under faults, a coordinator may hear of a change arbitrarily late.
+  template <typename Key>
+  [[nodiscard]] bool is_known_by_now(const std::map<Key, Instant>& changes, const Key& key) const {
+    constexpr Duration kNoticedWithin = seconds(5);
+    const auto change = changes.find(key);
+    if (change == changes.end()) return false;
+    const bool is_calm = plan_.faults.empty() && plan_.weather.lost_per_mille == 0 &&
+                         plan_.weather.late_per_mille == 0;
+    const Instant from =
+        is_calm ? change->second : std::max(change->second, plan_.healed + seconds(30));
+    return world_.now() > from + kNoticedWithin;
+  }
+
+  std::map<std::string, pb::JobRequest> requests_;  // By job.
+  std::map<std::string, Instant> distrusted_;       // By machine.
+  std::map<std::tuple<std::string, uint32_t, std::string>, Instant> charged_;
+  std::set<std::pair<std::string, uint32_t>> seen_;  // Votes and items.
+};
+
+// The scores that everyone reads have no unchecked answer, except under --redundancy auto. A run
+// that has ended has no provisional score.
+class UncheckedScoresStayApart final : public Checker {
+ public:
+  using Checker::Checker;
+
+  void on_committed(const Node&, const roles::Change& change) override {
+    const auto* save = std::get_if<roles::SaveJob>(&change);
+    if (save == nullptr) return;
+    const pb::JobRow& row = save->row;
+    if (wire::is_over(row.state()) && row.has_unchecked())
+      wrong("job " + row.job() + " has ended with a provisional score");
+    for (const pb::JobResult* scores : {&row.partial(), &row.result()}) {
+      const bool has_unchecked = std::ranges::any_of(scores->tasks(), &pb::TaskResult::provisional);
+      if (has_unchecked && !row.request().adaptive())
+        wrong("job " + row.job() + " shows a provisional score to everyone");
+    }
+  }
+};
+
+}  // namespace
+
+void add_checkers_of_lone_answers(AllCheckers& all) {
+  all.add<LoneAnswersAreTrusted>("only a trusted answer stands alone");
+  all.add<UncheckedScoresStayApart>("provisional scores stay apart");
+}
+
+}  // namespace muster::sim
