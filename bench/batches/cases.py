@@ -49,7 +49,7 @@ CASES = {
 }
 
 
-def _start_worker(pool: Pool, case: Case, number: int) -> None:
+def start_worker(pool: Pool, case: Case, number: int, env: dict[str, str]) -> None:
     settings = [pool.folder, str(case.cards), str(case.step_seconds[number]), str(case.median_tokens)]
     command = shlex.join([sys.executable, "-m", "bench.batches.engine", *settings])
     program = Path(pool.path(f"engine-{number}"))
@@ -62,10 +62,10 @@ def _start_worker(pool: Pool, case: Case, number: int) -> None:
         "MUSTER_TRANSFORMERS_ENGINE": str(program),
         "OPENBLAS_NUM_THREADS": "1",
     }
-    pool.start("worker", env=environment).wait_for("connected to the server")
+    pool.start("worker", env=environment | env).wait_for("connected to the server")
 
 
-def _write_questions(path: Path, case: Case) -> None:
+def write_questions(path: Path, case: Case) -> None:
     size = round(case.prompt_tokens * BYTES_PER_TOKEN)
     with path.open("w") as file:
         for number in range(case.documents):
@@ -90,9 +90,9 @@ def time_pool(case: Case, bin_dir: str) -> tuple[float, TextLengths]:
         make_driver(pool.folder, version=12040)
         pool.start_pool([])
         for number in range(len(case.step_seconds)):
-            _start_worker(pool, case, number)
+            start_worker(pool, case, number, {})
         questions = Path(pool.path("questions.jsonl"))
-        _write_questions(questions, case)
+        write_questions(questions, case)
         settings = f"max_gen_toks={case.max_tokens}" + (",do_sample=true,temperature=0.6" if case.samples > 1 else "")
         flags = ["--gen_kwargs", settings, "--redundancy", str(case.votes), "--repeats", str(case.samples)]
         code, _, complaints = pool.begin_run("--llm_name", NEOX, "--tasks", str(questions), *flags).end(_MAX_SECONDS)
