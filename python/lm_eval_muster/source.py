@@ -9,7 +9,7 @@ from typing import Any
 from lm_eval.models.utils import configure_pad_token, resolve_max_length
 
 from lm_eval_muster.errors import EXIT_FAILED, MusterError
-from muster.chat.gguf_metadata import GgufMetadata, GgufSource, read_gguf_metadata
+from muster.chat.gguf_metadata import GgufMetadata, GgufSource, is_gguf_file, read_gguf_metadata
 from muster.chat.gguf_tokenizer import build_gguf_tokenizer
 
 _DIGEST_DIGITS = 64
@@ -30,7 +30,7 @@ class ModelSource:
             if not isinstance(self._arguments.get(name, ""), str):
                 raise MusterError(f"{name} must be a name on the Hugging Face Hub or a directory")
         path = Path(self._arguments["pretrained"])
-        if path.suffix == ".gguf" and os.path.isfile(path) and "gguf_file" not in self._arguments:
+        if is_gguf_file(path) and "gguf_file" not in self._arguments:
             self._arguments |= {"pretrained": str(path.parent), "gguf_file": path.name}
         tagged = _TAGGED.fullmatch(self._arguments["pretrained"])
         if tagged and not os.path.exists(path) and "gguf_file" not in self._arguments:
@@ -91,7 +91,7 @@ class ModelSource:
         if self._arguments.get("max_length"):
             return int(self._arguments["max_length"])
         if self._gguf:
-            return self._gguf.context_length() or int(resolve_max_length(None, self.tokenizer))
+            return self._gguf.context_length or int(resolve_max_length(None, self.tokenizer))
         from transformers import AutoConfig
 
         config = self._load(AutoConfig, self.name, self._pinned_revision(), {})

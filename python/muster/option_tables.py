@@ -75,6 +75,8 @@ THINKING_FORMATS = {
     "<|channel|>final<|message|>": ["<|channel|>analysis<|message|>","assistantfinal"],
     "[/THINK]": ["[THINK]",""],
     "<channel|>": ["<|channel>thought",""],
+    "to=user<|message|>": ["to=self<|message|>","assistant to=user"],
+    "<|content|>": ["<|think|>",""],
     "</think>": ["<think>","</think>"],
     "</seed:think>": ["<seed:think>","</seed:think>"],
     "</mm:think>": ["<mm:think>","</mm:think>"],

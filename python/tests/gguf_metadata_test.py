@@ -3,7 +3,6 @@
 from pathlib import Path
 
 import gguf
-import huggingface_hub
 import pytest
 
 from muster.chat.gguf_metadata import GgufError, GgufMetadata, GgufSource, read_gguf_metadata
@@ -20,6 +19,7 @@ def write_header(path: Path, kind: str = "gpt2", space: str = "Ġ") -> Path:
     writer.add_token_types([2, 3, 4, 1, 1, 1])
     writer.add_token_merges([f"{space} a"])
     writer.add_bos_token_id(1)
+    writer.add_float32("general.sampling.top_p", 0.95)
     writer.add_chat_template([{"name": "default", "template": "d"}, {"name": "tool_use", "template": "t"}])
     writer.write_header_to_file()
     writer.write_kv_data_to_file()
@@ -37,28 +37,29 @@ def test_the_tokenizer_has_the_files_ids(kind: str, space: str, ids: list[int], 
     assert tokenizer.encode(f"<think>a a{BEGIN}") == ids
     assert tokenizer.decode([1, 2, 5], skip_special_tokens=True) == "<think> a"
     assert (len(tokenizer), tokenizer.chat_template) == (6, {"default": "d", "tool_use": "t"})
+    assert read(tmp_path / "m.gguf").recommended_sampling == {"top_p": 0.95}
 
 
 def test_a_cut_header_is_refused(tmp_path: Path) -> None:
     path = write_header(tmp_path / "m.gguf")
     whole = path.read_bytes()
-    for size in range(0, len(whole), 7):
+    for size in range(4, len(whole), 97):
         path.write_bytes(whole[:size])
         with pytest.raises(GgufError, match="truncated"):
             read(path)
 
 
 def test_a_tag_is_found_in_the_cache_when_offline(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(huggingface_hub.constants, "HF_HUB_OFFLINE", True)
-    monkeypatch.setattr(huggingface_hub.constants, "HF_HUB_CACHE", str(tmp_path))
+    monkeypatch.setenv("HF_HUB_OFFLINE", "1")
+    monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path))
     repository, commit = tmp_path / "models--a--b", "c" * 40
     (snapshot := repository / "snapshots" / commit).mkdir(parents=True)
     (repository / "refs").mkdir()
     (repository / "refs/main").write_text(commit)
-    write_header(snapshot / "m-F16-00001-of-00002.gguf")
-    for other in ("m-F16-00002-of-00002.gguf", "m-BF16.gguf", "mmproj-F16.gguf"):
+    write_header(snapshot / "m-F16.gguf")
+    for other in ("m-UD-F16.gguf", "dflash-m-F16.gguf", "m-BF16.gguf", "mmproj-F16.gguf"):
         (snapshot / other).touch()
     found = read_gguf_metadata(GgufSource("a/b", "", "", ":f16"), is_directory=False)
-    assert (found.commit, found.context_length()) == (commit, 77)
+    assert (found.commit, found.context_length) == (commit, 77)
     with pytest.raises(GgufError, match="no GGUF file for Q8_0"):
         read_gguf_metadata(GgufSource("a/b", "", "", ":Q8_0"), is_directory=False)

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "apps/commands/commands.h"
+#include "apps/commands/gguf_header_command.h"
 #include "apps/daemon/data_source.h"
 #include "apps/doctor/doctor_command.h"
 #include "apps/hub_download.h"
@@ -65,6 +66,8 @@ static int run_with_config(CLI::App& app, muster::cli::Commands& commands, char*
 
 int main(int argc, char** argv) {
   hold_standard_streams();
+  if (argc == 3 && std::string(argv[1]) == "gguf-header")
+    return muster::apps::print_gguf_header(argv[2]);
   std::signal(SIGXFSZ, SIG_IGN);  // A write beyond `ulimit -f` then fails as on a full disk.
   // What is worth saying about a line, muster says itself; gRPC names its source files.
   setenv("GRPC_VERBOSITY", "NONE", 0);

@@ -1,12 +1,15 @@
 #include "client/model_shorthand.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <set>
 
+#include "base/disk/gguf_magic.h"
 #include "base/model_file.h"
 #include "base/printable.h"
 #include "client/directory_pin.h"
 #include "eval/model_name.h"
+#include "host/model/model_directory.h"
 #include "host/model/parameter_count.h"
 
 namespace muster::client {
@@ -17,14 +20,26 @@ bool is_existing_file(const Path& path) {
   return std::filesystem::is_regular_file(path, error);
 }
 
-bool has_model_weights(const Path& folder) {
+std::set<std::string> names_in_model_folder(const Path& folder) {
   std::set<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
        entry.increment(error)) {
     names.insert(entry->path().filename().string());
   }
-  return !host::choose_files(names, {}).weights.empty();
+  return names;
+}
+
+bool has_model_weights(const Path& folder) {
+  return !host::choose_files(names_in_model_folder(folder), {}).weights.empty();
+}
+
+// Empty if the folder has other weights, or not exactly one GGUF model.
+std::string only_gguf_model(const Path& folder) {
+  if (has_model_weights(folder)) return "";
+  const std::set<std::string> names = names_in_model_folder(folder);
+  const auto models = eval::gguf_models_among({names.begin(), names.end()});
+  return models.size() == 1 ? models.front() : "";
 }
 
 Status expand_gguf_file(RunOptions& run) {
@@ -70,7 +85,7 @@ Status expand_adapter(const Path& folder, RunOptions& run) {
 
 struct HubUrl {
   std::string model;  // Empty: the text is no such URL.
-  bool has_path = false;
+  std::string path;   // Of a file or folder in the repository.
 };
 
 HubUrl parse_hub_url(std::string_view url) {
@@ -81,7 +96,7 @@ HubUrl parse_hub_url(std::string_view url) {
   };
   for (const char* prefix : {"https://", "http://", "www."}) skip(prefix);
   if (!skip("huggingface.co/") && !skip("hf.co/") && !skip("hf://")) return {};
-  bool has_path = false;
+  std::string path;
   std::string name(url.substr(0, url.find_first_of("?#")));
   while (name.ends_with('/')) name.pop_back();
   for (const std::string_view view : {"/tree/", "/blob/", "/resolve/", "/commit/"}) {
@@ -89,11 +104,11 @@ HubUrl parse_hub_url(std::string_view url) {
     if (at == std::string::npos) continue;
     const size_t begin = at + view.size();
     const std::string revision = name.substr(begin, name.find('/', begin) - begin);
-    has_path = begin + revision.size() < name.size();
+    path = name.substr(std::min(name.size(), begin + revision.size() + 1));
     name.resize(at);
     if (revision != "main") name.append("@").append(revision);
   }
-  return eval::parse_model_name(name) ? HubUrl{name, has_path} : HubUrl{};
+  return eval::parse_model_name(name) ? HubUrl{name, path} : HubUrl{};
 }
 
 }  // namespace
@@ -102,14 +117,29 @@ std::string model_in_hub_url(std::string_view url) { return parse_hub_url(url).m
 
 std::string without_hub_url(const std::string& typed) {
   const HubUrl url = parse_hub_url(typed);
-  return url.model.empty() || url.has_path || looks_like_path(typed) ? typed : url.model;
+  return url.model.empty() || !url.path.empty() || looks_like_path(typed) ? typed : url.model;
 }
 
 bool is_gguf_file(const std::string& typed) {
-  return typed.ends_with(".gguf") && is_existing_file(expanded(typed));
+  const Path file = expanded(typed);
+  return typed.ends_with(".gguf") ? is_existing_file(file) : has_gguf_magic(file);
+}
+
+std::string gguf_companion_kind(const std::string& typed) {
+  if (eval::is_gguf_companion(typed)) return "not a language model by its name";
+  const Path file = expanded(typed);
+  const host::FileChoice choice{.gguf = file.filename().string()};
+  const auto reader =
+      host::open_directory(file.has_parent_path() ? file.parent_path() : ".", choice);
+  if (!reader) return "";
+  const auto header = host::read_gguf_header(*reader, choice.gguf);
+  return header ? host::gguf_companion_kind(*header) : "";
 }
 
 eval::TaggedModel split_hub_tag(const std::string& typed) {
+  if (const HubUrl url = parse_hub_url(typed);
+      url.path.ends_with(".gguf") && !looks_like_path(typed))
+    return {url.model, url.path};
   eval::TaggedModel tagged = eval::split_gguf_tag(typed);
   tagged.model = without_hub_url(tagged.model);
   if (looks_like_path(typed) || !eval::parse_model_name(tagged.model)) return {typed, ""};
@@ -119,6 +149,17 @@ eval::TaggedModel split_hub_tag(const std::string& typed) {
 Result<RunOptions> expand_model_shorthand(RunOptions run) {
   pb::ModelOptions& options = run.model_options;
   const eval::TaggedModel tagged = split_hub_tag(run.model);
+  if (options.adapter().name().ends_with(".gguf") || is_gguf_file(options.adapter().name())) {
+    return fail(Code::kUnsupported,
+                "peft: adapters in GGUF format are not supported; merge it into the model with "
+                "llama.cpp's llama-export-lora, or name the PEFT folder that it was made from");
+  }
+  if (eval::is_gguf_tag(tagged.gguf_file) && tagged.model.find('/') == std::string::npos) {
+    return fail(Code::kUnsupported,
+                run.model + ": Ollama's names are not supported; name the file that 'ollama show " +
+                    run.model +
+                    " --modelfile' prints after FROM, or a repository as ORG/NAME:Q4_K_M");
+  }
   if (!tagged.gguf_file.empty()) {
     if (!options.gguf_file().empty())
       return fail(Code::kInvalidArgument, run.model + " selects a file; remove gguf_file=");
@@ -134,6 +175,8 @@ Result<RunOptions> expand_model_shorthand(RunOptions run) {
   } else if (looks_like_path(run.model) && is_existing_file(folder / model_file::kAdapter) &&
              !has_model_weights(folder)) {
     MUSTER_TRY_STATUS(expand_adapter(folder, run));
+  } else if (looks_like_path(run.model) && options.gguf_file().empty()) {
+    options.set_gguf_file(only_gguf_model(folder / options.subfolder()));
   }
   options.set_gguf_file(eval::gguf_parts(options.gguf_file()).front());
   return run;

@@ -13,6 +13,7 @@ namespace {
 constexpr std::string_view kGgufPartEnding = "-00000-of-00000.gguf";
 constexpr size_t kGgufPartDigits = 5;
 constexpr int kMaxGgufParts = 9999;
+constexpr std::string_view kDraftHeadWords[] = {"mtp-", "dflash-", "eagle3-", "dspark-"};
 
 struct GgufPartNumber {
   size_t position;  // Of the number in the path.
@@ -40,6 +41,18 @@ bool has_gguf_word(const std::string& path, const std::string& word) {
     }
   }
   return false;
+}
+
+std::string gguf_file_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+std::string word_of_gguf_tag(const std::string& tag) {
+  return printable(tag.substr(is_gguf_tag(tag) ? 1 : 0), 100);
+}
+
+// Does nothing if no path would be left.
+template <typename Predicate>
+void drop_unless_all(std::vector<std::string>& paths, const Predicate& is_dropped) {
+  if (!std::ranges::all_of(paths, is_dropped)) std::erase_if(paths, is_dropped);
 }
 
 std::string listed_gguf_files(const std::vector<std::string>& paths) {
@@ -72,20 +85,40 @@ TaggedModel split_gguf_tag(const std::string& typed) {
 }
 
 bool is_gguf_companion(const std::string& path) {
-  const std::string name = lower(path.substr(path.rfind('/') + 1));
+  const std::string name = lower(gguf_file_name(path));
   return name.find("mmproj") != std::string::npos || name.starts_with("imatrix") ||
-         name.starts_with("mtp-");
+         name.ends_with(".imatrix.gguf") ||
+         std::ranges::any_of(kDraftHeadWords, [&](auto word) { return name.starts_with(word); });
+}
+
+// As for llama.cpp, a draft head's word counts anywhere in a name if it is in lower case. Whole
+// models that include such a head have it in upper case, or in all their files.
+std::vector<std::string> gguf_models_among(const std::vector<std::string>& paths) {
+  std::vector<std::string> models;
+  for (const std::string& path : paths) {
+    if (!path.ends_with(".gguf") || !is_relative_path(path) || is_gguf_companion(path)) continue;
+    if (const auto part = gguf_part_number(path); !part || part->number == 1)
+      models.push_back(path);
+  }
+  drop_unless_all(models, [](const std::string& path) {
+    const std::string name = gguf_file_name(path);
+    return std::ranges::any_of(kDraftHeadWords,
+                               [&](auto word) { return name.find(word) != std::string::npos; });
+  });
+  return models;
+}
+
+bool is_gguf_variant(const std::string& path, const std::string& tag) {
+  return has_gguf_word(path, "ud-" + lower(word_of_gguf_tag(tag)));
 }
 
 Result<std::string> find_gguf_file(const std::vector<std::string>& paths, const std::string& tag) {
-  const std::string word = printable(tag.substr(is_gguf_tag(tag) ? 1 : 0), 100);
-  std::vector<std::string> models, matches;
-  for (const std::string& path : paths) {
-    if (!path.ends_with(".gguf") || !is_relative_path(path) || is_gguf_companion(path)) continue;
-    if (const auto part = gguf_part_number(path); part && part->number > 1) continue;
-    models.push_back(path);
-    if (has_gguf_word(path, lower(word))) matches.push_back(path);
-  }
+  const std::string word = word_of_gguf_tag(tag);
+  const std::vector<std::string> models = gguf_models_among(paths);
+  std::vector<std::string> matches = models;
+  std::erase_if(matches,
+                [&](const std::string& path) { return !has_gguf_word(path, lower(word)); });
+  drop_unless_all(matches, [&](const std::string& path) { return is_gguf_variant(path, tag); });
   if (matches.size() == 1) return matches.front();
   if (models.empty()) return fail(Code::kUnsupported, "it has no GGUF file; remove :" + word);
   if (matches.empty()) {

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-// How GGUF files are named. python/muster/chat/gguf_metadata.py follows the same rules.
+// How GGUF files are named.
 namespace muster::eval {
 
 // The paths of all parts, in order, if `path` ends like "-00002-of-00003.gguf". Otherwise `path`.
@@ -27,8 +27,14 @@ TaggedModel split_gguf_tag(const std::string& typed);
 // Whether the file is a vision projector, an importance matrix or a draft head, by its name.
 bool is_gguf_companion(const std::string& path);
 
-// The one model among a repository's `paths` that has the tag as a word, in any case. For a split
-// file it returns the first part. kUnsupported lists the choices if there is none, or several.
+// The files among `paths` that are language models by their names. Of a split file, the first part.
+std::vector<std::string> gguf_models_among(const std::vector<std::string>& paths);
+
+// Whether the file has the tag only as part of a longer one, such as UD-Q4_K_M for Q4_K_M.
+bool is_gguf_variant(const std::string& path, const std::string& tag);
+
+// The one model among a repository's `paths` that has the tag as a word, in any case. A variant
+// counts only if nothing else matches. kUnsupported lists the choices if there is none, or several.
 Result<std::string> find_gguf_file(const std::vector<std::string>& paths, const std::string& tag);
 
 }  // namespace muster::eval

@@ -7,10 +7,6 @@ from typing import Any
 
 from muster.chat.gguf_metadata import CONTROL_TOKEN, USER_TOKEN, GgufMetadata
 
-# As in src/host/model/tokenizer_traits.cc.
-_WITH_BOS = {"chameleon", "falcon-h1", "falcon3", "lfm2", "llama-bpe", "llama-v3", "llama3", "midm-2.0", "pixtral"}
-_WITH_BOS |= {"tekken", "tekken-num3"}
-
 
 def build_gguf_tokenizer(metadata: GgufMetadata, name: str, add_bos_token: bool | None = None) -> Any:
     """Raises ValueError for a kind of tokenizer that transformers does not know."""
@@ -23,17 +19,11 @@ def build_gguf_tokenizer(metadata: GgufMetadata, name: str, add_bos_token: bool 
     known = [text for text in added if backend.token_to_id(text) is not None]
     backend.add_tokens([AddedToken(text, normalized=False, special=kinds[text] == CONTROL_TOKEN) for text in known])
     tokenizer = PreTrainedTokenizerFast(tokenizer_object=backend, name_or_path=name, **config)
-    if config["bos_token"] and (_adds_bos(metadata) if add_bos_token is None else add_bos_token):
+    if config["bos_token"] and (metadata.adds_bos if add_bos_token is None else add_bos_token):
         tokenizer.backend_tokenizer.post_processor = processors.TemplateProcessing(
             single="BOS $A", special_tokens=[("BOS", metadata.setting("bos_token_id"))]
         )
     return tokenizer
-
-
-def _adds_bos(metadata: GgufMetadata) -> bool:
-    kind = metadata.setting("model")
-    by_default = kind == "llama" or metadata.setting("pre") in _WITH_BOS
-    return bool(kind == "gemma4" or metadata.setting("add_bos_token", by_default))
 
 
 def _backend(metadata: GgufMetadata) -> Any:

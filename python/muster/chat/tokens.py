@@ -11,7 +11,7 @@ from muster.chat.prompt import Messages
 # What a template's token looks like: <|im_end|>, <end_of_turn>, </s> or [/INST].
 TOKEN = re.compile(r"<[^<>\s]{1,40}>|\[/?[A-Z_|]{3,40}\]|\[\|\w{1,40}\|\]")
 _TOKENS_IN_A_ROW = re.compile(rf"(?:\s*(?:{TOKEN.pattern})){{0,8}}")
-_ANSWER = "Answer7x"
+_ANSWER, _REASONING = "Answer7x", "Reason7x"
 _EXCHANGE = [{"role": "user", "content": "Question"}, {"role": "assistant", "content": _ANSWER}]
 
 
@@ -56,15 +56,15 @@ def find_turn_end(
     `render` gives a finished conversation, and `end_text` is the tokenizer's end token. The other two functions may
     read files, and are called only if the template does not use that token.
     """
-    before, last = _around_answer(render, _EXCHANGE)
+    last = _around_answer(render, _EXCHANGE)[1]
     if end_text and last.lstrip().startswith(end_text):
         return None
     final, inner = _leading_tokens(last), _leading_tokens(_around_answer(render, [*_EXCHANGE, _EXCHANGE[0]])[1])
     # Phi-3 adds a token at the very end. gpt-oss ends inner turns like its analysis. GLM has only the next header.
     ends = [token for token in final if token in inner] or final[:1] or inner[:1]
-    if not ends or end_text in ends or (ends[0] == "<|end|>" and "<|start|>assistant" in before):
-        return None
-    if ends[0] == "<|close|>":  # Kimi K3 also closes its thinking and each argument with it.
+    between = _between_thinking_and_answer(render)
+    ends = [token for token in ends if token not in between]
+    if not ends or end_text in ends:
         return None
     known = {token.id: text for text in ends if (token := look_up(text))}
     if not known:
@@ -100,6 +100,15 @@ def _around_answer(render: Callable[[Messages], str], messages: Messages) -> tup
     except Exception:  # The template need not accept this conversation.
         return "", ""
     return before, after if found else ""
+
+
+def _between_thinking_and_answer(render: Callable[[Messages], str]) -> str:
+    """A text that stopped at a token of this part would have no answer, as with Solar Open and Kimi K3."""
+    thought = dict.fromkeys(("reasoning", "reasoning_content", "thinking"), _REASONING)
+    before = _around_answer(render, [_EXCHANGE[0], _EXCHANGE[1] | thought])[0]
+    if _REASONING in before:
+        return before.rpartition(_REASONING)[2]
+    return "<|end|>" if "<|start|>assistant" in before else ""  # Harmony's analysis, which a template may omit.
 
 
 def _leading_tokens(text: str) -> list[str]:

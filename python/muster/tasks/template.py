@@ -40,7 +40,8 @@ class ChatTemplate:
     def __init__(self, request: Request, tokenizer: Any = None) -> None:
         """Without `tokenizer`, it loads one if the template needs it."""
         source, arguments = request.tokenizer, request.template_args
-        self._subject = f"the chat template of {source.name}"
+        name = f"{source.name}/{source.gguf_file}" if source.gguf_file else source.name
+        self._subject = f"the chat template of {name}"
         self._request = request
         self._cpu_seconds_left = MAX_TOTAL_CPU_SECONDS
         if reserved := sorted(_RESERVED_ARGUMENTS & arguments.keys()):
@@ -49,12 +50,12 @@ class ChatTemplate:
             raise TaskError(Code.UNSUPPORTED, "a coordinator renders only the model's own template", needs_client=True)
         text, tokens, self._look_up = self._read(request, tokenizer)
         if not text and request.template_name:
-            raise TaskError(Code.INVALID, f"{source.name} has no chat template named '{request.template_name}'")
+            raise TaskError(Code.INVALID, f"{name} has no chat template named '{request.template_name}'")
         if not text:
-            remedy = "remove --apply_chat_template"
+            remedy = "remove --apply_chat_template, or give one as chat_template in chat_template_args"
             if self._adapter_template:
                 remedy = "to use the adapter's, also name the adapter as tokenizer= in --model_args"
-            raise TaskError(Code.INVALID, f"{source.name} has no chat template; {remedy}")
+            raise TaskError(Code.INVALID, f"{name} has no chat template; {remedy}")
         self.text = text
         dependencies.add_template(text)
         self._tokens = {name: token for name, token in tokens.items() if token}

@@ -103,7 +103,7 @@ class TokenizerFiles:
     def context_length(self) -> int:
         """In tokens. 0 if config.json does not state it."""
         if self.gguf:
-            return self.gguf.context_length()
+            return self.gguf.context_length
         config = self._optional("config.json")
         parts = [part for part in (config.get("text_config"), config) if isinstance(part, dict)]
         lengths = (part.get(key) for part in parts for key in ("n_positions", "max_position_embeddings", "n_ctx"))
@@ -193,14 +193,10 @@ def _read_gguf(source: GgufSource, is_directory: bool) -> GgufMetadata:
     try:
         return read_gguf_metadata(source, is_directory)
     except GgufError as error:
-        raise TaskError(Code.INVALID, str(error)) from error
-    except Exception as error:
-        code, cause = Code.TRY_LATER, "the Hugging Face Hub does not answer"
-        if is_refusal(error):
-            code, cause = Code.NOT_FOUND, "it is gated or missing; check its name and HF_TOKEN"
-        elif is_directory or type(error) is FileNotFoundError:
-            code, cause = Code.NOT_FOUND, str(error)
-        raise TaskError(code, f"cannot read {source.gguf_file} of {source.name}: {cause}", needs_client=True) from error
+        if error.code == "data loss":
+            raise TaskError(Code.INVALID, str(error)) from error
+        code = Code.TRY_LATER if error.code == "try later" else Code.NOT_FOUND
+        raise TaskError(code, f"cannot read {source.gguf_file} of {source.name}: {error}", needs_client=True) from error
 
 
 def _find_token(text: str, entries: list[Any]) -> Token | None:

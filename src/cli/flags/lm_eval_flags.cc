@@ -242,7 +242,8 @@ void add_backend_flags(CLI::App& command, LmEvalFlags& flags) {
 void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
   command
       .add_option("--llm_name", flags.llm_name,
-                  "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory")
+                  "The model: ORG/NAME[:Q4_K_M][@REVISION] on the Hugging Face Hub, a directory "
+                  "or a GGUF file")
       ->type_name("MODEL")
       ->check(line_of_text(kMostModelBytes))
       ->group(kModelGroup);

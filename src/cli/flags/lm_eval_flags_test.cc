@@ -291,8 +291,9 @@ TEST(LmEvalFlags, AHubUrlIsTheNameThatItStandsFor) {
 TEST(LmEvalFlags, AnotherUrlIsRefused) {
   const std::pair<const char*, const char*> cases[] = {
       {"https://huggingface.co/lab/m/tree/main/checkpoint-5", "write lab/m, with subfolder="},
-      {"https://huggingface.co/lab/m/blob/step1/q4.gguf", "write lab/m@step1, with"},
+      {"https://huggingface.co/lab/m/blob/step1/q4.bin", "write lab/m@step1, with"},
       {"https://huggingface.co/datasets/lab/d", "like EleutherAI/pythia-14m"},
+      {"llama3.2:3b", "'ollama show llama3.2:3b --modelfile'"},
       {"https://example.org/lab/m", "like EleutherAI/pythia-14m"}};
   for (const auto& [url, advice] : cases) {
     const auto list = list_models({url}, {});

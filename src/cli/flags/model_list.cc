@@ -95,8 +95,8 @@ void skip_further_gguf_files(ModelList& list) {
   std::set<std::string> first_parts;
   for (const std::string& word : list.models) {
     const bool is_gguf = client::is_gguf_file(word);
-    if (is_gguf && eval::is_gguf_companion(word)) {
-      notes.push_back("skipping " + word + ", which by its name is not a language model");
+    if (const std::string kind = is_gguf ? client::gguf_companion_kind(word) : ""; !kind.empty()) {
+      notes.push_back("skipping " + word + ", which is " + kind);
     } else if (!is_gguf || first_parts.insert(eval::gguf_parts(word).front()).second) {
       kept.push_back(word);
     }

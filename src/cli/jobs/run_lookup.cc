@@ -77,7 +77,8 @@ JobRows rows_of_folder_or_repository(const pb::JobList& jobs, const std::string&
 JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
   JobRows rows = rows_of_folder_or_repository(jobs, text);
   eval::TaggedModel named = client::split_hub_tag(text);
-  if (const Path file = text; named.gguf_file.empty() && text.ends_with(".gguf"))
+  if (const Path file = text;
+      named.gguf_file.empty() && (text.ends_with(".gguf") || client::is_gguf_file(text)))
     named = {file.has_parent_path() ? file.parent_path().string() : ".", file.filename().string()};
   if (!rows.empty() || named.gguf_file.empty()) return rows;
   const std::string wanted = eval::gguf_parts(named.gguf_file).front();

@@ -54,6 +54,10 @@ ChildOptions task_child_options(const LmEvalSettings& settings, int log) {
     const std::string name(*entry, std::strcspn(*entry, "="));
     if (!is_passed_to_lm_eval(name, settings.stock_only)) options.variables[name] = std::nullopt;
   }
+  // The child has this program read GGUF headers.
+  std::error_code unknown;
+  options.variables["MUSTER_BIN"] =
+      std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path().string();
   options.variables["PYTHONHASHSEED"] = "0";  // Otherwise the child restarts itself to set it.
   if (!settings.proxy.empty()) {
     options.variables["https_proxy"] = options.variables["http_proxy"] =

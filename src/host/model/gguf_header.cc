@@ -1,6 +1,7 @@
 #include "host/model/gguf_header.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/printable.h"
@@ -18,11 +19,12 @@ struct GgmlBlock {
   uint64_t type, values, bytes;
 };
 constexpr GgmlBlock kGgmlBlocks[] = {
-    {0, 1, 4},      {1, 1, 2},      {2, 32, 18},    {3, 32, 20},    {6, 32, 22},
-    {7, 32, 24},    {8, 32, 34},    {10, 256, 84},  {11, 256, 110}, {12, 256, 144},
-    {13, 256, 176}, {14, 256, 210}, {16, 256, 66},  {17, 256, 74},  {18, 256, 98},
-    {19, 256, 50},  {20, 32, 18},   {21, 256, 110}, {22, 256, 82},  {23, 256, 136},
-    {29, 256, 56},  {30, 1, 2},     {34, 256, 54},  {35, 256, 66},  {39, 32, 17}};
+    {0, 1, 4},     {1, 1, 2},      {2, 32, 18},    {3, 32, 20},    {6, 32, 22},    {7, 32, 24},
+    {8, 32, 34},   {10, 256, 84},  {11, 256, 110}, {12, 256, 144}, {13, 256, 176}, {14, 256, 210},
+    {16, 256, 66}, {17, 256, 74},  {18, 256, 98},  {19, 256, 50},  {20, 32, 18},   {21, 256, 110},
+    {22, 256, 82}, {23, 256, 136}, {29, 256, 56},  {30, 1, 2},     {34, 256, 54},  {35, 256, 66},
+    {39, 32, 17},  {40, 64, 36},   {41, 128, 18},  {42, 64, 18},   {43, 1, 1},     {24, 1, 1},
+    {25, 1, 2},    {26, 1, 4},     {27, 1, 8},     {28, 1, 8},     {9, 32, 36},    {15, 256, 292}};
 
 uint64_t ggml_tensor_bytes(uint64_t type, uint64_t elements) {
   const auto* block = std::ranges::find(kGgmlBlocks, type, &GgmlBlock::type);
@@ -64,13 +66,23 @@ bool read_gguf_entry(GgufReader& reader, GgufHeader& header) {
     header.numbers[key] = reader.number(kBytesOfType[type]);
   }
   const bool are_tokens = key == "tokenizer.ggml.tokens";
+  const bool are_merges = key == "tokenizer.ggml.merges" && type == kString;
+  const bool are_scores = key == "tokenizer.ggml.scores" && kBytesOfType[type] == 4;
   const bool are_types = key == "tokenizer.ggml.token_type";
   const bool are_suppressed = key == "tokenizer.ggml.suppress_tokens" && kBytesOfType[type] == 4;
   const uint64_t count = outer == kArray ? reader.number(8) : 0;
+  constexpr uint64_t kMaxLayers = 1024;
+  const bool is_per_layer =
+      count <= kMaxLayers && type != kString && key.find(".attention.") != std::string::npos;
   if (are_tokens && count > eval::kTokenIdLimit - header.tokens.size()) return false;
   for (uint64_t i = 0; i < count && !reader.is_short(); ++i) {
     const auto value = type == kString ? reader.text() : reader.take(kBytesOfType[type]);
     if (are_tokens) header.tokens.emplace_back(value);
+    if (are_merges && header.merges.size() < eval::kTokenIdLimit) header.merges.emplace_back(value);
+    if (are_scores)
+      header.token_scores.push_back(
+          std::bit_cast<float>(static_cast<uint32_t>(little_endian(value))));
+    if (is_per_layer) header.per_layer[key].push_back(little_endian(value));
     if (are_suppressed)
       header.suppressed_tokens.push_back(static_cast<uint32_t>(little_endian(value)));
     if (are_types) header.token_types.push_back(static_cast<uint8_t>(little_endian(value)));
@@ -150,17 +162,26 @@ Result<std::optional<GgufHeader>> parse_gguf_header(std::string_view start) {
   return std::optional<GgufHeader>(std::move(header));
 }
 
-Status check_gguf_kind(const GgufHeader& header) {
+std::string gguf_companion_kind(const GgufHeader& header) {
   const std::string architecture = header.text("general.architecture");
   const std::string type = header.text("general.type");
+  if (architecture == "clip" || type == "mmproj") return "a vision projector (mmproj)";
+  if (type == "adapter") return "a LoRA adapter";
+  if (type == "imatrix") return "an importance matrix";
+  const bool is_draft =
+      architecture == "dflash" || architecture == "eagle3" || architecture == "gemma4-assistant";
+  return is_draft ? "a draft head for speculative decoding" : "";
+}
+
+Status check_gguf_kind(const GgufHeader& header) {
+  const std::string architecture = header.text("general.architecture");
   const auto refuse = [](const std::string& kind) {
     return fail(Code::kUnsupported, "it is " + kind + "; name the file of a causal language model");
   };
-  if (architecture == "clip" || type == "mmproj") return refuse("a vision projector (mmproj)");
-  if (type == "adapter") return refuse("a LoRA adapter");
-  if (type == "imatrix") return refuse("an importance matrix");
-  if (header.number(architecture + ".pooling_type").value_or(0) != 0)
-    return refuse("an embedding model");
+  if (const std::string kind = gguf_companion_kind(header); !kind.empty()) return refuse(kind);
+  // llama.cpp's own programs save "unspecified" as -1.
+  const uint64_t pooling = header.number(architecture + ".pooling_type").value_or(0);
+  if (pooling != 0 && pooling != UINT32_MAX) return refuse("an embedding model");
   if (header.number(architecture + ".attention.causal").value_or(1) == 0)
     return refuse("an embedding model or another bidirectional model");
   return {};

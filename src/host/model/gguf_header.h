@@ -18,7 +18,9 @@ struct GgufHeader {
   // The metadata that is not an array. A float is kept as its bits, and a text need not be UTF-8.
   std::map<std::string, uint64_t> numbers;
   std::map<std::string, std::string> texts;
-  std::vector<std::string> tokens;
+  std::map<std::string, std::vector<uint64_t>> per_layer;  // The short arrays about attention.
+  std::vector<std::string> tokens, merges;
+  std::vector<float> token_scores;          // Of a SentencePiece tokenizer.
   std::vector<uint8_t> token_types;         // One for each token.
   std::vector<uint32_t> suppressed_tokens;  // The model must not generate them.
   uint64_t parameters = 0;                  // At most kMaxParameterCount.
@@ -33,6 +35,9 @@ struct GgufHeader {
 
 // Nothing if `start` ends within the header. kDataLoss unless it is GGUF, version 2 or 3.
 Result<std::optional<GgufHeader>> parse_gguf_header(std::string_view start);
+
+// "a vision projector (mmproj)" or the like for a file that only accompanies a model. Else empty.
+std::string gguf_companion_kind(const GgufHeader& header);
 
 // kUnsupported says what the file is, if its metadata shows that it is no causal language model.
 Status check_gguf_kind(const GgufHeader& header);

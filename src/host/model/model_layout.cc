@@ -105,11 +105,11 @@ Status check_model_files(const FileNames& names, const FileChoice& choice) {
         "folder of its own and use --model_args pretrained=BASE,peft=ADAPTER");
   }
   if (!choice.gguf.empty()) return check_gguf_parts(names, choice.gguf);
-  const auto gguf = std::find_if(names.begin(), names.end(),
-                                 [](const std::string& name) { return name.ends_with(".gguf"); });
-  if (layout.weights.empty() && gguf != names.end()) {
+  const auto models = eval::gguf_models_among({names.begin(), names.end()});
+  if (layout.weights.empty() && !models.empty()) {
     return unusable("its weights are in GGUF format; choose a file, as in gguf_file=" +
-                    printable(*gguf, 200) + ", or on the Hub by its type, as in ORG/NAME:Q4_K_M");
+                    printable(models.front(), 200) +
+                    ", or on the Hub by its type, as in ORG/NAME:Q4_K_M");
   }
   if (!names.contains(model_file::kConfig)) {
     return unusable("it has no config.json; a model has config.json, weights and a tokenizer");

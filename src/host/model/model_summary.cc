@@ -10,6 +10,7 @@
 #include "compat/pins.h"
 #include "eval/model_family.h"
 #include "host/model/causal_models.h"
+#include "host/model/gguf_settings.h"
 #include "host/model/parameter_count.h"
 #include "host/model/tokenizer_traits.h"
 #include "wire/generation_limits.h"
@@ -206,7 +207,7 @@ Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
   ModelSummary summary{.native_obstacle = "its weights are in GGUF format"};
   const std::vector<std::string>& parts = reader.layout.files;
   for (size_t i = 0; i < parts.size(); ++i) {
-    MUSTER_TRY(const GgufHeader header, read_gguf_header(reader, parts[i]));
+    MUSTER_TRY(GgufHeader header, read_gguf_header(reader, parts[i]));
     Status usable = check_gguf_kind(header);
     if (usable) usable = check_gguf_place(header, i, parts.size());
     if (!usable) return fail(usable.error().in(parts[i]));
@@ -217,6 +218,15 @@ Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
     summary.has_chat_template = !header.text("tokenizer.chat_template").empty();
     summary.tokenizer_traits = gguf_tokenizer_traits(header);
     summary.packed_generation = gguf_generation(header, *summary.tokenizer_traits);
+    summary.recommended_sampling = gguf_recommended_sampling(header);
+    const GgufCacheSize cache = gguf_cache_size(header);
+    summary.cache_values_per_token = cache.values_per_token;
+    summary.window_values_per_token = cache.window_values_per_token;
+    summary.window_tokens = cache.window_tokens;
+    const auto length = header.number(header.text("general.architecture") + ".context_length");
+    summary.context_length =
+        static_cast<int64_t>(std::min<uint64_t>(length.value_or(0), UINT32_MAX));
+    summary.gguf_header = std::make_shared<const GgufHeader>(std::move(header));
   }
   return summary;
 }
@@ -226,7 +236,7 @@ Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
 Result<GgufHeader> read_gguf_header(const ModelReader& reader, const std::string& name) {
   const uint64_t size = reader.sizes.at(name);
   uint64_t bytes = name == reader.layout.weights ? kFirstGgufBytes : kFirstHeaderBytes;
-  for (; bytes <= kMaxGgufHeaderBytes; bytes *= 4) {
+  for (; bytes <= kMaxGgufHeaderBytes; bytes *= 2) {
     MUSTER_TRY(const auto start, read_up_to(reader, name, bytes));
     auto header = parse_gguf_header(start);
     if (!header) return fail(header.error().in(name));
@@ -265,6 +275,10 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   if (length > 0 && pin.generation().max_tokens() >= length)
     pin.mutable_generation()->clear_max_tokens();
   pin.set_cache_values_per_token(cache_values_per_token);
+  pin.set_window_values_per_token(window_values_per_token);
+  pin.set_window_tokens(window_tokens);
+  if (recommended_sampling.ByteSizeLong() > 0)
+    *pin.mutable_recommended_sampling() = recommended_sampling;
   // With an adapter, another tokenizer resizes the embeddings.
   if (!requested.has_adapter() || !requested.has_tokenizer())
     pin.set_vocabulary_size(vocabulary_size);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -49,6 +50,11 @@ struct ModelSummary {
   std::optional<pb::TokenizerTraits> tokenizer_traits;
   // A GGUF file's settings. They replace `generation` in llama.cpp, and transformers ignores them.
   GenerationDefaults packed_generation;
+  // These three are as in pb::ModelPin, and are only for GGUF files.
+  uint64_t window_values_per_token = 0;
+  uint32_t window_tokens = 0;
+  pb::Generation recommended_sampling;
+  std::shared_ptr<const GgufHeader> gguf_header;  // Of the first part. It may take 100 MB.
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.
   void fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const;

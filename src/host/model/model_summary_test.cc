@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <bit>
+
 #include "compat/pins.h"
 #include "eval/gguf_name.h"
 #include "host/model/parameter_count.h"
@@ -269,6 +271,7 @@ TEST(GgufModel, NamesWhatIsWrongWithAFile) {
       {"projector", gguf_with({{"general.architecture", "clip"}})},
       {"LoRA", gguf_with({{"general.type", "adapter"}})},
       {"embedding", gguf_with({{"general.architecture", "qwen3"}, {"qwen3.pooling_type", 3}})},
+      {"draft head", gguf_with({{"general.architecture", "dflash"}})},
       {"part 1 of 2", gguf_with({{"split.count", 2}})}};
   for (const auto& [cause, file] : causes) {
     const auto summary = summary_of_gguf(file);
@@ -327,6 +330,49 @@ TEST(GgufModel, HasTheTokenizerTraitsOfItsOriginal) {
             original.value().tokenizer_traits->SerializeAsString());
 }
 
+TEST(GgufModel, ATagNeverSelectsADraftHead) {
+  const std::vector<std::string> paths = {"m-MTP-Q8_0.gguf",       "dflash-m-Q8_0.gguf",
+                                          "eagle3-m-BF16.gguf",    "m-dspark-BF16.gguf",
+                                          "draft/m-mtp-Q8_0.gguf", "m.imatrix.gguf"};
+  EXPECT_THAT(eval::gguf_models_among(paths), ElementsAre("m-MTP-Q8_0.gguf"));
+  EXPECT_FALSE(eval::find_gguf_file(paths, ":BF16"));
+  EXPECT_TRUE(eval::find_gguf_file({"m-mtp-Q8_0.gguf", "m-mtp-Q4_0.gguf"}, ":Q8_0"));
+}
+
+TEST(GgufModel, ThePinHasTheSizeOfTheCache) {
+  const auto cache_of = [](const std::string& family, const Json& settings) {
+    Json metadata = {{"general.architecture", family}, {family + ".pooling_type", UINT32_MAX}};
+    for (const auto& [key, value] : settings.items()) metadata[family + "." + key] = value;
+    pb::ModelPin pin;
+    summary_of_gguf(gguf_with(metadata)).value().fill({}, pin);
+    return std::vector<uint64_t>{pin.cache_values_per_token(), pin.window_values_per_token(),
+                                 pin.window_tokens(), pin.text_tokens()};
+  };
+  Json settings = {{"block_count", 62},
+                   {"context_length", 900},
+                   {"attention.head_count_kv", 16},
+                   {"attention.key_length", 128},
+                   {"attention.sliding_window", 1024}};
+  EXPECT_THAT(cache_of("gemma3", settings), ElementsAre(10U * 4096, 52U * 4096, 1024U, 900U));
+  EXPECT_THAT(cache_of("new", settings), ElementsAre(62U * 4096, 0U, 1024U, 900U));
+  settings.update({{"block_count", 3},
+                   {"attention.head_count_kv", {0, 2, 4}},
+                   {"attention.sliding_window_pattern", {1, 1, 0}}});
+  EXPECT_THAT(cache_of("new", settings), ElementsAre(4U * 256, 2U * 256, 1024U, 900U));
+}
+
+TEST(GgufModel, RecommendedSamplingIsNoDefault) {
+  const Json metadata = {{"general.sampling.temp", std::bit_cast<uint32_t>(0.6F)},
+                         {"general.sampling.top_k", 20},
+                         {"general.sampling.top_p", std::bit_cast<uint32_t>(7.F)}};
+  pb::ModelOptions options;
+  options.set_dtype("packed");
+  pb::ModelPin pin;
+  summary_of_gguf(gguf_with(metadata)).value().fill(options, pin);
+  EXPECT_EQ(pin.recommended_sampling().ShortDebugString(), "temperature: 0.6 top_k: 20");
+  EXPECT_FALSE(pin.has_generation());
+}
+
 TEST(GgufModel, ATagSelectsOneFile) {
   const std::vector<std::string> paths = {"m-BF16.gguf",
                                           "m.f16.gguf",
@@ -341,7 +387,9 @@ TEST(GgufModel, ATagSelectsOneFile) {
   EXPECT_EQ(eval::find_gguf_file(paths, ":F16").value(), "m.f16.gguf");
   EXPECT_EQ(eval::find_gguf_file(paths, ":q6_k").value(), "m-Q6_K.gguf");
   EXPECT_EQ(eval::find_gguf_file(paths, ":Q8_0").value(), "Q8_0/m-00001-of-00002.gguf");
-  EXPECT_THAT(eval::find_gguf_file(paths, ":Q4_0").error().message, HasSubstr("several"));
+  EXPECT_EQ(eval::find_gguf_file(paths, ":Q4_0").value(), "m-Q4_0.gguf");
+  EXPECT_EQ(eval::find_gguf_file(paths, ":UD-Q4_0").value(), "m-UD-Q4_0.gguf");
+  EXPECT_THAT(eval::find_gguf_file(paths, ":m").error().message, HasSubstr("several"));
   EXPECT_THAT(eval::find_gguf_file(paths, ":Q2_K").error().message, HasSubstr("only m-BF16.gguf"));
   for (const char* typed : {"a/b:F16@v1", "a/b@v1:F16"}) {
     EXPECT_EQ(eval::split_gguf_tag(typed).model, "a/b@v1");

@@ -40,8 +40,9 @@ constexpr std::string_view kGgufEndTexts[] = {"<EOT>",
 
 // Without add_bos_token, llama.cpp adds BOS for SentencePiece and for these pre-tokenizers.
 constexpr std::string_view kPreTokenizersWithBos[] = {
-    "chameleon", "falcon-h1", "falcon3", "lfm2",   "llama-bpe",  "llama-v3",
-    "llama3",    "midm-2.0",  "pixtral", "tekken", "tekken-num3"};
+    "chameleon",   "falcon-h1",    "falcon3",           "lfm2",    "llama-bpe",
+    "llama-v3",    "llama3",       "midm-2.0",          "pixtral", "tekken",
+    "tekken-num3", "jina-v5-nano", "nemotron-3.5-embed"};
 
 std::set<uint32_t> gguf_end_tokens(const GgufHeader& header) {
   std::set<uint32_t> ids;
@@ -52,11 +53,13 @@ std::set<uint32_t> gguf_end_tokens(const GgufHeader& header) {
   const bool has_channels = std::ranges::any_of(header.tokens, [](std::string_view token) {
     return token == "<|call|>" || token == "<|calls|>";
   });
+  const bool ends_at_headers = header.text("tokenizer.ggml.pre") == "flint";
   for (uint32_t id = 0; id < header.tokens.size() && ids.size() < wire::kMaxEndTokens; ++id) {
     const std::string_view token = header.tokens[id];
     if (token == "<|end|>" && has_channels) {
       ids.erase(id);
     } else if (token == "<|end|>" || (token == "</s>" && header.is_control(id)) ||
+               (ends_at_headers && (token == "<|user|>" || token == "<|observation|>")) ||
                std::ranges::count(kGgufEndTexts, token) > 0) {
       ids.insert(id);
     }
@@ -66,9 +69,9 @@ std::set<uint32_t> gguf_end_tokens(const GgufHeader& header) {
 
 bool gguf_adds_bos(const GgufHeader& header) {
   const std::string kind = header.text("tokenizer.ggml.model");
-  if (kind == "gemma4") return true;
-  if (const auto flag = header.number("tokenizer.ggml.add_bos_token")) return *flag != 0;
   const std::string pre = header.text("tokenizer.ggml.pre");
+  if (kind == "gemma4" || pre == "gemma4" || pre == "granite-embed-multi-311m") return true;
+  if (const auto flag = header.number("tokenizer.ggml.add_bos_token")) return *flag != 0;
   return kind == "llama" || std::ranges::count(kPreTokenizersWithBos, std::string_view(pre)) > 0;
 }
 

@@ -38,6 +38,11 @@ class Hub final : public ModelSource {
     return pinner_.pin(request, stopped);
   }
 
+  // What pin() learns of one repository, with the same errors.
+  Result<HubPinner::Found> describe(const eval::ModelName& asked, const host::FileChoice& choice) {
+    return pinner_.describe(asked, choice);
+  }
+
   // The snapshot folder, without the subfolder, fetched where needed. Waits out rate limits, and
   // records the requested branch or tag under refs/. While the Hub is unavailable, a snapshot that
   // was once found complete is used as it is.

@@ -149,18 +149,25 @@ std::string HubClient::file_url(const HubCommit& at, const std::string& path) co
 }
 
 Result<std::string> HubClient::read_start(const HubCommit& at, const std::string& path,
-                                          uint64_t bytes, const HubCall& call) const {
-  std::string start;
+                                          uint64_t bytes, const HubCall& call,
+                                          std::string start) const {
+  constexpr uint64_t kMaxLookupBytes = uint64_t{1} << 20;
+  const uint64_t offset = start.size();
+  bool has_begun = false;
   const auto keep = [&](const HttpHead& head, std::string_view piece) {
-    if (body_offset(head) != uint64_t{0}) return false;
+    const std::optional<uint64_t> first = body_offset(head);
+    if (first != offset && first != uint64_t{0}) return false;
+    if (!std::exchange(has_begun, true)) start.resize(*first);
     const uint64_t missing = bytes - start.size();
     start += piece.substr(0, missing);
     return piece.size() <= missing;  // Ending a transfer early can close its connection.
   };
-  const Request request{.url = file_url(at, path),
-                        .what = at.name,
-                        .range = "bytes=0-" + std::to_string(bytes - 1),
-                        .sink = keep};
+  const Request request{
+      .url = file_url(at, path),
+      .what = at.name,
+      .range = "bytes=" + std::to_string(offset) + "-" + std::to_string(bytes - 1),
+      .is_lookup = bytes <= kMaxLookupBytes,
+      .sink = keep};
   MUSTER_TRY_STATUS(get(request, call));
   if (start.size() == bytes) return start;
   return fail(Code::kTryLater,
@@ -168,9 +175,11 @@ Result<std::string> HubClient::read_start(const HubCommit& at, const std::string
 }
 
 Status HubClient::download(const HubCommit& at, const std::string& path, uint64_t offset,
-                           const PieceSink& sink, const HubCall& call) const {
+                           uint64_t end, const PieceSink& sink, const HubCall& call) const {
   Request request{.url = file_url(at, path), .what = at.name + "/" + path, .is_lookup = false};
-  if (offset > 0) request.range = "bytes=" + std::to_string(offset) + "-";
+  if (offset > 0 || end > 0)
+    request.range =
+        "bytes=" + std::to_string(offset) + "-" + (end > 0 ? std::to_string(end - 1) : "");
   Status taken;
   uint64_t received = 0;
   request.sink = [&](const HttpHead& head, std::string_view piece) {

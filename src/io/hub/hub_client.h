@@ -45,15 +45,18 @@ class HubClient {
   // read_hub_tree(), whose error for a gated model also says whether this machine has a token.
   [[nodiscard]] Result<HubListing> listing_of(const HubCommit& at, const Json& tree,
                                               const host::FileChoice& choice) const;
-  // Exactly the first `bytes` of a file.
+  // Exactly the first `bytes` of a file. It requests only what follows `start`, which is a shorter
+  // beginning. A long read has no deadline, and fails only if it stalls.
   [[nodiscard]] Result<std::string> read_start(const HubCommit& at, const std::string& path,
-                                               uint64_t bytes, const HubCall& call) const;
+                                               uint64_t bytes, const HubCall& call,
+                                               std::string start = "") const;
 
   // Gets a piece of a file and its offset. An error ends the transfer and is returned.
   using PieceSink = std::function<Status(uint64_t offset, std::string_view piece)>;
-  // Requests a file from `offset` on. A server that ignores ranges starts at 0 instead.
+  // Requests a file from `offset` on, and unless `end` is 0 only the bytes before that. A server
+  // that ignores ranges sends all of it instead.
   [[nodiscard]] Status download(const HubCommit& at, const std::string& path, uint64_t offset,
-                                const PieceSink& sink, const HubCall& call) const;
+                                uint64_t end, const PieceSink& sink, const HubCall& call) const;
 
  private:
   struct Request {

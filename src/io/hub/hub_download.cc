@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <thread>
@@ -12,8 +13,8 @@
 namespace muster::io {
 namespace {
 
-// Larger files are still requested, because a mirror may serve them.
-constexpr uint64_t kMaxHttpFileBytes = 50'000'000'000;
+// The Hub may refuse to send a larger file in one response, so it is requested in ranges.
+constexpr uint64_t kMaxHttpFileBytes = 50'000'000'000, kRangeBytes = 10'000'000'000;
 constexpr int kMaxFruitlessAttempts = 3;
 constexpr std::chrono::milliseconds kDownloadBackoff{500};
 // A lock whose holder has downloaded nothing for this long is ignored. It exceeds the five minutes
@@ -60,11 +61,11 @@ struct BlobDownload {
   [[nodiscard]] Error too_large() const {
     return {Code::kNotFound,
             file.path +
-                ": the Hub does not serve files above 50 GB over plain HTTP; run 'hf download " +
-                at.name + " --revision " + at.commit + "' on each worker"};
+                ": the Hub did not serve this file of over 50 GB by plain HTTP; run 'hf download " +
+                at.name + " " + file.path + " --revision " + at.commit + "' on each worker"};
   }
 
-  // One request for the bytes that are missing.
+  // One request for the bytes that are missing, or for the next range of them.
   Status request_rest(PartialBlob& partial, const HubCall& attempt) const {
     const auto write = [&](uint64_t offset, std::string_view piece) -> Status {
       if (offset + piece.size() > file.bytes) {
@@ -74,8 +75,10 @@ struct BlobDownload {
       progress(partial.size());
       return {};
     };
-    MUSTER_TRY_STATUS(client.download(at, file.path, partial.size(), write, attempt));
-    if (partial.size() == file.bytes) return {};
+    const uint64_t end =
+        file.bytes > kMaxHttpFileBytes ? std::min(file.bytes, partial.size() + kRangeBytes) : 0;
+    MUSTER_TRY_STATUS(client.download(at, file.path, partial.size(), end, write, attempt));
+    if (partial.size() >= (end > 0 ? end : file.bytes)) return {};
     return fail(bad_response("the Hub sent fewer bytes than it listed"));
   }
 
@@ -85,7 +88,8 @@ struct BlobDownload {
     const auto max_wait = call.wait_until - std::chrono::steady_clock::now();
     for (int fruitless = 0; partial.size() < file.bytes;) {
       Status attempt = request_rest(partial, renewed);
-      if (attempt || attempt.error().code != Code::kTryLater) return attempt;
+      if (attempt) continue;
+      if (attempt.error().code != Code::kTryLater) return attempt;
       if (attempt.error().retry_after_s > 0) return attempt;  // Too long to wait out.
       fruitless = partial.size() > furthest ? 0 : fruitless + 1;
       if (fruitless == 0) renewed.wait_until = std::chrono::steady_clock::now() + max_wait;

@@ -110,7 +110,22 @@ TEST_F(HubDownload, NamesHfDownloadForAFileThatIsTooLarge) {
   const std::string refusal = response("400 Bad Request", "", 0);
   const Status refused = download({refusal, refusal, refusal});
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().message, testing::HasSubstr("'hf download lab/tiny --revision ccc"));
+  EXPECT_THAT(refused.error().message,
+              testing::HasSubstr("'hf download lab/tiny a/model.safetensors --revision ccc"));
+  EXPECT_EQ(requested_ranges().front(), "bytes=0-9999999999");
+}
+
+TEST_F(HubDownload, ALongerStartOfAFileContinuesAShorterOne) {
+  HubSettings settings;
+  settings.endpoint = "http://127.0.0.1:" + std::to_string(listener.port);
+  {
+    const std::lock_guard lock(mutex);
+    responses = {rest_from(4), whole()};
+  }
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(HubClient(settings).read_start(at, file.path, 8, {fetch, {}}, "0123").value(),
+              "01234567");
+  EXPECT_THAT(requested_ranges(), ElementsAre("bytes=4-7", "bytes=4-7"));
 }
 
 TEST_F(HubDownload, KeepsNothingOfWrongBytes) {

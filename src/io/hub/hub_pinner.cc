@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/cause.h"
+#include "base/disk/digest_cache.h"
 #include "eval/gguf_name.h"
 #include "host/model/model_directory.h"
 #include "wire/model/model_needs.h"
@@ -14,6 +15,13 @@ namespace {
 // The server waits 60 s for a pin, and a look-up may have queued for 30 s.
 constexpr std::chrono::seconds kMaxPinRateLimitWait{15};
 constexpr size_t kMaxRememberedPins = 1000;
+// HubCache keeps the listing of all folders under this name, which no folder has.
+constexpr char kWholeTree[] = "/";
+
+HubCall lookup_call(const std::function<bool()>& stopped) {
+  return {.fetch = {[](const std::string&) {}, stopped},
+          .wait_until = std::chrono::steady_clock::now() + kMaxPinRateLimitWait};
+}
 
 Result<host::ModelSummary> summarize_set(const host::ModelReader& reader, host::FileSet set) {
   if (set == host::FileSet::kModel) {
@@ -71,34 +79,45 @@ std::vector<std::string> paths_in_snapshot(const Path& snapshot) {
   return paths;
 }
 
-// Empty unless the file is small and the snapshot has it with the listed hash.
-std::string verified_small_file(const Path& snapshot, const HubListing& listing,
-                                const std::string& path, const Fetch& fetch) {
-  constexpr uint64_t kMaxBytes = uint64_t{4} << 20;
+// Whether the snapshot has the file with the listed hash. A large file is not read for that, so it
+// counts only if its hash is remembered.
+bool has_verified_file(const Path& snapshot, const HubListing& listing, const std::string& path,
+                       const Fetch& fetch) {
   const auto is_cached = [&](const HubFile& file) {
     std::error_code error;
-    return file.path == path && file.bytes <= kMaxBytes &&
-           std::filesystem::file_size(snapshot / path, error) == file.bytes &&
-           hub_hash_of(snapshot / path, file, fetch) == file.hash;
+    if (file.path != path || std::filesystem::file_size(snapshot / path, error) != file.bytes)
+      return false;
+    const auto large = FileVersion::of(snapshot / path);
+    if (large && !DigestCache::of_user().find(*large).contains({0, file.bytes})) return false;
+    return hub_hash_of(snapshot / path, file, fetch) == file.hash;
   };
-  const bool is_verified = std::ranges::any_of(listing.extras, is_cached) ||
-                           std::ranges::any_of(listing.files, [&](const auto& named) {
-                             return is_cached(named.second);
-                           });
-  return is_verified ? read_file(snapshot / path, kMaxBytes).value_or("") : "";
+  return std::ranges::any_of(listing.extras, is_cached) ||
+         std::ranges::any_of(listing.files,
+                             [&](const auto& named) { return is_cached(named.second); });
 }
 
 }  // namespace
+
+std::optional<HubPinner::Found> HubPinner::remembered(const HubCommit& at,
+                                                      const host::FileChoice& choice) const {
+  const std::lock_guard lock(mutex_);
+  const auto known = remembered_.find(memory_key(at, choice));
+  if (known == remembered_.end()) return std::nullopt;
+  return known->second;
+}
 
 Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
                                                 host::FileChoice choice,
                                                 const HubCall& call) const {
   MUSTER_TRY(const HubRevision revision, client_.revision(asked.name, asked.revision, call));
   const HubCommit at{asked.name, revision.commit};
+  // A GGUF header has up to 16 MB, and never changes within a commit.
+  const auto known = choice.gguf.empty() ? std::nullopt : remembered(at, choice);
   std::string tagged_file;
   if (eval::is_gguf_tag(choice.gguf)) {
     MUSTER_TRY(const Json whole, client_.whole_tree(at, call));
     MUSTER_TRY(tagged_file, resolve_gguf_tag(at, paths_in_listing(whole), choice));
+    cache_.keep_tree(at, kWholeTree, whole);
   }
   MUSTER_TRY(const Json tree, client_.tree(at, choice.folder, call));
   MUSTER_TRY(const HubListing listing, client_.listing_of(at, tree, choice));
@@ -108,13 +127,21 @@ Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
   for (const HubFile& file : listing.extras) {
     if (file.path == choice.path_of(host::kChatTemplateFile)) reader.template_bytes = file.bytes;
   }
+  std::map<std::string, std::string> gguf_starts;  // One thread reads them, each time further.
   reader.read_start = [&](const std::string& name, uint64_t bytes) -> Result<std::string> {
     const std::string path = choice.path_of(name);
-    const std::string cached = verified_small_file(cache_.snapshot(at), listing, path, call.fetch);
-    if (cached.size() >= bytes) return cached.substr(0, bytes);
-    return client_.read_start(at, path, bytes, call);
+    if (has_verified_file(cache_.snapshot(at), listing, path, call.fetch)) {
+      if (auto cached = host::read_start_of(cache_.snapshot(at) / path, bytes)) return cached;
+    }
+    if (choice.gguf.empty()) return client_.read_start(at, path, bytes, call);
+    std::string& start = gguf_starts[name];
+    if (start.size() < bytes) {
+      MUSTER_TRY(start, client_.read_start(at, path, bytes, call, start));
+    }
+    return start.substr(0, bytes);
   };
-  const auto summary = summarize_set(reader, choice.set);
+  const auto summary =
+      known ? Result<host::ModelSummary>(known->summary) : summarize_set(reader, choice.set);
   if (!summary) {
     const Error& error = summary.error();
     const bool is_named = error.code == Code::kTryLater || error.message.starts_with(at.name + ":");
@@ -133,7 +160,16 @@ Result<HubPinner::Found> HubPinner::find_in_cache(const HubCommit& at,
                                                   host::FileChoice choice) const {
   std::string tagged_file;
   if (eval::is_gguf_tag(choice.gguf)) {
-    MUSTER_TRY(tagged_file, resolve_gguf_tag(at, paths_in_snapshot(cache_.snapshot(at)), choice));
+    // A snapshot may have only some files, so only the listing shows what the tag means online.
+    const std::string tag = choice.gguf;
+    const std::optional<Json> whole = cache_.kept_tree(at, kWholeTree);
+    const auto paths = whole ? paths_in_listing(*whole) : paths_in_snapshot(cache_.snapshot(at));
+    MUSTER_TRY(tagged_file, resolve_gguf_tag(at, paths, choice));
+    if (!whole && eval::is_gguf_variant(tagged_file, tag)) {
+      return fail(Code::kUnsupported,
+                  at.name + ": the cache has only " + tagged_file + ", and " + tag +
+                      " may mean another file; write that name after the colon");
+    }
   }
   MUSTER_TRY(const auto reader, host::open_directory(cache_.snapshot(at), choice));
   MUSTER_TRY(auto summary, summarize_set(reader, choice.set));
@@ -170,19 +206,21 @@ Result<HubPinner::Found> HubPinner::find(const eval::ModelName& asked,
   if (found) {
     const std::lock_guard lock(mutex_);
     if (remembered_.size() >= kMaxRememberedPins) remembered_.erase(remembered_.begin());
-    remembered_[memory_key({asked.name, found->commit}, choice)] = *found;
+    Found& kept = remembered_[memory_key({asked.name, found->commit}, choice)] = *found;
+    kept.summary.gguf_header.reset();
     return found;
   }
   // A branch may have moved, but a commit's files never change.
   if (found.error().code != Code::kTryLater || !eval::is_commit(asked.revision)) return found;
   const HubCommit at{asked.name, asked.revision};
-  {
-    const std::lock_guard lock(mutex_);
-    const auto known = remembered_.find(memory_key(at, choice));
-    if (known != remembered_.end()) return known->second;
-  }
+  if (auto known = remembered(at, choice)) return *std::move(known);
   Result<Found> cached = find_in_cache(at, choice);
   return cached ? cached : found;
+}
+
+Result<HubPinner::Found> HubPinner::describe(const eval::ModelName& asked,
+                                             const host::FileChoice& choice) {
+  return find(asked, choice, lookup_call([] { return false; }));
 }
 
 Result<pb::ModelPin> HubPinner::pin_model(const pb::JobRequest& request, const HubCall& call) {
@@ -237,8 +275,7 @@ Status HubPinner::pin_part(host::FileSet set, const std::string& default_revisio
 
 Result<pb::ModelPin> HubPinner::pin(const pb::JobRequest& request,
                                     const std::function<bool()>& stopped) {
-  const HubCall call{.fetch = {[](const std::string&) {}, stopped},
-                     .wait_until = std::chrono::steady_clock::now() + kMaxPinRateLimitWait};
+  const HubCall call = lookup_call(stopped);
   pb::ModelPin pin = request.directory_pin();
   if (!request.has_directory_pin()) {
     MUSTER_TRY(pin, pin_model(request, call));

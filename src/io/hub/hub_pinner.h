@@ -16,16 +16,9 @@ namespace muster::io {
 
 // Resolves the Hub repositories of a request to commits and describes the model; see Hub::pin().
 // It reads listings, config.json, generation_config.json and the headers of the weights, and
-// stores none of them. Thread-safe.
+// stores only the listing that resolves a tag. Thread-safe.
 class HubPinner {
  public:
-  // `client` and `cache` outlive the object.
-  HubPinner(const HubClient& client, const HubCache& cache, bool offline)
-      : client_(client), cache_(cache), offline_(offline) {}
-
-  Result<pb::ModelPin> pin(const pb::JobRequest& request, const std::function<bool()>& stopped);
-
- private:
   // A model, a tokenizer or an adapter at one commit.
   struct Found {
     std::string commit;
@@ -34,6 +27,15 @@ class HubPinner {
     std::string tagged_file;       // The GGUF file that a tag selected, relative to the subfolder.
   };
 
+  // `client` and `cache` outlive the object.
+  HubPinner(const HubClient& client, const HubCache& cache, bool offline)
+      : client_(client), cache_(cache), offline_(offline) {}
+
+  Result<pb::ModelPin> pin(const pb::JobRequest& request, const std::function<bool()>& stopped);
+  // A summary that is found a second time lacks its gguf_header.
+  Result<Found> describe(const eval::ModelName& asked, const host::FileChoice& choice);
+
+ private:
   Result<pb::ModelPin> pin_model(const pb::JobRequest& request, const HubCall& call);
   Status pin_part(host::FileSet set, const std::string& default_revision, pb::ModelPin& pin,
                   const HubCall& call);
@@ -41,14 +43,17 @@ class HubPinner {
                      const HubCall& call);
   Result<Found> find_online(const eval::ModelName& asked, host::FileChoice choice,
                             const HubCall& call) const;
+  [[nodiscard]] std::optional<Found> remembered(const HubCommit& at,
+                                                const host::FileChoice& choice) const;
   Result<Found> find_offline(const eval::ModelName& asked, const host::FileChoice& choice) const;
   Result<Found> find_in_cache(const HubCommit& at, host::FileChoice choice) const;
 
   const HubClient& client_;
   const HubCache& cache_;
   const bool offline_;
-  std::mutex mutex_;
-  std::map<std::string, Found> remembered_;  // For when the Hub is unavailable; bounded.
+  mutable std::mutex mutex_;
+  std::map<std::string, Found>
+      remembered_;  // Bounded. It saves GGUF headers, and outlasts outages.
 };
 
 }  // namespace muster::io

@@ -194,6 +194,30 @@ TEST_F(HubRepositories, ATagSelectsAGgufFileOnlineAndInTheCache) {
   EXPECT_THAT(offline.pin(request, fetch.stopped).error().message, HasSubstr("HF_HUB_OFFLINE"));
 }
 
+TEST_F(HubRepositories, ATagMeansTheSameFileOffline) {
+  const std::string empty = std::string("GGUF\3", 5) + std::string(19, '\0');
+  publish("a/gguf", {{"m-Q4_0.gguf", empty}, {"m-UD-Q4_0.gguf", empty}});
+  request.mutable_options()->set_gguf_file("m-UD-Q4_0.gguf");
+  ASSERT_TRUE(hub.obtain(pin("a/gguf").value(), fetch));
+  request.mutable_options()->set_gguf_file(":Q4_0");
+  Hub offline(HubSettings{.cache = root, .offline = true});
+  EXPECT_THAT(offline.pin(request, fetch.stopped).error().message, HasSubstr("may mean another"));
+  EXPECT_EQ(pin("a/gguf").value().options().gguf_file(), "m-Q4_0.gguf");
+  EXPECT_THAT(offline.pin(request, fetch.stopped).error().message,
+              HasSubstr("no file m-Q4_0.gguf"));
+}
+
+TEST_F(HubRepositories, AGgufHeaderIsFetchedOnlyOnce) {
+  publish("a/gguf", {{"m.gguf", std::string("GGUF\3", 5) + std::string(19, '\0')}});
+  request.mutable_options()->set_gguf_file("m.gguf");
+  ASSERT_TRUE(pin("a/gguf"));
+  {
+    const std::lock_guard lock(mutex);
+    ASSERT_EQ(pages.erase(std::string("/a/gguf/resolve/") + kCommit + "/m.gguf"), 1U);
+  }
+  EXPECT_TRUE(pin("a/gguf"));
+}
+
 TEST_F(HubRepositories, GenerationSettingsComeFromTheSubfolder) {
   publish("a/model", {{"generation_config.json", R"({"top_k":1})"},
                       {"x/generation_config.json", R"({"top_k":2})"},

@@ -18,8 +18,8 @@ constexpr int kMaxSharedFiles = 256;
 constexpr uint64_t kMaxSharedFileBytes = uint64_t{1} << 44;  // Sums of sizes cannot overflow.
 constexpr size_t kMaxComponentBytes = 200;
 constexpr std::string_view kSafetensorsSuffix = ".safetensors";
-constexpr std::string_view kSharedSuffixes[] = {kSafetensorsSuffix, ".json",      ".txt", ".model",
-                                                ".codes",           ".tokenizer", ".gguf"};
+constexpr std::string_view kSharedSuffixes[] = {kSafetensorsSuffix, ".json",  ".txt",
+                                                ".model",           ".codes", ".tokenizer"};
 
 Status refuse_file(const pb::SharedFile& file, const std::string& why) {
   return fail(Code::kUnsupported, "cannot share " + printable(file.name(), 300) + ": " + why);
@@ -40,6 +40,12 @@ bool is_safe_relative_path(std::string_view path) {
   return is_safe_component(path);
 }
 
+// Ollama names its files by their digests.
+bool has_gguf_name(const pb::SharedFile& file) {
+  const std::string name = file.name().substr(file.name().rfind('/') + 1);
+  return name.ends_with(".gguf") || (name.starts_with("sha256-") && is_hex(name.substr(7), 64));
+}
+
 Status check_shared_file(const pb::SharedFile& file, const pb::ModelOptions& options) {
   if (!is_safe_relative_path(file.name())) {
     return refuse_file(file, "a name may have only letters, digits and ._-+= and no leading dot");
@@ -49,7 +55,8 @@ Status check_shared_file(const pb::SharedFile& file, const pb::ModelOptions& opt
                         (options.has_adapter() && is_in_part(file, kSharedAdapter));
   if (!has_part) return refuse_file(file, "it belongs to no part of the model");
   const auto has_suffix = [&](std::string_view suffix) { return file.name().ends_with(suffix); };
-  if (std::none_of(std::begin(kSharedSuffixes), std::end(kSharedSuffixes), has_suffix)) {
+  if (!has_gguf_name(file) &&
+      std::none_of(std::begin(kSharedSuffixes), std::end(kSharedSuffixes), has_suffix)) {
     return refuse_file(file, "only safetensors, GGUF, JSON and vocabulary files are shared");
   }
   if (!is_hex(file.digest(), 64)) return refuse_file(file, "its digest is not 64 hex digits");
@@ -126,7 +133,7 @@ Status check_shared_head(const pb::SharedFile& file, std::string_view head) {
     if (begins_like_safetensors(head, file.bytes())) return {};
     return refuse_file(file, "it is not in safetensors format");
   }
-  if (file.name().ends_with(".gguf") && !head.starts_with("GGUF")) {
+  if (has_gguf_name(file) && !head.starts_with("GGUF")) {
     return refuse_file(file, "it is not in GGUF format");
   }
   // torch.save writes a zip archive or, in its old format, a bare pickle.
