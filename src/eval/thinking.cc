@@ -10,10 +10,12 @@
 namespace muster::eval {
 namespace {
 
-constexpr std::array<ThinkingFormat, 10> kThinkingFormats{{
+constexpr std::array<ThinkingFormat, 12> kThinkingFormats{{
     {"<|channel|>analysis<|message|>", "<|channel|>final<|message|>", "analysis", "assistantfinal"},
     {"[THINK]", "[/THINK]", "", ""},
     {"<|channel>thought", "<channel|>", "thought\n", ""},
+    {"to=self<|message|>", "to=user<|message|>", "to=self", "assistant to=user"},
+    {"<|think|>", "<|content|>", "", ""},
     {"<think>", "</think>", "<think>", "</think>"},
     {"<seed:think>", "</seed:think>", "<seed:think>", "</seed:think>"},
     {"<mm:think>", "</mm:think>", "<mm:think>", "</mm:think>"},
@@ -25,6 +27,8 @@ constexpr std::array<ThinkingFormat, 10> kThinkingFormats{{
 constexpr const ThinkingFormat* kGptOssFormat = &std::get<0>(kThinkingFormats);
 constexpr const ThinkingFormat* kMagistralFormat = &std::get<1>(kThinkingFormats);
 constexpr const ThinkingFormat* kGemmaFormat = &std::get<2>(kThinkingFormats);
+constexpr const ThinkingFormat* kGlimmerFormat = &std::get<3>(kThinkingFormats);
+constexpr const ThinkingFormat* kSolarFormat = &std::get<4>(kThinkingFormats);
 
 constexpr std::string_view kThinkingBlanks = " \t\r\n";
 constexpr size_t kNotInText = std::string_view::npos;
@@ -130,7 +134,8 @@ std::optional<size_t> answer_start(const Generation& generation, const Response&
     return start ? start : position_after(format->end_in_text, text);
   }
   if (prompt.is_open || has_opening_of_marker(generation, text)) return std::nullopt;
-  constexpr std::string_view kAnswerChannel = "final";
+  constexpr std::string_view kAnswerChannel = "final", kToUser = " to=user";
+  if (prompt.format == kGlimmerFormat && text.starts_with(kToUser)) return kToUser.size();
   if (prompt.format == kGptOssFormat && text.starts_with(kAnswerChannel))
     return kAnswerChannel.size();
   // A model that ends its text has answered. A cut text may hide an opening that is a special
@@ -161,7 +166,9 @@ PromptThinking thinking_in_prompt(std::string_view prompt, std::string_view mark
     if (leaves_thinking_open(prompt, format.opening, format.end)) return {&format, true};
   }
   if (leaves_thinking_open(prompt, opening_of_marker(marker), marker)) return {nullptr, true};
+  if (prompt.ends_with("<|eot|><|start|>assistant")) return {kGlimmerFormat};
   if (prompt.ends_with("<|start|>assistant")) return {kGptOssFormat};
+  if (prompt.ends_with("<|end|><|begin|>assistant")) return {kSolarFormat};
   // The system prompts of these two ask for thinking.
   if (prompt.find(kMagistralFormat->opening) != kNotInText) return {kMagistralFormat};
   return {prompt.find("<|think|>") != kNotInText ? kGemmaFormat : nullptr};
@@ -171,7 +178,9 @@ const ThinkingFormat* format_before_answer(std::string_view prompt) {
   constexpr size_t kEndBytes = 256;  // A job may have a million long prompts.
   const PromptThinking found =
       thinking_in_prompt(prompt.substr(prompt.size() - std::min(prompt.size(), kEndBytes)), "");
-  return found.is_open || found.format == kGptOssFormat ? found.format : nullptr;
+  const bool needs_header = found.format == kGptOssFormat || found.format == kGlimmerFormat ||
+                            found.format == kSolarFormat;
+  return found.is_open || needs_header ? found.format : nullptr;
 }
 
 const ThinkingFormat* format_that_opens(std::string_view text) {
@@ -180,6 +189,7 @@ const ThinkingFormat* format_that_opens(std::string_view text) {
     if (start.starts_with(format.opening)) return &format;
   }
   if (text.starts_with(kGemmaFormat->opening_in_text)) return kGemmaFormat;
+  if (start.starts_with(kGlimmerFormat->opening_in_text)) return kGlimmerFormat;
   // The thinking follows the channel's name without a space, which tells that from the word.
   const std::string_view channel = kGptOssFormat->opening_in_text;
   const bool is_channel = text.starts_with(channel) && text.size() > channel.size() &&

@@ -81,6 +81,22 @@ TEST(Thinking, AnAnswerIsEmptyIfThePromptOrTheTextBeganToThink) {
   });
 }
 
+TEST(Thinking, MuseGlimmerAndSolarOpenThinkInAMessageOfItsOwn) {
+  const std::string glimmer = "Hi<|eot|><|start|>assistant", solar = "Hi<|end|><|begin|>assistant";
+  const std::string to_user = "to=user<|message|>";
+  EXPECT_EQ(format_before_answer(glimmer)->end, to_user);
+  EXPECT_STREQ(format_before_answer(solar)->end, "<|content|>");
+  EXPECT_EQ(format_before_answer("<|turn>system\n<|think|>\n<turn|>\n<|turn>model\n"), nullptr);
+  for (const bool is_awaited : {true, false}) {
+    expect_answers({{glimmer, to_user, " to=selfMaybe 3.assistant to=user70", kEnded, "70"},
+                    {glimmer, to_user, " to=user70", kEnded, "70"},
+                    {glimmer, to_user, " to=selfMaybe 70", kCut, kUnfinished}},
+                   is_awaited);
+  }
+  expect_answers({{solar, "<|content|>", "Hm.assistant70", kEnded, "70", 12},
+                  {solar, "<|content|>", "Maybe 70", kCut, kUnfinished}});
+}
+
 TEST(Thinking, ACutTextMayHideASpecialOpening) {
   expect_answers({
       {kMagistralTurn, "[/THINK]", "It is 70", kCut, kUnfinished},

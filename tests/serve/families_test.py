@@ -20,6 +20,7 @@ from muster.serve.inputs.errors import ApiError
 
 QWEN_3, QWEN_35, GEMMA, GPT_OSS = "Qwen-Qwen3-0.6B", "Qwen3.5-4B", "google-gemma-4-31B-it", "openai-gpt-oss-120b"
 LLAMA, MINISTRAL = "meta-llama-Llama-3.1-8B-Instruct", "mistralai-Ministral-3-14B-Reasoning-2512"
+GLIMMER, SOLAR = "muse-glimmer", "upstage-Solar-Open-100B"
 # By template: its format, and the text that follows a reply with calls.
 FAMILIES = {
     QWEN_3: ("qwen-json", "<|im_end|>"),
@@ -28,6 +29,8 @@ FAMILIES = {
     GEMMA: ("gemma4", "<|tool_response>"),
     LLAMA: ("llama3", "<|eot_id|>"),
     GPT_OSS: ("gpt-oss", "<|call|>"),
+    GLIMMER: ("muse-glimmer", "<|eot|>"),
+    SOLAR: ("solar-open", "<|calls|>"),
     MINISTRAL: ("mistral", "<|endoftext|>"),
     "Mistral-Small-3.2-24B-Instruct-2506": ("mistral", "<|endoftext|>"),
     "mistralai-Mistral-Nemo-Instruct-2407": ("mistral", "<|endoftext|>"),
@@ -67,7 +70,7 @@ def json_format(schema: Json) -> Json:
 
 def after_calls(template: str, calls: list[Json], **body: Any) -> str:
     """The prompt of the turn that follows the calls and their results."""
-    listed = [{"id": f"{number:09}", "function": call} for number, call in enumerate(calls)]
+    listed = [{"id": f"A{number + 1}b2C3d4E", "function": call} for number, call in enumerate(calls)]
     results = [{"role": "tool", "tool_call_id": call["id"], "content": 'It says "done".'} for call in listed]
     messages = [user("Hello"), {"role": "assistant", "reasoning": "Hm.", "tool_calls": listed}, *results]
     return prepare(model(template), messages=messages, tools=[formats.TOOL], **body).request["context"]
@@ -98,6 +101,8 @@ class Thinking(unittest.TestCase):
             ("ByteDance-Seed-OSS", "<seed:think>", "</seed:think>"),
             ("MiniMax-M3", "<mm:think>", "</mm:think>"),
             (GPT_OSS, "<|channel|>analysis<|message|>", "<|end|><|start|>assistant<|channel|>final<|message|>"),
+            (GLIMMER, " to=self<|message|>", "<|eom|><|start|>assistant to=user<|message|>"),
+            (SOLAR, "<|think|>", "<|end|><|begin|>assistant<|content|>"),
         ]:
             with self.subTest(template):
                 self.assertTrue(end.endswith(prepare(model(template)).request["think_end_token"]))
@@ -105,6 +110,27 @@ class Thinking(unittest.TestCase):
                 self.assertEqual(parsed, Parsed("43", "Q: sum?"))
                 parsed = reply(template, f"{opening}Q: sum?", "limit", stop="Q:")
                 self.assertEqual(parsed, Parsed("", "Q: sum?", is_cut=True, has_only_thinking=True))
+
+    def test_a_text_does_not_stop_at_the_end_of_its_thinking(self) -> None:
+        for template in (SOLAR, GPT_OSS, "Kimi-K3", "thinkingmachines-Inkling"):
+            stops = {*prepare(model(template)).request["until"]}
+            self.assertFalse(stops & {"<|end|>", "<|close|>", "<|end_message|>"}, template)
+        self.assertEqual(reply(SOLAR, "<|content|>Paris<|end|>"), Parsed("Paris"))
+        self.assertEqual(reply(GLIMMER, " to=user<|message|>Yes."), Parsed("Yes."))
+
+    def test_a_control_token_that_no_format_explains_is_reported(self) -> None:
+        codec = real_codec(LLAMA, ["<|odd|>"])
+        for text, content, stray in (("Hm.<|odd|>43", "Hm.43", "<|odd|>"), ("<|odd|>43<|odd|>", "43", "")):
+            parsed = read(codec, prepare(codec), text)
+            self.assertEqual((parsed.content, parsed.stray_token), (content, stray))
+
+    def test_a_client_may_leave_it_out(self) -> None:
+        self.assertEqual(reply(QWEN_3, "<think>A</think>43", include_reasoning=False), Parsed("43"))
+
+    def test_a_doubtful_effort_gets_a_warning(self) -> None:
+        self.assertEqual(prepare(model(GPT_OSS), reasoning_effort="low").warnings, [])
+        self.assertIn("'hihg' is passed on", prepare(model(GPT_OSS), reasoning_effort="hihg").warnings[0])
+        self.assertIn("cannot turn thinking off", prepare(model(GPT_OSS), reasoning_effort="none").warnings[0])
 
     def test_the_rules_of_muster_run(self) -> None:
         self.assertEqual(reply(QWEN_3, "43Q: and more", "limit", stop="Q:"), Parsed("43"))

@@ -55,6 +55,8 @@ def call(form: str, arguments: Arguments) -> str:
     kimi = each('<|open|>argument key="{0}" type="{2}"<|sep|>{1}<|close|>argument<|sep|>', ("object", "string"))
     dsml = each('<｜DSML｜parameter name="{0}" string="{2}">{1}</｜DSML｜parameter>\n', ("false", "true"))
     minimax = each('<parameter name="{0}">{1}</parameter>\n')
+    atem = each('<atem:parameter name="{0}">{1}</atem:parameter>\n')
+    invoke = f'<atem:function_calls>\n<atem:invoke name="{NAME}">\n{atem}</atem:invoke>\n</atem:function_calls>'
     nested = _minimax(arguments)
     keywords = ", ".join(f"{key}={one!r}" for key, one in arguments.items())
     return {
@@ -63,6 +65,8 @@ def call(form: str, arguments: Arguments) -> str:
         "gemma4": f"<|tool_call>call:{NAME}{_gemma(arguments)}<tool_call|>",
         "llama3": f'<|python_tag|>{{"name": "{NAME}", "parameters": {text}}}',
         "gpt-oss": f"<|channel|>commentary to=functions.{NAME} <|constrain|>json<|message|>{text}",
+        "muse-glimmer": f" to={NAME}<|message|>{invoke}",
+        "solar-open": f"<|tool_call:begin|>0<|tool_call:name|>{NAME}<|tool_call:args|>{text}<|tool_call:end|>",
         "mistral": f"[TOOL_CALLS]{NAME}[ARGS]{text}",
         "glm": f"<tool_call>{NAME}\n{each('<arg_key>{0}</arg_key><arg_value>{1}</arg_value>')}</tool_call>",
         "kimi-k2": f"<|tool_call_begin|>functions.{NAME}:0<|tool_call_argument_begin|>{text}<|tool_call_end|>",
@@ -84,9 +88,16 @@ def thinking(form: str, text: str) -> str:
         "gemma4": f"<|channel>thought\n{text}<channel|>",
         "llama3": "",
         "gpt-oss": f"<|channel|>analysis<|message|>{text}<|end|><|start|>assistant",
+        "muse-glimmer": f" to=self<|message|>{text}<|eom|><|start|>assistant",
+        "solar-open": f"<|think|>{text}<|end|><|begin|>assistant",
         "kimi-k3": f"<|open|>think<|sep|>{text}<|close|>think<|sep|>",
     }.get(form, f"<think>{text}</think>")
 
 
 def answer(form: str, text: str) -> str:
-    return f"<|channel|>final<|message|>{text}" if form == "gpt-oss" else text
+    openings = {
+        "gpt-oss": "<|channel|>final<|message|>",
+        "muse-glimmer": " to=user<|message|>",
+        "solar-open": "<|content|>",
+    }
+    return openings.get(form, "") + text

@@ -40,6 +40,7 @@ class Reading:
     demand: Demand | None = None
     written: str = ""  # The start of a forced reply, which was part of the context.
     unforced: Json | None = None  # The client's request, while the opening has yet to be written.
+    hides_reasoning: bool = False
 
 
 @dataclass(frozen=True)
@@ -85,7 +86,12 @@ class Codec:
             note = "it has no chat template, so only /v1/completions works"
         if form.thinking:
             note += f"; thinking ends at {form.thinking.end}"
-        return Description(self._files.context_tokens, [form.warning, note] if form.warning else [note])
+        notes = [form.warning, note] if form.warning else [note]
+        recommended = self._files.recommended_sampling()
+        if recommended.keys() - self._settings.defaults.keys():
+            settings = ",".join(f"{name}={value:g}" for name, value in recommended.items())
+            notes.append(f"the GGUF file recommends settings that apply only with --gen_kwargs {settings}")
+        return Description(self._files.context_tokens, notes)
 
     def adds_bos_to_chats(self) -> bool:
         """Whether the engines would add a BOS token that the chat template does not write."""
@@ -113,6 +119,8 @@ class Codec:
         text = self._before_stop(whole, reading)
         parsed = self._parse(reading.written + text, reading, ending == "end_token" and text == whole)
         parsed = replace(parsed, is_cut=ending == "limit" and text == whole)
+        if reading.hides_reasoning:
+            parsed = replace(parsed, reasoning="")
         if not reading.demand:
             return parsed
         parsed = forcing.checked(parsed, reading.demand)
@@ -157,7 +165,7 @@ class Codec:
         reading = Reading(
             request["until"], start, awaits, chat.keeps_special_tokens, tools, chat.max_calls, chat.demand
         )
-        reading = replace(reading, unforced=unforced)
+        reading = replace(reading, unforced=unforced, hides_reasoning=chat.hides_reasoning)
         # A model that may choose between a call and a JSON answer first replies freely.
         if unforced and chat.demand and (chat.demand.calls or not tools):
             if thinking and awaits:
@@ -168,6 +176,7 @@ class Codec:
             f"the chat template ignores {name[:40]}, so it changes no prompt"
             for name in renderer.ignored_arguments(chat, self._settings.template_arguments)
         ]
+        warnings += renderer.doubts_about_effort(chat.effort)
         return Prepared(request, tokens, reading, warnings + [_ADDED_TOKENS] * self._files.adds_tokens_to(prompt))
 
     def _renderer_for(self, chat: Chat) -> Renderer:
@@ -236,4 +245,9 @@ class Codec:
             parsed = replace(parsed, calls=parsed.calls[: reading.max_calls], has_only_thinking=has_only_thinking)
         if parsed.is_malformed or reading.keeps_special_tokens:
             return parsed
-        return replace(parsed, content=self._special_token.sub("", parsed.content))
+        # A token at either end separates nothing, so removing it joins no thinking to an answer.
+        parts = self._special_token.split(parsed.content)
+        texts = [index for index, part in enumerate(parts) if part.strip()]
+        is_split = reading.tools is not None and self._special_token.pattern and len(texts) > 1
+        stray = self._special_token.findall(parsed.content)[texts[0]] if is_split else ""
+        return replace(parsed, content="".join(parts), stray_token=stray)

@@ -127,6 +127,9 @@ class ServedModel:
                 self.summary.add(choice, order.prepared.request["do_sample"])
                 if misfit := choice.parsed.misfit:
                     self._warn("a reply does not fit its tool_choice or response_format", f": {misfit}")
+                if token := choice.parsed.stray_token:
+                    advice = "if it ends the thinking, name it as think_end_token in --model_args"
+                    self._warn("a reply has a control token that no known format explains", f": {token}; {advice}")
 
     async def _open_job(self, endpoint_adds_bos: bool = False) -> None:
         pin = await self.stream.open()

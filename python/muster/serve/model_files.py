@@ -46,6 +46,11 @@ class ModelFiles:
         """The model's own limit for a text, or 0."""
         return TokenizerFiles(self._model, hub_only=False).max_new_tokens() if self._model.name else 0
 
+    def recommended_sampling(self) -> dict[str, float]:
+        """The settings in a GGUF file, which do not apply by themselves."""
+        gguf = TokenizerFiles(self._source, hub_only=False).gguf if self._source.gguf_file else None
+        return gguf.recommended_sampling if gguf else {}
+
     def count_tokens(self, prompt: str) -> int:
         """By the engines' rule. They replace an empty prompt with one token."""
         return len(self._encode(prompt)) or 1

@@ -12,6 +12,7 @@ from muster.serve.inputs.settings import Json
 from muster.tasks.errors import TaskError
 from muster.tasks.template import ChatTemplate
 
+_EFFORTS = ("none", "minimal", "low", "medium", "high", "xhigh", "max")
 _MARK = re.compile(r"M\d+(?:c\d+)?x")
 _QUOTED_HARMONY_OUTPUT = re.compile(
     r"""(to=assistant<\|channel\|>commentary<\|message\|>["'] \+ message\.content) ?\| ?tojson"""
@@ -25,6 +26,7 @@ class Renderer:
         template.text = _QUOTED_HARMONY_OUTPUT.sub(r"\1", template.text)
         self.template = template
         self._words = set(re.findall(r"\w+", template.text))
+        self._names_none = re.search(r"""["']none["']""", template.text) is not None
         self._has_kimi_ids = "<|tool_call_argument_begin|>" in template.text
         self._has_calls_in_content = "<|tool_call_start|>" in tokens and not self.reads("tool_calls")
 
@@ -36,6 +38,18 @@ class Renderer:
         if chat.effort and not self.reads("enable_thinking"):
             names.append("reasoning_effort")
         return [name for name in names if not self.reads(name)]
+
+    def doubts_about_effort(self, effort: str) -> list[str]:
+        """Some templates copy any effort into the prompt, and a mistyped "none" turns thinking on."""
+        if effort and effort not in _EFFORTS and not self.reads(effort):
+            return [f"reasoning_effort {effort[:40]!r} is passed on, but is none of {', '.join(_EFFORTS)}"]
+        if (
+            effort == "none"
+            and self.reads("reasoning_effort")
+            and not (self.reads("enable_thinking") or self._names_none)
+        ):
+            return ["the chat template cannot turn thinking off, so reasoning_effort 'none' may not; use 'low'"]
+        return []
 
     def prompt(self, chat: Chat) -> str:
         """Raises ApiError."""

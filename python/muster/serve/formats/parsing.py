@@ -26,6 +26,7 @@ class Parsed:
     is_cut: bool = False
     has_only_thinking: bool = False
     misfit: str = ""  # Why it is not the call or the JSON that the request requires.
+    stray_token: str = field(default="", compare=False)  # A special token within the content that no format explains.
 
 
 class ReplyParser:

@@ -11,7 +11,7 @@ import re
 from dataclasses import dataclass
 
 from muster.serve.formats import call_readers
-from muster.serve.formats.thinking import HARMONY_ANSWER, Thinking, thinking_that_ends_at
+from muster.serve.formats.thinking import GLIMMER_ANSWER, HARMONY_ANSWER, SOLAR_ANSWER, Thinking, thinking_that_ends_at
 from muster.serve.inputs.settings import Json
 
 
@@ -104,6 +104,41 @@ _GPT_OSS = CallFormat(
     ),
     rf"{_CHANNEL} to=| to=[^\s<]+<\|channel\|>",
     thinking=_ANALYSIS,
+)
+
+_TO_SELF = thinking_that_ends_at(GLIMMER_ANSWER)
+_MUSE_GLIMMER = CallFormat(
+    _with_reasoning(
+        _calls(
+            r'<atem:invoke name="(?P<name>[^"\n]+)">',
+            r"</atem:invoke>(?<=(?:</atem:parameter>|<atem:invoke name=[^>\n]+>)\s*</atem:invoke>)",
+            _tags('<atem:parameter name="', r'(?P<key>[^"\n]+)">', "</atem:parameter>"),
+            r"<\|eo[mt]\|>|<\|start\|>assistant| to=(?!self<)[^\s<]+<\|message\|>|</?atem:function_calls>",
+        ),
+        "<|start|>assistant",
+        " " + _TO_SELF.opening,
+        "<|eom|>",
+    ),
+    r" to=(?!self<|user<)[^\s<]+<\|message\|>",
+    has_text_values=True,
+    thinking=_TO_SELF,
+)
+
+_SOLAR_THINK = thinking_that_ends_at(SOLAR_ANSWER)
+_SOLAR_OPEN = CallFormat(
+    _with_reasoning(
+        _calls(
+            r"<\|tool_call:begin\|>[^<]*<\|tool_call:name\|>(?P<name>[^<]+)<\|tool_call:args\|>",
+            r"<\|tool_call:end\|>",
+            _JSON,
+            r"<\|(?:end|content|tool_calls|calls)\|>|<\|begin\|>assistant",
+        ),
+        "<|begin|>assistant",
+        _SOLAR_THINK.opening,
+        "<|end|>",
+    ),
+    r"<\|tool_calls\|>|<\|tool_call:begin\|>",
+    thinking=_SOLAR_THINK,
 )
 
 _MISTRAL = CallFormat(_calls(r"\[TOOL_CALLS\]", "", _TEXT), r"\[TOOL_CALLS\]", call_readers.mistral_calls)
@@ -206,6 +241,8 @@ CALL_FORMATS = {
     "gemma4": _GEMMA_4,
     "llama3": _LLAMA_3,
     "gpt-oss": _GPT_OSS,
+    "muse-glimmer": _MUSE_GLIMMER,
+    "solar-open": _SOLAR_OPEN,
     "mistral": _MISTRAL,
     "glm": _GLM,
     "kimi-k2": _KIMI_K2,

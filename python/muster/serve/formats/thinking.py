@@ -9,7 +9,13 @@ from dataclasses import dataclass
 
 from muster.option_tables import THINKING_FORMATS
 
-HARMONY_ANSWER = "<|channel|>final<|message|>"
+HARMONY_ANSWER, GLIMMER_ANSWER, SOLAR_ANSWER = "<|channel|>final<|message|>", "to=user<|message|>", "<|content|>"
+# These families think in a message of its own, and their end markers already open the answer.
+_CLOSINGS = {
+    HARMONY_ANSWER: "<|end|><|start|>assistant",
+    GLIMMER_ANSWER: "<|eom|><|start|>assistant",
+    SOLAR_ANSWER: "<|end|><|begin|>assistant",
+}
 
 
 @dataclass(frozen=True)
@@ -19,8 +25,8 @@ class Thinking:
 
     @property
     def closing(self) -> str:
-        """What ends the thinking before a call, too. The end marker of gpt-oss already opens its answer."""
-        return "<|end|><|start|>assistant" if self.end == HARMONY_ANSWER else self.end
+        """What ends the thinking before a call, too."""
+        return _CLOSINGS.get(self.end, self.end)
 
     def opens(self, text: str) -> bool:
         return bool(self.opening) and text.lstrip().startswith(self.opening)
@@ -41,7 +47,8 @@ class Thinking:
         return max(first, text.rfind(self.end, 0, found.start() if found else None)) + len(self.end)
 
     def without_markers(self, thought: str) -> str:
-        return thought.lstrip().removeprefix(self.opening).removesuffix(self.end).removesuffix(self.closing).strip()
+        inner = thought.lstrip().removeprefix(self.opening).removesuffix(self.end)
+        return inner.rstrip().removesuffix(self.closing).strip()
 
 
 def thinking_that_ends_at(marker: str) -> Thinking:
@@ -54,4 +61,10 @@ def thinking_that_ends_at(marker: str) -> Thinking:
 def thinking_named_in(source: Container[str]) -> Thinking | None:
     """`source` is a chat template or a set of tokens."""
     known = (Thinking(opening, end) for end, (opening, _) in THINKING_FORMATS.items())
-    return next((one for one in known if one.end in source or one.opening in source), None)
+    return next((one for one in known if _is_named(one, source)), None)
+
+
+def _is_named(thinking: Thinking, source: Container[str]) -> bool:
+    # Other families have one of Solar Open's two tokens, with another meaning.
+    holds = all if thinking.end == SOLAR_ANSWER else any
+    return holds(marker in source for marker in (thinking.opening, thinking.end))

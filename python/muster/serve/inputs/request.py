@@ -22,6 +22,7 @@ _CHAT = _COMMON | {
     "parallel_tool_calls",
     "response_format",
     "reasoning_effort",
+    "include_reasoning",
     "chat_template_kwargs",
     "add_generation_prompt",
     "continue_final_message",
@@ -110,6 +111,7 @@ class Chat:
     effort: str = ""
     demand: Demand | None = None
     keeps_special_tokens: bool = False
+    hides_reasoning: bool = False
 
     @property
     def arguments(self) -> Json:
@@ -170,7 +172,8 @@ def _chat(given: Json) -> Chat:
     if continues and demand:
         raise unsupported("continue_final_message", "a forced call or format needs a new message")
     max_calls = max_calls if tools and choice != "none" else 0
-    return Chat(messages, tools, max_calls, arguments, continues, effort, demand, _keeps_special_tokens(given))
+    keeps, hides = _keeps_special_tokens(given), not _flag(given, "include_reasoning", True)
+    return Chat(messages, tools, max_calls, arguments, continues, effort, demand, keeps, hides)
 
 
 def _demanded_call(choice: object, tools: list[Json]) -> Demand | None:
