@@ -103,7 +103,7 @@ class Program {
 
   Status answer() const {
     const bool generates = command_.what == What::kGenerate;
-    Result<LoadedModel> model = load_model(command_.model, command_.kv_cache, command_.tokenizer);
+    Result<LoadedModel> model = load_model(command_.model, {command_.kv_cache}, command_.tokenizer);
     if (!model) return fall_back(model.error());
     const auto config = generates ? generation_config(*model) : GenerationConfig();
     if (!config) return fall_back(config.error());

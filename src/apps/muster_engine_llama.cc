@@ -13,8 +13,10 @@
 #include <utility>
 
 #include "base/guarded.h"
+#include "base/llama_library.h"
 #include "base/lower_case.h"
 #include "base/model_options.h"
+#include "engine/llama/card_check.h"
 #include "engine/llama/llama_model.h"
 #include "engine/program/command_line.h"
 #include "engine/program/requests_file.h"
@@ -26,9 +28,10 @@ namespace {
 
 using What = CommandLine::What;
 
-Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message, int64_t kv_cache) {
+Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message,
+                                                     const CacheBounds& bounds) {
   MUSTER_TRY(auto model, LlamaModel::open(message));
-  MUSTER_TRY_STATUS(model->load(kv_cache));
+  MUSTER_TRY_STATUS(model->load(bounds));
   return std::unique_ptr<EngineModel>(std::move(model));
 }
 
@@ -38,6 +41,7 @@ Result<Json> load_options(const CommandLine& command) {
   Json options = {{"model", command.model}, {"dtype", command.dtype}};
   if (command.device != Device::kAuto)
     options["device"] = command.device == Device::kCpu ? "cpu" : "cuda";
+  if (command.what == What::kInfo || command.what == What::kEncode) options["device"] = "cpu";
   if (!command.tokenizer.empty()) options["tokenizer"] = command.tokenizer;
   for (const ModelOption& option : kModelOptions) {
     const auto given = command.options.find(option.name);
@@ -63,7 +67,7 @@ Result<std::string> compute_output(const CommandLine& command) {
     if (encodes) return encode_file(model->codec(), command.texts);
     return model->describe().map([](const Json& info) { return info.dump(2) + "\n"; });
   }
-  MUSTER_TRY_STATUS(model->load(command.kv_cache));
+  MUSTER_TRY_STATUS(model->load({command.kv_cache}));
   auto items = command.what == What::kScore
                    ? read_score_requests(command.requests)
                    : read_generate_requests(command.requests, {model->codec().end_tokens()});
@@ -101,8 +105,9 @@ int run_in_child(const CommandLine& command) {
   if (child < 0 || ::waitpid(child, &status, 0) < 0)
     return report(fail(Code::kFailed, std::strerror(errno)));
   if (WIFSIGNALED(status)) {
-    const char* cause =
-        WTERMSIG(status) == SIGKILL ? "the memory may have run out" : "the file may be corrupt";
+    const char* cause = WTERMSIG(status) == SIGKILL  ? "the memory may have run out"
+                        : WTERMSIG(status) == SIGILL ? kOtherProcessorAdvice
+                                                     : "the file may be corrupt";
     return report_with_code(fail(Code::kFailed, command.model + ": llama.cpp crashed (" +
                                                     ::strsignal(WTERMSIG(status)) + "); " + cause));
   }
@@ -115,6 +120,7 @@ int run(int argc, char** argv) {
   if (argc == 2 && std::string(argv[1]) == "cards") {
     return report(guarded([] { return print_to(stdout, describe_cards().dump() + "\n"); }));
   }
+  if (argc == 2 && std::string(argv[1]) == "check-card") return report(guarded(check_cards));
   const CommandLine command = parse_command_line(argc, argv);
   if (command.what == What::kNothing) return command.exit_code;
   if (command.what != What::kServe) return run_in_child(command);

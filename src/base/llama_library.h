@@ -11,6 +11,11 @@ namespace muster {
 // The engine is compiled against the headers of this package. Other versions have other structures.
 inline constexpr std::string_view kLlamaRequirement = "llama-cpp-python==0.3.38";
 
+// What an illegal instruction in that engine means.
+inline constexpr char kOtherProcessorAdvice[] =
+    "llama.cpp was compiled for another processor; install it again on this machine, or with "
+    "CMAKE_ARGS=-DGGML_NATIVE=OFF";
+
 // The folder with libllama.so, or an empty path. MUSTER_LLAMA_LIBRARY names the folder, and an
 // empty value disables the engine. Without it, the search order relative to this program is:
 //

@@ -29,7 +29,7 @@ class Engine:
                 command, pass_fds=[theirs.fileno()], env=os.environ | WITH_LLAMA | (env or {})
             )
         self.stream = self.connection.makefile("rb")
-        self.computed_tokens = 0
+        self.computed_tokens = self.most_running = 0
         self.send({"type": "load", "id": 0, "model": str(model), "device": "cpu", "threads": 1} | options)
         self.ready = self.receive()
 
@@ -49,6 +49,7 @@ class Engine:
         while True:
             message = cbor2.loads(self.stream.read(int.from_bytes(self.stream.read(4), "big")))
             self.computed_tokens = message.get("computed_tokens", self.computed_tokens)
+            self.most_running = max(self.most_running, message.get("running_texts", 0))
             if message["type"] != "progress":
                 return message
 

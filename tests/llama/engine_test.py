@@ -29,6 +29,11 @@ def questions(seeds):
     ]
 
 
+def rename(writer, architecture):
+    del writer.kv_data[0]["general.architecture"]
+    writer.add_string("general.architecture", architecture)
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -234,6 +239,25 @@ class Files(Case):
             "unsupported",
             "embedding model",
         )
+
+    def test_architectures_that_would_be_scored_wrongly_are_refused(self):
+        for name, words in (("minimax-m3", "a whole KV cache"), ("cogvlm", "the wrong tokens")):
+            path = write_model(self.path, edit=lambda writer, name=name: rename(writer, name))
+            self.assert_refused(path, "unsupported", words)
+
+    def test_an_unspecified_pooling_type_is_no_embedding_model(self):
+        write_model(self.path, edit=lambda writer: writer.add_uint32("llama.pooling_type", 2**32 - 1))
+        self.assertEqual(len(self.lines("score", self.path, [{"context": "a", "continuation": "b"}])), 1)
+
+    def test_a_file_is_known_by_its_first_bytes(self):
+        blob = write_model(self.path).rename(self.folder / "sha256-0123")
+        self.assertEqual(json.loads(self.command("info", "--model", blob).stdout)["engine"], "llama")
+
+    def test_the_check_of_a_card_computes_under_confinement(self):
+        variables = os.environ | WITH_LLAMA | {"TMPDIR": str(self.folder)}
+        done = subprocess.run([ENGINE + "-llama", "check-card"], env=variables, capture_output=True, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, b""))
+        self.assertEqual(list(self.folder.iterdir()), [])  # The guard holds stderr until it has cleaned up.
 
     def test_a_crash_is_reported(self):
         done = self.command(

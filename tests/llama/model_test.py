@@ -81,6 +81,24 @@ class GgufModels(HubPoolTest):
         self.assertIn(f"{self.first.name} is missing", refusal(self.files / "*.gguf"))
         self.assertIn("no such file", refusal(self.first))
 
+    def test_names_as_other_gguf_tools_take_them(self):
+        blob = write_model(self.path("sha256-" + "ab" * 32), layers=1, context=96)
+        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]])
+        expected = self.scores(blob, "--share_weights")
+        self.assertEqual(self.scores(self.files), expected)
+        self.assert_fails(self.muster("compare", str(blob), str(self.files)), 0)
+        self.assertEqual(self.scores(f"https://huggingface.co/lab/quants/blob/main/{min(self.parts)}"), expected)
+        write_model(self.files / "matrix.gguf", layers=1, edit=lambda writer: writer.add_type("imatrix"))
+        self.assert_fails(self.muster("run", str(self.files / "*.gguf"), *self.task), 0, "is an importance matrix")
+        self.assert_fails(self.muster("run", str(blob), "--model_args=peft=a-LoRA.gguf", *self.task), 78, "export-lora")
+
+    def test_a_local_run_takes_a_bound_on_its_cache(self):
+        model = write_model(self.path("m.gguf"))
+        Path(self.path("long.csv")).write_text("question,answer\nHi,1\n" + "x" * 1500 + ",2\n")
+        run = ("run", "--local", str(model), "--tasks", self.path("long.csv"), "--gen_kwargs=max_gen_toks=2")
+        done = self.muster(*run, "--kv_cache=1MB")
+        self.assertRegex(done.stdout + done.stderr, r"tokens needs 1.6 MB of KV cache, and the limit is 1.0 MB")
+
     def test_the_coordinator_and_the_plugin_render_the_files_template(self):
         self.start_pool([[]], env={"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM})
         Path(self.path("go")).touch()  # The stand-in logs each build, and then waits for this file.

@@ -105,6 +105,15 @@ class PackedPool(HubPoolTest):
         self.assertEqual(Path(self.path("bin", "muster-engine.starts")).read_text(), "start\n")
         self.assertTrue(worker.alive())
 
+    def test_a_library_for_another_processor_is_named(self):
+        self.start_pool([["--role=storage"]] * 2)
+        program, _ = self.with_stand_ins()
+        shutil.copy2(self.program + "-engine-llama", self.path("bin"))
+        self.script("muster-engine", "ulimit -c 0; kill -ILL $$")
+        worker = self.lend(program=program, env=WITH_LLAMA)
+        self.begin_run("--llm_name", self.model, "--tasks", "tinyHellaswag", "--limit", "1", "--redundancy=1")
+        worker.wait_for("compiled for another processor")
+
     @unittest.skipIf(os.path.exists("/dev/kfd"), "this machine has AMD's driver")
     def test_a_vulkan_backend_without_cards_warns_only_if_a_card_is_expected(self):
         self.start_pool([], coordinator=False)
@@ -137,15 +146,38 @@ class PackedPool(HubPoolTest):
         self.script("muster-engine-llama", "exit 1")
         self.lend(env=env).wait_for("the llama engine does not run")
 
-        cards = [{"name": "Radeon", "free_bytes": gigabytes * 10**9} for gigabytes in (8, 1, 12)]
+        cards = [{"name": "Radeon", "backend": "Vulkan", "free_bytes": gigabytes * 10**9} for gigabytes in (8, 1, 12)]
         listed = {"backends": ["Vulkan", "CPU"], "confinement": ["Landlock"], "cards": cards}
         self.script("muster-engine-llama", "echo " + shlex.quote(json.dumps(listed)))
-        self.assertRegex(self.gguf_check(env), r"^ok: .*Vulkan.*Radeon \(8.0 GB free\)")
+        self.assertRegex(self.gguf_check(env), r"^ok: .*Vulkan.*Radeon \(8.0 GB free\).*GPU 0 agrees.*GPU 2 agrees")
         self.assertRegex(self.gguf_check(env, "--device=cuda:0"), "^warning: .*GGML_VK_VISIBLE_DEVICES")
         self.lend(env=env).wait_for("computing on 2 x Radeon")
         self.assertEqual(self.ask("--redundancy=1")[0], "packed")
         given = Path(self.path("bin", "muster-engine.cards"))
         eventually(lambda: set(given.read_text().split()) == {"0", "2"}, "a usable card has no engine")
+
+    def test_the_doctor_tests_the_cards_that_a_worker_would_use(self):
+        self.start_pool([], coordinator=False)
+        self.program, env = self.with_stand_ins()
+        env = env | {"MUSTER_LLAMA_LIBRARY": self.path("bin")}
+        for name in ("libllama.so", "libggml-vulkan.so"):
+            Path(self.path("bin", name)).touch()
+
+        def with_card(check="true", **card):
+            cards = [{"name": "GPU", "backend": "CUDA", "free_bytes": 8 * 10**9} | card]
+            listed = json.dumps({"backends": ["CUDA", "Vulkan", "CPU"], "confinement": ["Landlock"], "cards": cards})
+            self.script(
+                "muster-engine-llama", f'if [ "$1" = cards ]; then echo {shlex.quote(listed)}; else {check}; fi'
+            )
+
+        with_card()
+        self.assertRegex(self.gguf_check(env, "--device=cuda:0"), "^ok: .*GPU 0 agrees with the CPU")
+        with_card("echo noise >&2; echo mkdir failed >&2; exit 1")
+        self.assertRegex(self.gguf_check(env), "^warning: .*GPU 0 does not compute: .* code 1: mkdir failed; update")
+        self.assertRegex(self.gguf_check(env, "--device=cuda"), "^failed: ")
+        with_card(is_integrated=True)
+        self.assertRegex(self.gguf_check(env), "^ok: .*integrated GPU, pass --device cuda")
+        self.assertRegex(self.gguf_check(env, "--device=cuda"), "^ok: .*GPU 0 agrees")
 
 
 if __name__ == "__main__":

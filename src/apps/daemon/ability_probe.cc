@@ -75,6 +75,10 @@ pb::Engine gpu_offer(pb::Engine offer, const io::CardList& list) {
   for (const io::Card& card : list.cards) {
     offer.add_card_free_bytes(card.free_bytes);
     offer.set_memory_bytes(offer.memory_bytes() + card.free_bytes);
+    if (!card.is_integrated || offer.host_memory_bytes() == 0) continue;
+    // Its memory counts once. 0 would mean "unknown".
+    offer.set_host_memory_bytes(offer.host_memory_bytes() -
+                                std::min(offer.host_memory_bytes() - 1, card.free_bytes));
   }
   if (list.cards.empty()) offer.add_card_free_bytes(0);  // An empty list would mean "unknown".
   return offer;
@@ -139,6 +143,8 @@ std::string AbilityProbe::update_card_lists(const std::stop_token& stop) {
     const bool has_own_backends = one.spec.runs_packed;
     one.list = asks_engines || has_own_backends ? io::list_cards(one.spec.find_program(), stop)
                                                 : io::CardList();
+    if (!is_required)
+      std::erase_if(one.list.cards, [](const io::Card& card) { return card.is_integrated; });
     sees_cards |= !one.list.cards.empty();
     if (one.list.cards.empty() && !one.list.runtime.empty())
       one.list_again_at = now + kRetryWithoutCards;

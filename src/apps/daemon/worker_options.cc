@@ -105,8 +105,8 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
       ->check(CLI::IsMember(engine_choices()))
       ->capture_default_str();
   add_size_flag(command, "--kv_cache", options.kv_cache_bytes,
-                "Bound on the native engine's KV cache, such as 512MB or 2GiB (default: it "
-                "keeps 1GiB, and one long input may use more)");
+                "Bound on the KV cache of the native and llama engines, such as 2GB (default: "
+                "half of the memory that the model leaves; one long input may use all)");
   add_lender_limits(command, options);
   command.add_option("--max_models", options.max_models)->group("");
   command.add_flag("--safetensors_only", options.safetensors_only,

@@ -45,9 +45,8 @@ void add_llama_gpu_advice(const io::CardList& list, bool is_gpu_required, Check&
     // The container image has the Vulkan backend on every machine, with or without a card.
     if (is_gpu_required || engine::find_gpus() || engine::has_amd_driver())
       check.outcome = kWarning;
-    check.fix = list.problem +
-                "; Vulkan needs a driver such as mesa-vulkan-drivers and access to /dev/dri, and "
-                "integrated GPUs are not used";
+    check.fix =
+        list.problem + "; Vulkan needs a driver such as mesa-vulkan-drivers and access to /dev/dri";
   } else if (const auto gpus = engine::find_gpus()) {
     check.outcome = kWarning;
     check.fix = "to use " + gpus->name + ", install the CUDA toolkit and " +
@@ -55,6 +54,26 @@ void add_llama_gpu_advice(const io::CardList& list, bool is_gpu_required, Check&
   } else if (std::filesystem::exists("/dev/dri/renderD128", error)) {
     check.fix = "to use a graphics card, install the Vulkan SDK and " +
                 backend_install_advice("vulkan", "GGML_VULKAN");
+  }
+}
+
+// A driver can list a card and still fail under the confinement, or compute wrong values.
+void test_llama_cards(const io::CardList& list, bool is_gpu_required, Check& check) {
+  for (size_t number = 0; number < list.cards.size(); ++number) {
+    const io::Card& card = list.cards[number];
+    if (!card.problem.empty()) continue;
+    const auto add_fix = [&](const std::string& text) {
+      check.fix.append(check.fix.empty() ? "" : "; ").append(text);
+    };
+    if (card.is_integrated && !is_gpu_required) {
+      add_fix("to use the integrated " + card.name + ", pass --device cuda");
+    } else if (const Status works = io::check_llama_card(kLlamaEngine.find_program(), number)) {
+      check.detail += "; GPU " + std::to_string(number) + " agrees with the CPU";
+    } else {
+      check.outcome = is_gpu_required ? kFailed : kWarning;
+      add_fix("GPU " + std::to_string(number) + " does not compute: " + works.error().message +
+              "; update its driver, or pass --device cpu");
+    }
   }
 }
 
@@ -77,8 +96,9 @@ Check check_llama_engine(const WorkerOptions& options) {
   Check check{"gguf", kOk, describe_llama(list)};
   if (list.cards.empty() && options.device != "cpu")
     add_llama_gpu_advice(list, options.device == "cuda", check);
+  if (options.device != "cpu") test_llama_cards(list, options.device == "cuda", check);
   if (std::count(list.confinement.begin(), list.confinement.end(), "Landlock") == 0) {
-    check.outcome = kWarning;
+    if (check.outcome != kFailed) check.outcome = kWarning;
     check.fix.append(check.fix.empty() ? "" : "; ")
         .append(
             "without Landlock (Linux 5.13), a malicious GGUF file could reach this user's files, "

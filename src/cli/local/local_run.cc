@@ -41,6 +41,7 @@ struct OwnPool {
   LocalPool* running = nullptr;  // Null if it belongs to the parent process.
   bool has_no_keep_flag = false;
   std::string device = "auto";
+  uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
 } own_pool;
 
 bool has_no_keep_variable() {
@@ -170,6 +171,15 @@ void add_local_flag(CLI::App& command) {
       ->disable_flag_override()
       ->group("Job");
   command
+      .add_option("--kv_cache", own_pool.kv_cache_bytes,
+                  "With --local, bound the KV cache, such as 2GB (default: half of the memory that "
+                  "the model leaves)")
+      ->transform(CLI::AsSizeValue(true).description(""))
+      ->check(CLI::Range(uint64_t{1'000'000}, uint64_t{1} << 60).description(""))
+      ->type_name("SIZE")
+      ->needs(local)
+      ->group("Job");
+  command
       .add_option_function<std::string>("--own_pool",
                                         [](const std::string& text) {
                                           const size_t colon = text.find(':');
@@ -190,6 +200,8 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
   options.variables.insert(device.variables.begin(), device.variables.end());
   if (target.served_models > 1)
     options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
+  if (own_pool.kv_cache_bytes > 0)
+    options.worker_flags.push_back("--kv_cache=" + std::to_string(own_pool.kv_cache_bytes));
   own_pool.kind = kLocalKind;
   own_pool.device = device.kind;
   const auto find_setup = [&] { return local_setup(device); };

@@ -44,7 +44,9 @@ class Continuation {
   [[nodiscard]] bool has_drafts() const { return !drafts_.empty(); }
   // Whether the next step checks a draft, rather than generates a token.
   [[nodiscard]] bool checks_draft() const { return draft_ < drafts_.size(); }
-  [[nodiscard]] size_t max_new_tokens() const { return stop_rule_.max_new_tokens(); }
+  // How many tokens the cache holds after the next step, and at most after the last one.
+  [[nodiscard]] size_t length() const { return given_ + steps_.size() - 1; }
+  [[nodiscard]] size_t max_length() const { return given_ + stop_rule_.max_new_tokens(); }
 
  private:
   struct Step {

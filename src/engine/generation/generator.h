@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "base/result.h"
@@ -20,6 +21,9 @@ struct RequestId {
 // Continuous batching: each step advances all running continuations in one call of the model.
 // Waiting ones join in order as soon as the KV cache has room for them. Checks, which are those
 // with drafts, join ahead of new texts and do not count towards `max_texts`.
+//
+// A continuation takes room as it grows. When the cache is full, the latest ones wait again, and
+// later continue where they stopped. The earliest one always runs, so all of them end.
 class Generator {
  public:
   struct Finished {
@@ -46,7 +50,10 @@ class Generator {
     Continuation continuation;
   };
   [[nodiscard]] bool has_waiting() const { return !checks_.empty() || !texts_.empty(); }
-  [[nodiscard]] size_t reserved_tokens() const;
+  std::deque<Row>& queue_for(const Continuation& continuation);
+  // The distinct tokens of the running rows after the next step.
+  int64_t running_tokens();
+  void suspend_until_all_fit();
   [[nodiscard]] size_t shared_with_running(const Continuation& next) const;
   void admit();
   // The status of each running row.
@@ -54,8 +61,9 @@ class Generator {
 
   Predictor* decoder_;
   int64_t max_texts_, generated_tokens_ = 0;
-  std::deque<Row> checks_, texts_;  // Those that wait.
-  std::vector<Row> running_;
+  std::deque<Row> checks_, texts_;       // Those that wait.
+  std::vector<Row> running_;             // In the order in which they joined.
+  std::optional<size_t> shared_tokens_;  // What their common prompts save. Reset when they change.
 };
 
 }  // namespace muster::engine

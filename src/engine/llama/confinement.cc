@@ -25,7 +25,9 @@ constexpr int kPidfdSendSignal = 424, kIoUringSetup = 425, kPidfdGetfd = 438, kC
               kAddRule = 445, kRestrictSelf = 446, kFchmodat2 = 452, kSetxattrat = 463,
               kRemovexattrat = 466;
 constexpr uint64_t kWriteFile = 1 << 1, kReadFile = 1 << 2, kReadFolder = 1 << 3;
-constexpr uint64_t kFirstVersionRights = (1 << 13) - 1, kTruncate = 1 << 14;
+constexpr uint64_t kRemoveFolder = 1 << 4, kRemoveFile = 1 << 5, kMakeFolder = 1 << 7,
+                   kMakeFile = 1 << 8;
+constexpr uint64_t kFirstVersionRights = (1 << 13) - 1, kMove = 1 << 13, kTruncate = 1 << 14;
 constexpr int kAllThreads = 1 << 3;
 
 constexpr const char* kSystemPaths[] = {
@@ -90,21 +92,24 @@ bool has_seccomp() {
          errno == EFAULT;
 }
 
-// A path that does not exist needs no rule, and neither does a pipe.
+// A path that does not exist needs no rule, and neither does a pipe. The descriptor is never
+// closed, because on 9p, as for Windows' drives under WSL2, a rule holds only while its path is
+// open.
 void allow_path(int ruleset, const Path& path, uint64_t rights) {
-  const Descriptor opened(::open(path.c_str(), O_PATH | O_CLOEXEC));
+  const int opened = ::open(path.c_str(), O_PATH | O_CLOEXEC);
   if (std::error_code error; std::filesystem::is_directory(path, error)) rights |= kReadFolder;
   const struct [[gnu::packed]] {
     uint64_t rights;
     int32_t fd;
-  } rule{rights, opened.fd};
+  } rule{rights, opened};
   ::syscall(kAddRule, ruleset, 1, &rule, 0);
 }
 
-bool restrict_files(std::vector<Path> readable) {
+bool restrict_files(std::vector<Path> readable, const Path& temporary) {
   const long version = landlock_version();
   if (version < 1) return true;
-  const uint64_t truncate = version >= 3 ? kTruncate : 0, handled = kFirstVersionRights | truncate;
+  const uint64_t move = version >= 2 ? kMove : 0, truncate = version >= 3 ? kTruncate : 0;
+  const uint64_t handled = kFirstVersionRights | move | truncate;
   const Descriptor ruleset(
       static_cast<int>(::syscall(kCreateRuleset, &handled, sizeof handled, 0)));
   readable.insert(readable.end(), std::begin(kSystemPaths), std::end(kSystemPaths));
@@ -120,6 +125,9 @@ bool restrict_files(std::vector<Path> readable) {
     if (device.path().string().starts_with("/dev/nvidia")) writable.push_back(device);
   }
   for (const Path& path : writable) allow_path(ruleset.fd, path, kReadFile | kWriteFile | truncate);
+  allow_path(ruleset.fd, temporary,
+             kReadFile | kWriteFile | kRemoveFolder | kRemoveFile | kMakeFolder | kMakeFile | move |
+                 truncate);
   return ::syscall(kRestrictSelf, ruleset.fd, version >= 8 ? kAllThreads : 0) == 0;
 }
 
@@ -165,9 +173,9 @@ std::vector<std::string> available_confinement() {
   return names;
 }
 
-Status confine(std::vector<Path> readable) {
+Status confine(std::vector<Path> readable, const Path& temporary) {
   ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  if (restrict_files(std::move(readable)) && restrict_calls()) return {};
+  if (restrict_files(std::move(readable), temporary) && restrict_calls()) return {};
   return fail(Code::kFailed,
               std::string("the engine cannot confine itself: ") + std::strerror(errno));
 }

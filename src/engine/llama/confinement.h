@@ -12,8 +12,9 @@ namespace muster::engine::llama {
 std::vector<std::string> available_confinement();
 
 // Restricts this process for good, as far as the kernel can. It may then read only `readable` and
-// the system's libraries, and write only to GPUs and to descriptors that are open. It cannot open a
-// connection, start a program or signal another process.
-Status confine(std::vector<Path> readable);
+// the system's libraries, and write only to GPUs, to descriptors that are open, and in the folder
+// `temporary` unless that is empty. It cannot open a connection, start a program or signal another
+// process.
+Status confine(std::vector<Path> readable, const Path& temporary = {});
 
 }  // namespace muster::engine::llama

@@ -20,7 +20,8 @@ Result<std::unique_ptr<Context>> Context::create(llama_model* model, const Setti
   wanted.n_seq_max = settings.slots;
   wanted.n_batch = wanted.n_ubatch = std::min(settings.batch_tokens, settings.tokens);
   wanted.n_outputs_max = std::min<int64_t>(settings.batch_outputs, wanted.n_batch);
-  wanted.kv_unified = wanted.swa_full = true;
+  wanted.kv_unified = true;
+  wanted.swa_full = !settings.keeps_only_windows;
   wanted.offload_kqv = settings.has_cache_on_gpu;
   if (settings.has_float32_cache) {
     wanted.type_k = wanted.type_v = GGML_TYPE_F32;
@@ -92,8 +93,39 @@ void Context::clear() {
   slots_.assign(slots_.size(), {});
 }
 
+int64_t Context::total_length() const {
+  int64_t tokens = 0;
+  for (const SlotState& slot : slots_) tokens += std::ssize(slot.tokens);
+  return tokens;
+}
+
 int64_t Context::state_bytes(Slot slot) const {
   return static_cast<int64_t>(LLAMA(llama_state_seq_get_size)(context_.get(), slot));
+}
+
+int64_t Context::partial_state_bytes(Slot slot) const {
+  return static_cast<int64_t>(LLAMA(llama_state_seq_get_size_ext)(
+      context_.get(), slot, LLAMA_STATE_SEQ_FLAGS_PARTIAL_ONLY));
+}
+
+Context::Contents Context::save(const Settings& next, int64_t max_bytes) const {
+  // The slots of a full cache share the cells of their windows, which copy_windows() rules out.
+  if (next.slots < settings_.slots || (next.keeps_only_windows && !settings_.keeps_only_windows))
+    return {};
+  const size_t bytes = LLAMA(llama_state_get_size)(context_.get());
+  if (std::cmp_greater(bytes, max_bytes)) return {};
+  Contents contents{std::make_unique_for_overwrite<uint8_t[]>(bytes), 0, slots_, uses_};
+  contents.bytes = LLAMA(llama_state_get_data)(context_.get(), contents.state.get(), bytes);
+  return contents;
+}
+
+void Context::restore(Contents contents) {
+  if (contents.bytes == 0) return;
+  if (LLAMA(llama_state_set_data)(context_.get(), contents.state.get(), contents.bytes) !=
+      contents.bytes)
+    return clear();
+  std::ranges::move(contents.slots, slots_.begin());
+  uses_ = contents.uses;
 }
 
 Status Context::compute(std::span<const Row> rows, int threads, std::function<void()> progress) {
@@ -159,9 +191,22 @@ Slot Context::copy(Slot source, size_t tokens) {
     slots_[slot].tokens.resize(tokens);
     if (!LLAMA(llama_memory_seq_rm)(memory_, slot, static_cast<llama_pos>(tokens), -1)) erase(slot);
   }
+  if (settings_.keeps_only_windows && slot != source && length(slot) > 0 && !copy_windows(slot))
+    erase(slot);
   slots_[slot].is_busy = true;
   slots_[slot].is_checkpoint = false;
   return slot;
+}
+
+// libllama never reuses a cell that several slots share, even if no window covers it any more. Each
+// slot therefore gets its own cells for its window, for which the cache always has room.
+bool Context::copy_windows(Slot slot) {
+  constexpr llama_state_seq_flags kPartial = LLAMA_STATE_SEQ_FLAGS_PARTIAL_ONLY;
+  const auto bytes = static_cast<size_t>(partial_state_bytes(slot));
+  const auto state = std::make_unique_for_overwrite<uint8_t[]>(bytes);
+  llama_context* context = context_.get();
+  return LLAMA(llama_state_seq_get_data_ext)(context, state.get(), bytes, slot, kPartial) > 0 &&
+         LLAMA(llama_state_seq_set_data_ext)(context, state.get(), bytes, slot, kPartial) > 0;
 }
 
 void Context::erase(Slot slot) {

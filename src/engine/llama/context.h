@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "engine/llama/cache_plan.h"
 #include "engine/llama/library.h"
 #include "engine/model/prediction.h"
 
@@ -21,12 +22,19 @@ bool is_recurrent(const llama_model* model);
 // A llama_context, and the tokens that each of its slots holds. A slot is busy from acquire() or
 // fork() until release(). Idle slots are a cache, and the least recently used one is evicted first.
 class Context {
+  struct SlotState {
+    std::vector<TokenId> tokens;
+    uint64_t last_use = 0;  // 0 for a slot that is idle and empty.
+    bool is_busy = false, is_checkpoint = false;
+  };
+
  public:
   struct Settings {
     int64_t tokens = 256, slots = 1;
-    int64_t batch_tokens = 512, batch_outputs = 512;  // Each is at least `slots`.
+    int64_t batch_tokens = kBatchTokens, batch_outputs = kBatchTokens;  // At least `slots`.
     bool has_float32_cache = false;  // This also selects attention without the flash kernel.
     bool has_cache_on_gpu = true;
+    bool keeps_only_windows = false;  // As in CacheCosts.
   };
   struct Row {
     Slot slot;
@@ -37,6 +45,13 @@ class Context {
     Slot slot = -1;
     size_t usable = 0;  // So many tokens need not be computed.
     size_t common = 0;  // So many are in some slot, which perhaps cannot be cut there.
+  };
+  // The contents of a context, for the one that replaces it.
+  struct Contents {
+    std::unique_ptr<uint8_t[]> state;
+    size_t bytes = 0;
+    std::vector<SlotState> slots;
+    uint64_t uses = 0;
   };
 
   static Result<std::unique_ptr<Context>> create(llama_model* model, const Settings& settings);
@@ -53,7 +68,16 @@ class Context {
   void release(Slot slot, bool keeps_tokens);
   void clear();
   [[nodiscard]] size_t length(Slot slot) const { return slots_[slot].tokens.size(); }
+  // Of all slots. A shared token counts once for each.
+  [[nodiscard]] int64_t total_length() const;
   [[nodiscard]] int64_t state_bytes(Slot slot) const;
+  // The part of that which belongs to sliding windows and recurrent layers.
+  [[nodiscard]] int64_t partial_state_bytes(Slot slot) const;
+
+  // Empty if they need more than `max_bytes`, or could not be restored into a context with `next`.
+  [[nodiscard]] Contents save(const Settings& next, int64_t max_bytes) const;
+  // The context stays empty if they do not fit.
+  void restore(Contents contents);
 
   // Appends each row to its slot. kTryLater: the busy slots leave no room. Call clear() after any
   // error.
@@ -62,15 +86,11 @@ class Context {
   [[nodiscard]] const float* logits(size_t row) const;
 
  private:
-  struct SlotState {
-    std::vector<TokenId> tokens;
-    uint64_t last_use = 0;  // 0 for a slot that is idle and empty.
-    bool is_busy = false, is_checkpoint = false;
-  };
   [[nodiscard]] bool can_resume(Slot slot, size_t tokens) const;
   // -1 if there is none.
   [[nodiscard]] Slot oldest_idle(bool with_tokens) const;
   Slot copy(Slot source, size_t tokens);
+  bool copy_windows(Slot slot);
   void erase(Slot slot);
 
   Settings settings_;

@@ -1,7 +1,11 @@
 #include "engine/llama/gguf_file.h"
 
+#include <fcntl.h>
 #include <gguf.h>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
+#include <regex>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -64,20 +68,41 @@ Status read_facts(const gguf_context* header, GgufFile& file) {
   if (type == "adapter" || type == "imatrix") {
     return fail(Code::kUnsupported, "this is an " + type + "; name the language model's file");
   }
-  if (name.starts_with("deepseek4")) {
+  // With a shared cache, MiniMax M3 silently replaces its sparse attention by dense attention.
+  if (name.starts_with("deepseek4") || name == "minimax-m3") {
     return fail(
         Code::kUnsupported,
         name + " needs a whole KV cache for each sequence, which this engine does not support");
   }
-  if (header_number(header, name + ".pooling_type") > 0 ||
+  if (name == "cogvlm") {
+    return fail(
+        Code::kUnsupported,
+        "llama.cpp returns the logits of the wrong tokens for cogvlm, so it cannot be scored");
+  }
+  // llama.cpp's own programs save "unspecified" as -1.
+  const int64_t pooling = header_number(header, name + ".pooling_type");
+  if ((pooling > 0 && pooling != UINT32_MAX) ||
       !header_flag(header, name + ".attention.causal", true)) {
     return fail(Code::kUnsupported,
                 "this is an embedding model, which does not predict the next token");
   }
-  file.layers = header_number(header, name + ".block_count");
+  file.sizes.layers = header_number(header, name + ".block_count");
   file.long_rope_after = header_number(header, name + ".rope.scaling.original_context_length");
   read_tokenizer_facts(header, file);
   return {};
+}
+
+// The tensors that llama.cpp's own programs leave in RAM first, after "blk.N".
+constexpr char kExpertsPattern[] = R"(\.ffn_(up|down|gate|gate_up)_(ch|)exps)";
+
+void count_experts(const gguf_context* header, WeightSizes& sizes) {
+  static const std::regex expert(std::string(R"(^blk\.(\d{1,3}))") + kExpertsPattern);
+  for (int64_t i = 0; i < LLAMA(gguf_get_n_tensors)(header); ++i) {
+    std::cmatch match;
+    if (!std::regex_search(LLAMA(gguf_get_tensor_name)(header, i), match, expert)) continue;
+    sizes.expert_bytes[std::stoi(match[1])] +=
+        static_cast<int64_t>(LLAMA(gguf_get_tensor_size)(header, i));
+  }
 }
 
 Result<Owned<llama_model>> load_parts(const GgufFile& file, const std::vector<Card>& cards,
@@ -145,6 +170,12 @@ Result<GgufFile> GgufFile::read(std::vector<Path> parts) {
   GgufFile file{.parts = std::move(parts)};
   bool has_long_rope = false;
   for (const Path& part : file.parts) {
+    // libllama would call it invalid. The fault is this machine's, and may lie in the confinement.
+    if (const Descriptor opened(::open(part.c_str(), O_RDONLY | O_CLOEXEC)); opened.fd < 0) {
+      const std::string why = std::strerror(errno);
+      return fail(Code::kFailed, part.string() + ": the engine cannot read it: " + why +
+                                     "; check its permissions, or copy it to a local disk");
+    }
     take_error();
     const Owned<gguf_context> owned(LLAMA(gguf_init_from_file)(part.c_str(), {true, nullptr}),
                                     {LLAMA(gguf_free)});
@@ -159,7 +190,8 @@ Result<GgufFile> GgufFile::read(std::vector<Path> parts) {
       return fail(Code::kDataLoss,
                   part.string() + ": the file is truncated; download or copy it again");
     }
-    file.bytes += static_cast<int64_t>(bytes);
+    file.sizes.bytes += static_cast<int64_t>(bytes);
+    count_experts(header, file.sizes);
     has_long_rope |= LLAMA(gguf_find_tensor)(header, "rope_factors_long.weight") >= 0;
     if (part != file.parts.front()) continue;
     if (const Status read = read_facts(header, file); !read)
@@ -176,9 +208,16 @@ Result<Owned<llama_model>> GgufFile::load_without_weights() const {
 }
 
 Result<Owned<llama_model>> GgufFile::load(const std::vector<Card>& cards,
-                                          int64_t gpu_layers) const {
+                                          const MemoryBudget& budget) const {
   llama_model_params settings = LLAMA(llama_model_default_params)();
-  settings.n_gpu_layers = static_cast<int32_t>(gpu_layers);
+  settings.n_gpu_layers = static_cast<int32_t>(budget.gpu_layers);
+  std::string layers;
+  for (const int64_t layer : budget.experts_in_ram)
+    layers.append(layers.empty() ? "" : "|").append(std::to_string(layer));
+  const std::string pattern = R"(blk\.()" + layers + ")" + kExpertsPattern;
+  const llama_model_tensor_buft_override overrides[] = {
+      {pattern.c_str(), LLAMA(ggml_backend_cpu_buffer_type)()}, {nullptr, nullptr}};
+  if (!layers.empty()) settings.tensor_buft_overrides = overrides;
   return load_parts(*this, cards, settings);
 }
 

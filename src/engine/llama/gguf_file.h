@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "engine/llama/library.h"
+#include "engine/llama/memory_budget.h"
 
 namespace muster::engine::llama {
 
@@ -20,7 +21,7 @@ struct GgufFile {
   std::vector<Path> parts;
   std::string architecture;
   std::string note;  // Why the scores may be wrong; usually empty.
-  int64_t bytes = 0, layers = 0;
+  WeightSizes sizes;
   int64_t long_rope_after = 0;  // As in ModelLimits.
   bool names_begin_token = false, names_end_token = false;
   // By id. libllama changes the types of some tokens, such as "</s>" and gpt-oss's "<|channel|>".
@@ -33,7 +34,7 @@ struct GgufFile {
   [[nodiscard]] Result<Owned<llama_model>> load_without_weights() const;
   // An error may be the machine's fault or the file's.
   [[nodiscard]] Result<Owned<llama_model>> load(const std::vector<Card>& cards,
-                                                int64_t gpu_layers) const;
+                                                const MemoryBudget& budget) const;
   // As docs/internals/engine-protocol.md defines it.
   [[nodiscard]] Result<Digest> digest() const;
 };

@@ -32,7 +32,7 @@ Result<Path> open_library() {
   // By default, a thread spins for milliseconds while it waits for one that has lost its core.
   ::setenv("GOMP_SPINCOUNT", "3000", 0);
   ::setenv("GGML_NO_BACKTRACE", "1", 0);             // ggml would start a debugger.
-  ::setenv("MESA_SHADER_CACHE_DISABLE", "true", 0);  // A confined process cannot write it.
+  ::setenv("MESA_SHADER_CACHE_DISABLE", "true", 0);  // It would not outlast the engine.
   library_handle = ::dlopen((folder / "libllama.so").c_str(), RTLD_NOW);
   if (library_handle == nullptr) return fail(Code::kFailed, ::dlerror());
   find_symbol("llama_process");  // An older library fails here, before it reads a structure.
@@ -64,10 +64,13 @@ std::vector<Card> usable_cards() {
   const char* chosen = std::getenv("MUSTER_LLAMA_CARDS");
   const auto in_commas = [](const std::string& text) { return ',' + text + ','; };
   std::vector<Card> cards;
+  const bool are_integrated =
+      LLAMA(ggml_backend_dev_by_type)(GGML_BACKEND_DEVICE_TYPE_GPU) == nullptr;
+  const auto type = are_integrated ? GGML_BACKEND_DEVICE_TYPE_IGPU : GGML_BACKEND_DEVICE_TYPE_GPU;
   ggml_backend_reg_t first_backend = nullptr;
   for (size_t index = 0, number = 0; index < LLAMA(ggml_backend_dev_count)(); ++index) {
     ggml_backend_dev_t device = LLAMA(ggml_backend_dev_get)(index);
-    if (LLAMA(ggml_backend_dev_type)(device) != GGML_BACKEND_DEVICE_TYPE_GPU) continue;
+    if (LLAMA(ggml_backend_dev_type)(device) != type) continue;
     // CUDA and Vulkan would list the same card.
     ggml_backend_reg_t backend = LLAMA(ggml_backend_dev_backend_reg)(device);
     if (first_backend == nullptr) first_backend = backend;
@@ -76,7 +79,8 @@ std::vector<Card> usable_cards() {
     if (chosen != nullptr && in_commas(chosen).find(name) == std::string::npos) continue;
     size_t free = 0, total = 0;
     LLAMA(ggml_backend_dev_memory)(device, &free, &total);
-    cards.push_back({device, static_cast<int64_t>(free)});
+    cards.push_back({device, static_cast<int64_t>(free), LLAMA(ggml_backend_reg_name)(backend),
+                     are_integrated});
   }
   return cards;
 }
@@ -100,6 +104,8 @@ Json describe_cards() {
   for (const Card& card : usable_cards()) {
     report["cards"].push_back({{"name", LLAMA(ggml_backend_dev_description)(card.device)},
                                {"free_bytes", card.free_bytes},
+                               {"backend", card.backend},
+                               {"is_integrated", card.is_integrated},
                                {"problem", ""}});
   }
   return report;

@@ -39,9 +39,12 @@ using Owned = std::unique_ptr<T, Release<T>>;
 struct Card {
   ggml_backend_dev_t device;
   int64_t free_bytes;
+  std::string backend;  // "CUDA", "ROCm" or "Vulkan".
+  bool is_integrated;   // It shares the machine's RAM.
 };
 
-// The GPUs with memory of their own, in ggml's order. MUSTER_LLAMA_CARDS selects among them.
+// The GPUs with memory of their own, or without any the integrated ones, in ggml's order.
+// MUSTER_LLAMA_CARDS selects among them.
 std::vector<Card> usable_cards();
 
 // "llama.cpp 1.0.0"

@@ -19,22 +19,26 @@ class LlamaModel final : public EngineModel {
   static Result<std::unique_ptr<LlamaModel>> open(const Json& options, const Path& input = {});
 
   // One of these two must follow. Without weights, there is no predictor().
-  Status load(int64_t kv_cache);
+  Status load(const CacheBounds& bounds);
   Status load_without_weights();
 
   Predictor& predictor() override { return *predictor_; }
   GgufTokenizer& codec() override { return tokenizer_; }
   Result<Digest> digest() override { return file_.digest(); }
   [[nodiscard]] Result<Json> describe() const override;
+  [[nodiscard]] bool has_moved_cache_to_ram() const override {
+    return predictor_ && predictor_->has_moved_cache_to_ram();
+  }
 
  private:
-  Status load_within(const MemoryBudget& budget);
+  [[nodiscard]] MachineMemory machine_memory() const;
+  Status load_within(MemoryBudget budget);
   Status adopt(Result<Owned<llama_model>> model);
 
   Json options_;
   GgufFile file_;
   std::vector<Card> cards_;
-  int64_t gpu_layers_ = 0;
+  int64_t gpu_layers_ = 0, expert_layers_in_ram_ = 0;
   Owned<llama_model> model_;
   GgufTokenizer tokenizer_;
   ModelLimits limits_;

@@ -1,8 +1,11 @@
 #include "engine/llama/llama_predictor.h"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 
+#include "base/cause.h"
+#include "engine/cores/progress_ticker.h"
 #include "engine/llama/logits.h"
 #include "engine/llama/prefix_tree.h"
 #include "engine/scoring/encoder.h"
@@ -10,12 +13,12 @@
 namespace muster::engine::llama {
 namespace {
 
-constexpr int64_t kMaxSlots = 128, kSpareSlots = 2;  // The spare ones keep common prefixes.
-constexpr int64_t kCacheUnit = 256;  // libllama rounds a cache up to a multiple of so many tokens.
-constexpr int64_t kMaxCacheTokens = 65'536;      // The attention mask grows with them.
+constexpr int64_t kMaxCacheTokens = 1 << 20;
 constexpr int64_t kMaxLogitBytes = 100'000'000;  // Of one batch. libllama holds them twice.
 
-int64_t whole_units(int64_t tokens) { return (tokens + kCacheUnit - 1) / kCacheUnit * kCacheUnit; }
+CacheShape shape_of(const std::unique_ptr<Context>& context) {
+  return context ? CacheShape{context->settings().tokens, context->settings().slots} : CacheShape();
+}
 
 }  // namespace
 
@@ -31,24 +34,25 @@ Result<std::unique_ptr<LlamaPredictor>> LlamaPredictor::create(llama_model* mode
   settings.has_float32_cache = LLAMA(llama_model_ftype)(model) == LLAMA_FTYPE_ALL_F32;
   settings.batch_outputs =
       std::clamp(kMaxLogitBytes / 4 / limits.vocabulary, kMaxSlots, settings.batch_tokens);
-  MUSTER_TRY_STATUS(made->measure_cache());
-  // Large recurrent states may exceed the budget, so that the choices of a question stay together.
-  const int64_t least_slots =
-      std::clamp(budget.max_cache_bytes / 2 / made->slot_bytes_, kSpareSlots + 1, kSpareSlots + 4);
-  settings.slots = std::clamp(budget.cache_bytes / 2 / made->slot_bytes_, least_slots, kMaxSlots);
-  int64_t tokens = std::max(budget.cache_bytes / 2, budget.cache_bytes - made->cache_bytes(0)) /
-                   made->token_bytes_;
-  tokens = std::min({tokens, kMaxCacheTokens, settings.slots * limits.max_positions});
-  if (limits.long_rope_after > 0) tokens = std::min(tokens, limits.long_rope_after);
-  settings.tokens = std::max(kCacheUnit, tokens / kCacheUnit * kCacheUnit);
-  if (budget.gpu_layers > 0) {  // If the cards are too full, the caller can still use fewer layers.
-    MUSTER_TRY(made->context_, Context::create(model, settings));
+  MUSTER_TRY(const CacheCosts costs, made->measure_cache());
+  // Only the flash kernel can skip the cells of other texts.
+  const bool masks_all = budget.masks_whole_cache || settings.has_float32_cache;
+  made->plan_.emplace(
+      costs,
+      CachePlan::Bounds{.bytes = budget.cache_bytes,
+                        .max_bytes = budget.max_cache_bytes,
+                        .max_tokens = masks_all ? kMaxMaskedTokens : kMaxCacheTokens,
+                        .takes_all_bytes = budget.gpu_layers > 0},
+      limits);
+  // If the cards are too full, the caller can still use fewer layers.
+  if (const auto shape = made->plan_->shape_for({1, 1}, {}); shape && budget.gpu_layers > 0) {
+    MUSTER_TRY(made->context_, Context::create(model, made->settings_for(*shape)));
   }
   return made;
 }
 
-// The saved state of a sequence tells both sizes for any architecture.
-Status LlamaPredictor::measure_cache() {
+// The saved state of a sequence tells the sizes for any architecture.
+Result<CacheCosts> LlamaPredictor::measure_cache() {
   MUSTER_TRY(const auto context,
              Context::create(model_, {.slots = 2,
                                       .batch_tokens = 4,
@@ -57,9 +61,15 @@ Status LlamaPredictor::measure_cache() {
   const Context::Row rows[] = {{shorter, 0, false}, {longer, 0, false}, {longer, 0, true}};
   MUSTER_TRY_STATUS(context->compute(rows, 1));
   if (context->logits(2) == nullptr) return fail(Code::kUnsupported, "the model gives no logits");
-  token_bytes_ = std::max<int64_t>(1, context->state_bytes(longer) - context->state_bytes(shorter));
-  slot_bytes_ = std::max<int64_t>(1, context->state_bytes(shorter) - token_bytes_);
-  return {};
+  const int64_t token_bytes = context->state_bytes(longer) - context->state_bytes(shorter);
+  CacheCosts costs{.window = LLAMA(llama_model_n_swa)(model_),
+                   .slot_bytes = std::max<int64_t>(0, context->state_bytes(shorter) - token_bytes)};
+  if (costs.window > 0) {
+    costs.window_token_bytes =
+        context->partial_state_bytes(longer) - context->partial_state_bytes(shorter);
+  }
+  costs.token_bytes = std::max<int64_t>(1, token_bytes - costs.window_token_bytes);
+  return costs;
 }
 
 Result<std::vector<std::vector<Prediction>>> LlamaPredictor::predict(
@@ -78,47 +88,83 @@ Result<std::vector<std::vector<Prediction>>> LlamaPredictor::predict(
       const std::span<const TokenId> next = rest[count]->tokens;
       const auto added =
           static_cast<int64_t>(next.size() - common_prefix(rest[count - 1]->tokens, next));
-      if (added > 0 && !cache_holds(++distinct, tokens + added)) break;
+      if (added == 0) continue;
+      if (!cache_holds(distinct + 1, tokens + added)) break;
+      ++distinct;
       tokens += added;
     }
-    MUSTER_TRY_STATUS(reserve(tokens, rest.front()->may_grow));
+    MUSTER_TRY_STATUS(reserve({tokens, distinct}, rest.front()->may_grow, observer));
     Status done = run(*context_, rest.first(count), call);
     // Slots may have held separate copies of a prefix. The group fits into the emptied cache.
-    if (!done && done.error().code == Code::kTryLater)
+    if (!done && done.error().code == Code::kTryLater) {
+      crowded_tokens_ = context_->settings().tokens;
       done = run(*context_, rest.first(count), call);
+    }
     MUSTER_TRY_STATUS(done);
     rest = rest.subspan(count);
   }
   return std::move(call.predictions);
 }
 
-// A context cannot grow, and a new one starts empty. Generation therefore gets the whole budget at
-// once. libllama chooses LongRoPE's frequencies by the size of the context, so that size must be on
-// the same side of the limit as the sequences.
-Status LlamaPredictor::reserve(int64_t tokens, bool may_grow) {
-  if (cache_bytes(tokens) > budget_.max_cache_bytes) {
-    return fail(cache_limit_error(tokens, cache_bytes(tokens), budget_.max_cache_bytes));
+// Samples of one prompt are still one sequence at their first step, and scoring should not evict
+// the texts that run beside it.
+Status LlamaPredictor::reserve(CacheShape need, bool are_texts, const Observer& observer) {
+  const CacheShape with_texts =
+      are_texts
+          ? CacheShape{std::max(need.tokens, texts_.tokens), std::max(need.slots, texts_.slots)}
+          : CacheShape{need.tokens + texts_.tokens, need.slots + texts_.slots};
+  if (plan_->holds(with_texts)) need = with_texts;
+  if (need.tokens <= crowded_tokens_ && plan_->holds({crowded_tokens_ + 1, need.slots}))
+    need.tokens = crowded_tokens_ + 1;
+  const bool can_return_to_gpu = context_ && !context_->settings().has_cache_on_gpu &&
+                                 plan_->holds(need) &&
+                                 plan_->costs().bytes(shape_of(context_)) > budget_.cache_bytes;
+  const auto shape = plan_->shape_for(need, can_return_to_gpu ? CacheShape() : shape_of(context_),
+                                      are_texts && context_ ? context_->total_length() : 0);
+  if (!shape) {
+    Error error =
+        cache_limit_error(need.tokens, plan_->bytes_alone(need.tokens), budget_.max_cache_bytes);
+    if (budget_.may_get_more_cards) error.cause = Cause::kCacheTooSmall;
+    return fail(error);
   }
-  const bool is_in_budget = tokens <= settings_.tokens;
-  const int64_t least = may_grow ? std::max(tokens, settings_.tokens) : tokens;
-  const int64_t most =
-      tokens <= limits_.long_rope_after ? whole_units(limits_.long_rope_after) : INT64_MAX;
-  if (context_) {
-    const Context::Settings& now = context_->settings();
-    const bool can_return_to_gpu =
-        !now.has_cache_on_gpu && is_in_budget && now.tokens > settings_.tokens;
-    if (now.tokens >= least && now.tokens <= most && !can_return_to_gpu) return {};
-  }
-  const int64_t affordable = (budget_.max_cache_bytes - cache_bytes(0)) / token_bytes_;
+  if (*shape == shape_of(context_)) return {};
+  const ProgressTicker ticker(observer.progress);  // libllama clears gigabytes in silence.
+  return replace_context(*shape);
+}
+
+Context::Settings LlamaPredictor::settings_for(const CacheShape& shape) const {
   Context::Settings settings = settings_;
-  settings.tokens = whole_units(
-      is_in_budget ? std::min(2 * least, settings_.tokens)
-                   : std::min({tokens + tokens / 4, affordable, limits_.max_positions, most}));
+  settings.tokens = shape.tokens;
+  settings.slots = shape.slots;
+  settings.keeps_only_windows = plan_->costs().keeps_only_windows(shape);
+  return settings;
+}
+
+// A context cannot grow. Its contents move to the next one through RAM if there is room for that,
+// and are otherwise computed again. LongRoPE's keys are valid only on their own side of the limit.
+Status LlamaPredictor::replace_context(const CacheShape& shape) {
+  Context::Settings settings = settings_for(shape);
+  const CacheShape before = shape_of(context_);
+  const auto is_long = [&](const CacheShape& one) {
+    return limits_.long_rope_after > 0 && one.tokens > limits_.long_rope_after;
+  };
+  const int64_t larger = std::max(plan_->costs().bytes(before), plan_->costs().bytes(shape));
+  const bool is_on_cards = budget_.has_all_layers_on_cards && larger <= budget_.cache_bytes;
+  Context::Contents contents;
+  if (context_ && is_long(before) == is_long(shape))
+    contents = context_->save(settings, budget_.ram_room - (is_on_cards ? 0 : larger));
   context_.reset();
   auto made = Context::create(model_, settings);
-  settings.has_cache_on_gpu = false;
-  if (!made && budget_.gpu_layers > 0) made = Context::create(model_, settings);
+  if (!made && budget_.may_get_more_cards)
+    return fail(made.error().code, made.error().message, Cause::kCacheTooSmall);
+  if (!made && budget_.gpu_layers > 0) {
+    if (std::cmp_greater(contents.bytes, budget_.ram_room - larger)) contents = {};
+    settings.has_cache_on_gpu = false;
+    made = Context::create(model_, settings);
+    if (made) has_moved_to_ram_ = true;
+  }
   MUSTER_TRY(context_, std::move(made));
+  context_->restore(std::move(contents));
   return {};
 }
 
@@ -153,13 +199,14 @@ void LlamaPredictor::clear_cache() {
 }
 
 bool LlamaPredictor::cache_holds(int64_t sequences, int64_t tokens) const {
-  return sequences + kSpareSlots <= settings_.slots && tokens <= settings_.tokens;
+  return plan_->holds({tokens, sequences});
 }
 
 int64_t LlamaPredictor::efficient_texts() const {
   constexpr int64_t kTextsOnCpu = 32, kShortTextTokens = 128;
-  return std::min({budget_.gpu_layers > 0 ? kMaxSlots : kTextsOnCpu, settings_.slots - kSpareSlots,
-                   settings_.tokens / kShortTextTokens});
+  int64_t texts = budget_.gpu_layers > 0 ? kMaxSlots : kTextsOnCpu;
+  while (texts > 1 && !cache_holds(texts, texts * kShortTextTokens)) --texts;
+  return texts;
 }
 
 // Scores the probe in one batch with a float32 cache, and in small batches with flash attention.

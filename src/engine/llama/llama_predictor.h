@@ -1,7 +1,8 @@
 #pragma once
 
-#include <algorithm>
+#include <atomic>
 #include <memory>
+#include <optional>
 
 #include "engine/cores/thread_pool.h"
 #include "engine/kernels/kernels.h"
@@ -25,7 +26,8 @@ class LlamaPredictor final : public Predictor {
                                                        const Observer& observer) override;
   void clear_cache() override;
   [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const override;
-  [[nodiscard]] int64_t cache_tokens() const override { return settings_.tokens; }
+  void expect_texts(int64_t sequences, int64_t tokens) override { texts_ = {tokens, sequences}; }
+  [[nodiscard]] int64_t cache_tokens() const override { return plan_->max_tokens(); }
   // Scoring allocates only what it needs.
   void limit_cache(int64_t) override {}
   [[nodiscard]] int64_t efficient_texts() const override;
@@ -36,10 +38,10 @@ class LlamaPredictor final : public Predictor {
   [[nodiscard]] Result<double> tolerance(std::span<const TokenId> probe, std::string_view dtype,
                                          const Observer& observer) override;
 
-  // The size of a KV cache of so many tokens.
-  [[nodiscard]] int64_t cache_bytes(int64_t tokens) const {
-    return tokens * token_bytes_ + settings_.slots * slot_bytes_;
-  }
+  // What the KV cache may grow to for a batch of texts.
+  [[nodiscard]] int64_t cache_bytes() const { return budget_.cache_bytes; }
+  [[nodiscard]] int64_t room_tokens() const { return plan_->room_tokens(); }
+  [[nodiscard]] bool has_moved_cache_to_ram() const { return has_moved_to_ram_; }
 
  private:
   struct Call {
@@ -47,15 +49,22 @@ class LlamaPredictor final : public Predictor {
     const Observer& observer;
     std::vector<std::vector<Prediction>> predictions;
   };
-  Status measure_cache();
-  Status reserve(int64_t tokens, bool may_grow);
+  Result<CacheCosts> measure_cache();
+  Status reserve(CacheShape need, bool are_texts, const Observer& observer);
+  [[nodiscard]] Context::Settings settings_for(const CacheShape& shape) const;
+  Status replace_context(const CacheShape& shape);
   Status run(Context& context, std::span<const Sequence* const> group, Call& call);
 
   llama_model* model_ = nullptr;
   ModelLimits limits_;
   MemoryBudget budget_;
-  Context::Settings settings_;  // Of a context that uses the whole budget.
-  int64_t token_bytes_ = 0, slot_bytes_ = 0, computed_tokens_ = 0;
+  Context::Settings settings_;  // Of all contexts, apart from their shapes.
+  std::optional<CachePlan> plan_;
+  CacheShape texts_;  // What the latest batch of texts needs.
+  int64_t crowded_tokens_ =
+      0;  // The size of the latest context that copies of a prefix have filled.
+  int64_t computed_tokens_ = 0;
+  std::atomic<bool> has_moved_to_ram_ = false;
   std::unique_ptr<Context> context_;  // Null until it is needed.
   const Kernels* kernels_ = nullptr;
   ThreadPool pool_;

@@ -9,11 +9,14 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <cstdlib>
 #include <vector>
 
+#include "engine/llama/cache_plan.h"
 #include "engine/llama/confinement.h"
 #include "engine/llama/logits.h"
 #include "engine/llama/memory_budget.h"
+#include "engine/llama/temporary_folder.h"
 
 namespace muster::engine::llama {
 namespace {
@@ -39,18 +42,129 @@ TEST(Logits, TheSummaryEqualsAPlainComputation) {
   }
 }
 
+constexpr int64_t kGb = 1'000'000'000;
+
 TEST(MemoryBudget, LayersThatExceedTheCardsStayInRam) {
-  constexpr int64_t kGb = 1'000'000'000;
-  const auto plan = [](int64_t ram, const std::vector<int64_t>& cards) {
-    return plan_budget(9 * kGb, 39, ram, cards, 0);
+  const auto plan = [](uint64_t ram, const std::vector<int64_t>& cards) {
+    return plan_budget({9 * kGb, 39}, {ram, cards}, {});
   };
   EXPECT_EQ(plan(16 * kGb, {}).value().gpu_layers, 0);
-  EXPECT_EQ(plan(16 * kGb, {}).value().cache_bytes, kGb);
+  EXPECT_EQ(plan(16 * kGb, {}).value().cache_bytes, 13 * kGb / 4);
+  EXPECT_EQ(plan(21 * kGb / 2, {}).value().cache_bytes, kGb);
   EXPECT_FALSE(plan(8 * kGb, {}));
   EXPECT_EQ(plan(8 * kGb, {6 * kGb}).value().gpu_layers, 19);
   EXPECT_FALSE(plan(4 * kGb, {6 * kGb}));
   EXPECT_EQ(plan(4 * kGb, {8 * kGb, 8 * kGb}).value().gpu_layers, 40);
   EXPECT_EQ(plan(4 * kGb, {8 * kGb, 8 * kGb}).value().cache_bytes, 5 * kGb);
+}
+
+TEST(MemoryBudget, ExpertsLeaveTheCardsFirst) {
+  WeightSizes weights{14 * kGb, 24};
+  for (int64_t layer = 0; layer < 24; ++layer) weights.expert_bytes[layer] = kGb / 2;
+  const auto plan = [&](uint64_t ram, int64_t card) {
+    return plan_budget(weights, {ram, {card}}, {}).value();
+  };
+  EXPECT_TRUE(plan(32 * kGb, 16 * kGb).experts_in_ram.empty());
+  const MemoryBudget some = plan(32 * kGb, 13 * kGb);
+  EXPECT_EQ(some.gpu_layers, 25);
+  EXPECT_EQ(some.cache_bytes, 3 * kGb);
+  EXPECT_EQ(some.experts_in_ram, (std::vector<int64_t>{0, 2, 4, 7, 9, 12, 14, 16, 19, 21}));
+  EXPECT_EQ(plan(4 * kGb, 13 * kGb).cache_bytes, kGb);  // RAM has no room for more experts.
+  const MemoryBudget all = plan(32 * kGb, 5 * kGb / 2);
+  EXPECT_EQ(all.experts_in_ram.size(), 24U);
+  EXPECT_EQ(all.gpu_layers, 12);
+}
+
+TEST(MemoryBudget, AnIntegratedGpusMemoryCountsOnce) {
+  const auto plan = [](int64_t bytes) {
+    return plan_budget({bytes, 39}, {32 * kGb, {30 * kGb}, true}, {});
+  };
+  EXPECT_EQ(plan(20 * kGb).value().gpu_layers, 40);
+  EXPECT_EQ(plan(20 * kGb).value().cache_bytes, 23 * kGb / 4);
+  EXPECT_EQ(plan(20 * kGb).value().max_cache_bytes, 23 * kGb / 2);
+  EXPECT_FALSE(plan(40 * kGb));
+}
+
+// A layer of either has 4 KiB or 8 KiB per token.
+constexpr CacheCosts kQwen3Costs{.token_bytes = int64_t{36} * 4096};
+constexpr CacheCosts kGemma3Costs{
+    .token_bytes = int64_t{10} * 8192, .window_token_bytes = int64_t{52} * 8192, .window = 1024};
+constexpr ModelLimits kLongContext{.vocabulary = 1000, .max_positions = 131'072};
+
+TEST(CachePlan, ALongTextKeepsOnlyItsWindow) {
+  const CachePlan roomy(kGemma3Costs, {20 * kGb, 40 * kGb}, kLongContext);
+  const int64_t of_llama_cpp =
+      32'768 * kGemma3Costs.token_bytes + 1536 * kGemma3Costs.window_token_bytes;
+  EXPECT_EQ(roomy.bytes_alone(32'768), of_llama_cpp);
+  EXPECT_TRUE(kGemma3Costs.keeps_only_windows(roomy.shape_for({32'768, 1}, {}).value()));
+  EXPECT_FALSE(kGemma3Costs.keeps_only_windows(roomy.shape_for({3000, 30}, {}).value()));
+
+  const CachePlan least(kGemma3Costs, {kGb, kGb}, kLongContext);
+  EXPECT_TRUE(least.shape_for({2100, 1}, {}));
+  EXPECT_FALSE(least.shape_for({5000, 1}, {}));
+  EXPECT_EQ(least.room_tokens(), 4096);
+  EXPECT_EQ(roomy.room_tokens(), 0);
+}
+
+TEST(CachePlan, ContextsHoldTheirNeedWithinTheBoundsAndRarelyChange) {
+  const CacheCosts hybrid{.token_bytes = 32'768, .slot_bytes = 50'000'000};
+  for (const CacheCosts& costs : {kQwen3Costs, kGemma3Costs, hybrid}) {
+    for (const bool takes_all : {false, true}) {
+      const CachePlan plan(costs, {8 * kGb, 16 * kGb, 1 << 20, takes_all}, kLongContext);
+      CacheShape now;
+      int changes = 0;
+      for (int64_t texts = 32, length = 10; length < 100'000; ++length) {
+        while (texts > 1 && !plan.holds({texts * length, texts})) --texts;
+        const CacheShape need{texts * length, texts}, next = plan.shape_for(need, now).value();
+        ASSERT_TRUE(next.tokens >= need.tokens && next.slots >= texts) << length;
+        ASSERT_LE(costs.bytes(next), plan.holds(need) ? 8 * kGb : 16 * kGb) << length;
+        if (texts > 1 && next != now) ++changes;
+        now = next;
+      }
+      EXPECT_LE(changes, 10 + 8);  // The tokens double up to 2^20, and the slots fall from 48 to 4.
+    }
+  }
+}
+
+TEST(CachePlan, TheCacheStartsSmallAndExceedsTheMaskOnlyIfAllowed) {
+  const CachePlan masked(kQwen3Costs, {70 * kGb, 70 * kGb}, kLongContext);
+  EXPECT_EQ(masked.shape_for({160, 16}, {}).value().tokens, 1024);
+  EXPECT_EQ(masked.max_tokens(), kMaxMaskedTokens);
+  EXPECT_GT(CachePlan(kQwen3Costs, {70 * kGb, 70 * kGb, 1 << 20}, kLongContext).max_tokens(),
+            450'000);
+}
+
+// The guard outlives its engine for a moment.
+bool becomes_empty(const Path& folder) {
+  for (int tries = 0; tries < 3000 && !std::filesystem::is_empty(folder); ++tries) ::usleep(10'000);
+  return std::filesystem::is_empty(folder);
+}
+
+TEST(TemporaryFolder, ItIsWritableBoundedAndDeleted) {
+  const Path base = Path(testing::TempDir()) / ("temporary-" + std::to_string(::getpid()));
+  std::filesystem::create_directory(base);
+  const auto write_as_a_compiler = [&](size_t bytes, bool is_unlinked) {
+    ::setenv("TMPDIR", base.c_str(), 1);
+    const Path folder = make_temporary_folder(100'000), inner = folder / "comgr";
+    bool works = confine({}, folder) && std::getenv("TMPDIR") == folder.string() &&
+                 ::mkdir(inner.c_str(), 0700) == 0;
+    const int file = ::creat((inner / "a").c_str(), 0600);
+    works = works && ::rename((inner / "a").c_str(), (inner / "b").c_str()) == 0;
+    if (is_unlinked) works = works && ::unlink((inner / "b").c_str()) == 0;
+    works = works && ::write(file, std::string(bytes, 'x').data(), bytes) > 0;
+    if (available_confinement().size() == 2)
+      works = works && ::creat((base / "c").c_str(), 0600) < 0;
+    if (works && bytes > 100'000) ::sleep(60);
+    ::_exit(works ? 0 : 1);
+  };
+  EXPECT_EXIT(write_as_a_compiler(1000, false), testing::ExitedWithCode(0), "");
+  EXPECT_TRUE(becomes_empty(base));
+  for (const bool is_unlinked : {false, true}) {
+    EXPECT_EXIT(write_as_a_compiler(200'000, is_unlinked), testing::KilledBySignal(SIGKILL),
+                "temporary files exceed");
+    EXPECT_TRUE(becomes_empty(base));
+  }
+  std::filesystem::remove_all(base);
 }
 
 TEST(Confinement, OnlyTheModelCanBeRead) {

@@ -39,14 +39,32 @@ PrefixTree::PrefixTree(Context& context, Sequences sequences)
   }
 }
 
+size_t PrefixTree::Branch::end() const {
+  return checkpoint > 0 ? checkpoint : shared_length(sequences);
+}
+
+bool PrefixTree::is_step(const Branch& branch) const {
+  return branch.end() == context_->length(branch.slot) + 1;
+}
+
+// In a batch with one token per slot, each token attends only to its own slot's cells. Beside a
+// prompt, all tokens scan the cells of all slots, which soon costs more than another batch.
+bool PrefixTree::steps_go_alone() const {
+  size_t cells = 0;
+  for (const Branch& branch : branches_) cells += is_step(branch) ? branch.end() : 0;
+  return std::cmp_greater(cells, 2 * kBatchTokens);
+}
+
 PrefixTree::Batch PrefixTree::next_batch() {
   for (const Branch& branch : std::exchange(branches_, {})) split(branch, branches_);
   // libllama computes recurrent sequences together only if their slots ascend.
   std::ranges::sort(branches_, {}, &Branch::slot);
   Batch batch;
   const Context::Settings& limits = context_->settings();
+  const bool has_only_steps = steps_go_alone();
   for (const Branch& branch : branches_) {
-    const size_t end = branch.checkpoint > 0 ? branch.checkpoint : shared_length(branch.sequences);
+    if (has_only_steps && !is_step(branch)) continue;
+    const size_t end = branch.end();
     const size_t first_output = first_output_of(branch.sequences);
     for (size_t position = context_->length(branch.slot); position < end; ++position) {
       if (std::ssize(batch.rows) == limits.batch_tokens ||

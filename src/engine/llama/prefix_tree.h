@@ -38,7 +38,12 @@ class PrefixTree {
     std::span<const Sequence* const> sequences;
     Slot slot;
     size_t checkpoint = 0;  // Where it leaves a cached sequence that could not be cut there.
+
+    [[nodiscard]] size_t end() const;  // Of the tokens that are computed before it changes.
   };
+  // Whether only one of its tokens is left, as in a step of generation.
+  [[nodiscard]] bool is_step(const Branch& branch) const;
+  [[nodiscard]] bool steps_go_alone() const;
   void split(Branch branch, std::vector<Branch>& open);
 
   Context* context_;

@@ -46,7 +46,8 @@ Result<Decoder> Decoder::load(const Path& directory, const DecoderOptions& optio
   if (!weights) return fail(weights.error().in(directory.string()));
   state->weights = *std::move(weights);
   state->network.emplace(state->spec, state->weights, *state->kernels, state->pool,
-                         Network::Options{.cache_bytes = options.cache_bytes});
+                         Network::Options{.cache_bytes = options.cache_bytes,
+                                          .text_cache_bytes = options.text_cache_bytes});
   return Decoder(std::move(state));
 }
 
@@ -70,7 +71,11 @@ Result<std::vector<std::vector<Prediction>>> Decoder::predict(std::span<const Se
 void Decoder::clear_cache() { state_->network->cache().clear(); }
 
 bool Decoder::cache_holds(int64_t sequences, int64_t tokens) const {
-  return state_->network->cache().holds(sequences, tokens);
+  return state_->network->cache().can_hold(sequences, tokens);
+}
+
+void Decoder::expect_texts(int64_t sequences, int64_t tokens) {
+  state_->network->cache().grow(sequences, tokens);
 }
 
 int64_t Decoder::cache_tokens() const { return state_->network->cache().max_tokens(); }

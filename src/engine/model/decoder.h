@@ -16,7 +16,9 @@ namespace muster::engine {
 struct DecoderOptions {
   // The KV cache evicts its least recently used tokens to stay within this size.
   int64_t cache_bytes = int64_t{1} << 30;
-  // A single sequence that needs more than cache_bytes may use this much, and fails above it.
+  // It grows to this size, if that is larger, when the texts that are being generated need it.
+  int64_t text_cache_bytes = 0;
+  // A single sequence that needs more than either may use this much, and fails above it.
   int64_t max_cache_bytes = INT64_MAX;
   // One of instruction_sets() in kernels/kernels.h. Empty: MUSTER_INSTRUCTION_SET, or the fastest.
   std::string instruction_set;
@@ -41,6 +43,7 @@ class Decoder final : public Predictor {
                                                        const Observer& observer = {}) override;
   void clear_cache() override;
   [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const override;
+  void expect_texts(int64_t sequences, int64_t tokens) override;
   [[nodiscard]] int64_t cache_tokens() const override;
   void limit_cache(int64_t tokens) override;
   [[nodiscard]] int64_t efficient_texts() const override;

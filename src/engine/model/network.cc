@@ -51,7 +51,7 @@ Network::Network(const DecoderSpec& spec, const DecoderWeights& weights, const K
       layout_(spec),
       head_center_(head_center(spec, weights.head)),
       max_block_rows_(options.block_rows > 0 ? options.block_rows : efficient_block_rows(spec)),
-      cache_(layout_, options.cache_bytes),
+      cache_(layout_, options.cache_bytes, options.text_cache_bytes),
       rotations_(spec) {}
 
 std::vector<std::vector<Prediction>> Network::predict(std::span<const Sequence> sequences,
@@ -99,7 +99,7 @@ int64_t Network::efficient_texts() const {
   // Up to kFewRows texts take about as long as reading the weights for one.
   int64_t texts = std::clamp(in_time / kLanes * kLanes, kFewRows,
                              std::min(kMaxTexts, kTextsPerThread * compute_.pool.threads()));
-  while (texts > 1 && !cache_.holds(texts, texts * kShortTextTokens)) --texts;
+  while (texts > 1 && !cache_.can_hold(texts, texts * kShortTextTokens)) --texts;
   return texts;
 }
 

@@ -16,7 +16,7 @@ namespace muster::engine {
 class Network {
  public:
   struct Options {
-    int64_t cache_bytes = 0;
+    int64_t cache_bytes = 0, text_cache_bytes = 0;  // As in DecoderOptions.
     RoundingNoise noise;
     int64_t block_rows = 0;  // 0: as many as are efficient.
   };

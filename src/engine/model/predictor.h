@@ -34,11 +34,15 @@ class Predictor {
 
   // Call this after a prediction that is not finite: its values may have reached earlier tokens.
   virtual void clear_cache() = 0;
-  // Whether sequences with so many distinct tokens in all stay in the cache from call to call.
+  // Whether the cache can grow to keep sequences with so many distinct tokens in all.
   [[nodiscard]] virtual bool cache_holds(int64_t sequences, int64_t tokens) const = 0;
-  // How many distinct tokens the cache holds.
+  // Announces the texts of the next call. They then stay cached from call to call, if cache_holds()
+  // says so. Scoring alone never makes the cache grow beyond what it needs to be fast.
+  virtual void expect_texts(int64_t sequences, int64_t tokens) = 0;
+  // How many distinct tokens the cache holds at its largest.
   [[nodiscard]] virtual int64_t cache_tokens() const = 0;
-  // Lowers that number. The cache then reuses its memory, which is cheaper than new pages.
+  // Lowers how many it keeps for scoring. It then reuses its memory, which is cheaper than new
+  // pages.
   virtual void limit_cache(int64_t tokens) = 0;
   // How many texts to generate at once on the current threads, from 1 to 1,024. More would make a
   // step longer and a token hardly cheaper.

@@ -33,12 +33,19 @@ void ask_for_huge_pages(void* memory, size_t bytes) {
 
 }  // namespace
 
-PrefixCache::PrefixCache(const CacheLayout& layout, int64_t bytes) : layout_(layout) {
+PrefixCache::Capacity::Capacity(const CacheLayout& layout, int64_t bytes) {
   const bool is_recurrent = layout.state_size() > 0;
   const int64_t share = is_recurrent ? bytes / 2 : bytes;
-  max_tokens_ = std::min(kMaxNodes, share / (layout.token_bytes() + kNodeBytes));
-  max_snapshots_ = is_recurrent ? share / snapshot_bytes(layout) : INT64_MAX;
+  tokens = std::min(kMaxNodes, share / (layout.token_bytes() + kNodeBytes));
+  snapshots = is_recurrent ? share / snapshot_bytes(layout) : INT64_MAX;
 }
+
+bool PrefixCache::Capacity::holds(int64_t sequences, int64_t distinct_tokens) const {
+  return distinct_tokens <= tokens && sequences * kSnapshotsPerSequence <= snapshots;
+}
+
+PrefixCache::PrefixCache(const CacheLayout& layout, int64_t bytes, int64_t max_bytes)
+    : layout_(layout), kept_(layout, bytes), largest_(layout, std::max(bytes, max_bytes)) {}
 
 int64_t PrefixCache::bytes_for(const CacheLayout& layout, int64_t tokens) {
   int64_t bytes = 0;
@@ -49,8 +56,11 @@ int64_t PrefixCache::bytes_for(const CacheLayout& layout, int64_t tokens) {
   return std::max(bytes, 2 * kSnapshotsPerSequence * snapshot_bytes(layout));
 }
 
-bool PrefixCache::holds(int64_t sequences, int64_t tokens) const {
-  return tokens <= max_tokens_ && sequences * kSnapshotsPerSequence <= max_snapshots_;
+// The extra quarter keeps the texts that pause between two segments.
+void PrefixCache::grow(int64_t sequences, int64_t tokens) {
+  const int64_t snapshots = sequences * kSnapshotsPerSequence;
+  kept_.tokens = std::clamp(tokens + tokens / 4, kept_.tokens, largest_.tokens);
+  kept_.snapshots = std::clamp(snapshots + snapshots / 4, kept_.snapshots, largest_.snapshots);
 }
 
 void PrefixCache::refresh(std::span<const TokenId> tokens, bool is_long) {
@@ -70,14 +80,14 @@ int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
   const auto is_in_batch = [&](NodeId node) { return nodes_[node].batch == batch_; };
   const int64_t in_batch =
       batch_tokens_ + std::ssize(tokens) - std::count_if(nodes.begin(), nodes.end(), is_in_batch);
-  if (batch_sequences_ > 0 && !holds(batch_sequences_ + 1, in_batch)) return -1;
+  if (batch_sequences_ > 0 && !kept_.holds(batch_sequences_ + 1, in_batch)) return -1;
   batch_tokens_ = in_batch;
   ++batch_sequences_;
 
   const size_t existing = nodes.size();
   mark_used(nodes);
   const auto missing = static_cast<int64_t>(tokens.size() - existing);
-  while (static_cast<int64_t>(children_.size()) + missing > std::max(max_tokens_, in_batch)) {
+  while (static_cast<int64_t>(children_.size()) + missing > std::max(kept_.tokens, in_batch)) {
     evict_oldest();
   }
   make_room_for_snapshots();
@@ -131,7 +141,7 @@ void PrefixCache::find(std::span<const TokenId> tokens, bool is_long,
 // memory only when they are written.
 void PrefixCache::add_slab() {
   const int64_t chunk_bytes = CacheLayout::kChunkTokens * layout_.token_bytes();
-  const int64_t allowed = max_tokens_ / CacheLayout::kChunkTokens - std::ssize(chunks_);
+  const int64_t allowed = kept_.tokens / CacheLayout::kChunkTokens - std::ssize(chunks_);
   const int64_t fitting = kSlabBytes / std::max<int64_t>(1, chunk_bytes);
   const int64_t count = std::max<int64_t>(1, std::min({std::ssize(chunks_), fitting, allowed}));
   const auto bytes = static_cast<size_t>(count * chunk_bytes);
@@ -200,7 +210,7 @@ void PrefixCache::make_room_for_snapshots() {
     const Node& node = nodes_[entry.first];
     return std::tuple(entry.second.use_count() > 1, node.batch, node.position, entry.first);
   };
-  const int64_t room = max_snapshots_ - (kSnapshotsPerSequence - 1) * batch_sequences_;
+  const int64_t room = kept_.snapshots - (kSnapshotsPerSequence - 1) * batch_sequences_;
   while (snapshots() > std::max<int64_t>(room, 1)) {
     const auto least =
         std::min_element(snapshots_.begin(), snapshots_.end(),

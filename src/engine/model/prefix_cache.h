@@ -25,14 +25,20 @@ struct Snapshot {
 // least recently used leaves go. Nodes that the current batch uses stay.
 class PrefixCache {
  public:
-  // Of a model with recurrent layers, half of `bytes` is for snapshots.
-  PrefixCache(const CacheLayout& layout, int64_t bytes);
+  // It keeps `bytes`, until grow() raises that towards `max_bytes`. Of a model with recurrent
+  // layers, half of each is for snapshots.
+  PrefixCache(const CacheLayout& layout, int64_t bytes, int64_t max_bytes);
 
   // The size at which a cache holds one sequence of so many tokens.
   static int64_t bytes_for(const CacheLayout& layout, int64_t tokens);
-  [[nodiscard]] bool holds(int64_t sequences, int64_t tokens) const;
-  [[nodiscard]] int64_t max_tokens() const { return max_tokens_; }
-  void limit_tokens(int64_t tokens) { max_tokens_ = std::min(max_tokens_, tokens); }
+  // These two are about the cache at its largest.
+  [[nodiscard]] bool can_hold(int64_t sequences, int64_t tokens) const {
+    return largest_.holds(sequences, tokens);
+  }
+  [[nodiscard]] int64_t max_tokens() const { return largest_.tokens; }
+  // Makes it keep these sequences and a quarter more, as far as it may.
+  void grow(int64_t sequences, int64_t tokens);
+  void limit_tokens(int64_t tokens) { kept_.tokens = std::min(kept_.tokens, tokens); }
 
   // Between batches: makes the cached beginning of `tokens` the most recently used.
   void refresh(std::span<const TokenId> tokens, bool is_long);
@@ -57,6 +63,11 @@ class PrefixCache {
 
  private:
   static constexpr NodeId kNoNode = -1;
+  struct Capacity {
+    Capacity(const CacheLayout& layout, int64_t bytes);
+    [[nodiscard]] bool holds(int64_t sequences, int64_t distinct_tokens) const;
+    int64_t tokens, snapshots;
+  };
   struct Node {
     NodeId parent = kNoNode;
     TokenId token = 0;
@@ -76,7 +87,7 @@ class PrefixCache {
   void make_room_for_snapshots();
 
   const CacheLayout& layout_;
-  int64_t max_tokens_, max_snapshots_;
+  Capacity kept_, largest_;
   std::vector<Node> nodes_;
   std::vector<NodeId> free_;
   std::vector<std::unique_ptr<char[]>> slabs_;

@@ -26,8 +26,8 @@ void add_transformers_flags(CLI::App& app, CommandLine& command) {
 
 void add_kv_cache_flag(CLI::App& app, CommandLine& command) {
   app.add_option("--kv_cache", command.kv_cache,
-                 "Bound on the native engine's KV cache, such as 512MB or 2GiB (default: it keeps "
-                 "1GiB, and one long input may use more)")
+                 "Bound on the KV cache of the native and llama engines, such as 2GB (default: "
+                 "half of the memory that the model leaves; one long input may use all)")
       ->transform(CLI::AsSizeValue(true).description(""))
       ->check(CLI::Range(int64_t{1}, int64_t{1} << 60).description(""))
       ->type_name("SIZE");

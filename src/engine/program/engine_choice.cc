@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "base/cause.h"
+#include "base/disk/gguf_magic.h"
 #include "base/engines.h"
 #include "base/printable.h"
 #include "engine/cores/gpus.h"
@@ -28,7 +29,7 @@ std::string transformers_feature(const CommandLine& command) {
 bool asks_for_llama(const CommandLine& command) {
   if (command.engine != "auto") return command.engine == "llama";
   std::error_code error;
-  return command.dtype == "packed" ||
+  return command.dtype == "packed" || has_gguf_magic(command.model) ||
          (command.model.ends_with(".gguf") && !std::filesystem::is_directory(command.model, error));
 }
 

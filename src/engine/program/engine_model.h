@@ -21,6 +21,8 @@ class EngineModel {
   virtual Result<Digest> digest() = 0;
   // The fields of the `ready` message that only the engine knows, including `numeric_class`.
   [[nodiscard]] virtual Result<Json> describe() const = 0;
+  // Whether a sequence has ever outgrown the cache on the GPUs. Thread-safe.
+  [[nodiscard]] virtual bool has_moved_cache_to_ram() const { return false; }
 };
 
 // Predictor::tolerance on a built-in text.

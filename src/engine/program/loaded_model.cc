@@ -29,13 +29,14 @@ Status check_load(const Json& message) {
 
 }  // namespace
 
-Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
+Result<LoadedModel> load_model(const Path& directory, const CacheBounds& bounds,
                                const Path& other_tokenizer) {
-  const MemoryPlan plan = plan_memory(fixed_memory_bytes(directory), usable_memory(), kv_cache);
+  const MemoryPlan plan = plan_memory(fixed_memory_bytes(directory), usable_memory(), bounds);
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(directory));
   if (auto fits = check_fit(plan, spec); !fits) return fail(fits.error().in(directory.string()));
   DecoderOptions options;
   options.cache_bytes = plan.cache;
+  options.text_cache_bytes = plan.text_cache;
   options.max_cache_bytes = plan.max_cache;
   MUSTER_TRY(auto decoder, Decoder::load(directory, options));
   MUSTER_TRY(auto tokenizer, Tokenizer::load(directory, other_tokenizer));
@@ -47,11 +48,12 @@ Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
                      std::move(note)};
 }
 
-Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message, int64_t kv_cache) {
+Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message,
+                                                     const CacheBounds& bounds) {
   MUSTER_TRY_STATUS(check_load(message));
   MUSTER_TRY(const auto directory, get_string(message, "model"));
   MUSTER_TRY(LoadedModel loaded,
-             load_model(directory, kv_cache, get_string(message, "tokenizer").value_or("")));
+             load_model(directory, bounds, get_string(message, "tokenizer").value_or("")));
   return std::make_unique<LoadedModel>(std::move(loaded));
 }
 

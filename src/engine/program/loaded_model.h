@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "engine/model/decoder.h"
 #include "engine/program/engine_model.h"
+#include "engine/program/memory_plan.h"
 #include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
@@ -29,17 +30,17 @@ struct LoadedModel final : EngineModel {
 
   Decoder decoder;
   Tokenizer tokenizer;
-  int64_t memory_bytes = 0;  // With a full KV cache.
+  int64_t memory_bytes = 0;  // With the KV cache that scoring fills.
   std::string note;          // What a user who compares scores should know; may be empty.
 };
 
 // Maps the weights and reads the tokenizer. Refuses a model that does not fit into memory.
-// `kv_cache` bounds the KV cache in bytes; 0 chooses the default. A note is also printed on stderr.
-// `other_tokenizer` is as in Tokenizer::load().
-Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
+// A note is also printed on stderr. `other_tokenizer` is as in Tokenizer::load().
+Result<LoadedModel> load_model(const Path& directory, const CacheBounds& bounds = {},
                                const Path& other_tokenizer = {});
 
 // The same as a ModelLoader (serve.h).
-Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message, int64_t kv_cache);
+Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message,
+                                                     const CacheBounds& bounds);
 
 }  // namespace muster::engine

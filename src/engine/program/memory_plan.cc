@@ -32,11 +32,17 @@ int64_t fixed_memory_bytes(const Path& model) {
   return bytes;
 }
 
-MemoryPlan plan_memory(int64_t fixed, uint64_t usable, int64_t kv_cache) {
+MemoryPlan plan_memory(int64_t fixed, uint64_t usable, const CacheBounds& bounds) {
   MemoryPlan plan{.usable = usable == 0 ? INT64_MAX : static_cast<int64_t>(usable), .fixed = fixed};
   const int64_t room = std::max<int64_t>(0, plan.usable - fixed);
-  plan.max_cache = kv_cache > 0 ? std::min(kv_cache, room) : room;
-  plan.cache = kv_cache > 0 ? plan.max_cache : std::min(DecoderOptions().cache_bytes, room / 2);
+  if (bounds.limit > 0) {
+    plan.cache = plan.text_cache = plan.max_cache = std::min(bounds.limit, room);
+    return plan;
+  }
+  plan.max_cache = room;
+  plan.cache = std::min(DecoderOptions().cache_bytes, room / 2);
+  plan.text_cache = usable == 0 ? plan.cache : room / 2;
+  if (bounds.share > 0) plan.text_cache = std::clamp(bounds.share, plan.cache, plan.text_cache);
   return plan;
 }
 

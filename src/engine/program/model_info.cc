@@ -17,7 +17,7 @@ Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& oth
   const auto note = model_notes(spec, weights, tokenizer);
   if (!note) return fail(note.error().in(model.string()));
   MUSTER_TRY(const SelfCheck check, run_self_check());
-  const MemoryPlan plan = plan_memory(fixed_memory_bytes(model), usable_memory(), kv_cache);
+  const MemoryPlan plan = plan_memory(fixed_memory_bytes(model), usable_memory(), {kv_cache});
   return Json{{"engine", "native"},
               {"kinds", request_kinds(tokenizer)},
               {"architecture", spec.family},

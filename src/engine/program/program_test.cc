@@ -61,7 +61,7 @@ TEST(Scheduler, AnAnswerDependsOnlyOnItsItem) {
       {4, {GenerateRequest{.context = words(35), .max_new_tokens = 5}}},
       {5, {LoglikelihoodRequest{"", words(20)}, RollingRequest{""}}},
       {6, {}}};
-  LoadedModel model = load_model(kModel, 0).value();
+  LoadedModel model = load_model(kModel).value();
   std::map<int64_t, std::string> alone;
   for (const Item& item : items) {
     model.decoder.clear_cache();
@@ -71,7 +71,7 @@ TEST(Scheduler, AnAnswerDependsOnlyOnItsItem) {
   EXPECT_THAT(alone[3], HasSubstr("1: the context is white space only"));
   model.decoder.set_threads(3);
   EXPECT_EQ(answers(model, items), alone);
-  LoadedModel cramped = load_model(kModel, cache_bytes_for(model.decoder.spec(), 64)).value();
+  LoadedModel cramped = load_model(kModel, {cache_bytes_for(model.decoder.spec(), 64)}).value();
   EXPECT_EQ(answers(cramped, items), alone);
 
   auto mixed = answers(cramped, {items[0], {7, {RollingRequest{words(500)}}}, items[3]});
@@ -81,7 +81,7 @@ TEST(Scheduler, AnAnswerDependsOnlyOnItsItem) {
 }
 
 TEST(Scheduler, ScoresBesideGenerationsAndDropsWithdrawnItems) {
-  LoadedModel model = load_model(kModel, 0).value();
+  LoadedModel model = load_model(kModel).value();
   Scheduler scheduler(model, {.tolerance = 1e-4}, 8);
   std::vector<int64_t> finished, reported;
   const auto step = [&] {
@@ -114,7 +114,7 @@ std::vector<std::vector<int64_t>> finished_by_step(Scheduler& scheduler) {
 }
 
 TEST(Scheduler, TextsWaitInOrderAndChecksPassThem) {
-  LoadedModel model = load_model(kModel, 0).value();
+  LoadedModel model = load_model(kModel).value();
   Scheduler scheduler(model, {.tolerance = 1e-4}, 2);
   GenerateRequest check = sampling("e", 1);
   scheduler.add({{0, {check}}});
@@ -136,19 +136,76 @@ TEST(Scheduler, TextsWaitInOrderAndChecksPassThem) {
 
 TEST(Scheduler, SamplesShareTheirPromptInAnyOrder) {
   const DecoderSpec spec = read_decoder_spec(kModel).value();
-  LoadedModel model = load_model(kModel, cache_bytes_for(spec, 100)).value();
+  LoadedModel model = load_model(kModel, {cache_bytes_for(spec, 100)}).value();
   EXPECT_EQ(model.decoder.cache_tokens(), 100);
   Scheduler scheduler(model, {.tolerance = 1e-4}, 8);
   for (int id = 0; id < 6; ++id) scheduler.add({{id, {sampling(words(40, id % 2), 2)}}});
   EXPECT_THAT(finished_by_step(scheduler), ElementsAre(ElementsAre(), ::testing::SizeIs(6)));
 }
 
+// Texts that never end by themselves.
+std::vector<Item> long_texts(int count, int64_t tokens, TokenId end_token) {
+  std::vector<Item> items;
+  for (int id = 0; id < count; ++id) {
+    GenerateRequest request = sampling(words(3, 5 * id), tokens);
+    request.decoding.suppressed_tokens = {end_token};
+    items.push_back({id, {request}});
+  }
+  return items;
+}
+
+TEST(Scheduler, TextsTakeRoomAsTheyGrow) {
+  LoadedModel roomy = load_model(kModel).value();
+  const std::vector<Item> items = long_texts(4, 600, roomy.tokenizer.end_token());
+  const auto expected = answers(roomy, items);
+  const int64_t needed = roomy.decoder.computed_tokens();
+  ASSERT_GE(needed, 4 * 600);
+
+  LoadedModel cramped = load_model(kModel, {cache_bytes_for(roomy.decoder.spec(), 1100)}).value();
+  EXPECT_EQ(answers(cramped, items), expected);
+  EXPECT_GT(cramped.decoder.computed_tokens(), needed);
+  EXPECT_LT(cramped.decoder.computed_tokens(), needed * 3 / 2);
+
+  Scheduler scheduler(cramped, {}, 8);
+  scheduler.add(items);
+  scheduler.step([](int64_t) {});
+  EXPECT_EQ(scheduler.generator().running(), 4);
+}
+
+TEST(Scheduler, ATextThatOutgrowsTheCacheFailsAlone) {
+  const DecoderSpec spec = read_decoder_spec(kModel).value();
+  LoadedModel model = load_model(kModel, {cache_bytes_for(spec, 300)}).value();
+  std::vector<Item> items = long_texts(2, 400, model.tokenizer.end_token());
+  std::get<GenerateRequest>(items[1].requests[0]).max_new_tokens = 20;
+  auto texts = answers(model, items);
+  EXPECT_THAT(texts[0], HasSubstr("a sequence of 301 tokens needs"));
+  EXPECT_THAT(texts[1], HasSubstr("token_ids"));
+}
+
+TEST(Scheduler, TheCacheGrowsForTextsButNotForScoring) {
+  LoadedModel model = load_model(kModel).value();
+  const DecoderOptions options{.cache_bytes = cache_bytes_for(model.decoder.spec(), 64),
+                               .text_cache_bytes = cache_bytes_for(model.decoder.spec(), 1000)};
+  model.decoder = Decoder::load(kModel, options).value();
+  const auto cost_of = [&](const std::vector<Item>& items) {
+    const int64_t before = model.decoder.computed_tokens();
+    answers(model, items);
+    return model.decoder.computed_tokens() - before;
+  };
+  const Item scored{0, {LoglikelihoodRequest{words(50), " a"}}};
+  const int64_t uncached = cost_of({scored});
+  cost_of({{0, {LoglikelihoodRequest{words(64, 1), " a"}}}});
+  EXPECT_EQ(cost_of({scored}), uncached);
+  EXPECT_LE(cost_of(long_texts(4, 60, model.tokenizer.end_token())), 4 * (60 + 6));
+}
+
 TEST(LoadedModel, ThreadsAndTheCacheBoundTheBatchOfTexts) {
-  LoadedModel model = load_model(kModel, 0).value();
+  LoadedModel model = load_model(kModel).value();
   const int64_t alone = model.decoder.efficient_texts();
   model.decoder.set_threads(2);
   EXPECT_GT(model.decoder.efficient_texts(), alone);
-  const LoadedModel cramped = load_model(kModel, cache_bytes_for(model.decoder.spec(), 64)).value();
+  const LoadedModel cramped =
+      load_model(kModel, {cache_bytes_for(model.decoder.spec(), 64)}).value();
   EXPECT_EQ(cramped.decoder.efficient_texts(), 1);
 }
 
@@ -156,7 +213,7 @@ TEST(LoadedModel, TheDigestCoversTheWeights) {
   const Path copy = Path(::testing::TempDir()) / ("digest-" + std::to_string(::getpid()));
   std::filesystem::copy(kModel, copy);
   const auto digest_of = [](const Path& directory) {
-    LoadedModel model = load_model(directory, 0).value();
+    LoadedModel model = load_model(directory).value();
     return model.digest().value();
   };
   const Digest original = digest_of(kModel);
@@ -170,12 +227,16 @@ TEST(LoadedModel, TheDigestCoversTheWeights) {
 
 TEST(MemoryPlan, TheCacheTakesWhatMemoryAndTheUserAllow) {
   constexpr int64_t kGib = int64_t{1} << 30;
-  const auto sizes = [](const MemoryPlan& plan) { return std::pair(plan.cache, plan.max_cache); };
-  EXPECT_EQ(sizes(plan_memory(2 * kGib, 10 * kGib, 0)), std::pair(kGib, 8 * kGib));
-  EXPECT_EQ(sizes(plan_memory(2 * kGib, 3 * kGib, 0)), std::pair(kGib / 2, kGib));
-  EXPECT_EQ(sizes(plan_memory(2 * kGib, 10 * kGib, 3 * kGib)), std::pair(3 * kGib, 3 * kGib));
-  EXPECT_EQ(sizes(plan_memory(2 * kGib, 3 * kGib, 3 * kGib)), std::pair(kGib, kGib));
-  EXPECT_EQ(plan_memory(2 * kGib, 0, 0).cache, kGib);
+  const auto sizes = [](int64_t usable, const CacheBounds& bounds) {
+    const MemoryPlan plan = plan_memory(2 * kGib, usable, bounds);
+    return std::vector{plan.cache, plan.text_cache, plan.max_cache};
+  };
+  EXPECT_THAT(sizes(10 * kGib, {}), ElementsAre(kGib, 4 * kGib, 8 * kGib));
+  EXPECT_THAT(sizes(3 * kGib, {}), ElementsAre(kGib / 2, kGib / 2, kGib));
+  EXPECT_THAT(sizes(10 * kGib, {.share = 2 * kGib}), ElementsAre(kGib, 2 * kGib, 8 * kGib));
+  EXPECT_THAT(sizes(10 * kGib, {3 * kGib}), ElementsAre(3 * kGib, 3 * kGib, 3 * kGib));
+  EXPECT_THAT(sizes(3 * kGib, {3 * kGib}), ElementsAre(kGib, kGib, kGib));
+  EXPECT_THAT(sizes(0, {}), ElementsAre(kGib, kGib, ::testing::Gt(8 * kGib)));
 }
 
 }  // namespace

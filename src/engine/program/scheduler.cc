@@ -1,12 +1,11 @@
 #include "engine/program/scheduler.h"
 
 #include <algorithm>
-#include <chrono>
-#include <future>
 #include <iterator>
 #include <string_view>
 #include <utility>
 
+#include "engine/cores/progress_ticker.h"
 #include "engine/generation/stop_rule.h"
 #include "engine/scoring/scorer.h"
 
@@ -34,21 +33,15 @@ SortKey sort_key(const Item& item) {
   return keeps_order ? SortKey() : texts_of(item.requests.front());
 }
 
-// Tokenizing megabytes as one word takes longer than a lease may be silent. The reports end after
-// five minutes, so the lease of a hung engine still expires.
+// Tokenizing megabytes as one word takes longer than a lease may be silent.
 Status encode_with_progress(const Request& request, const std::function<Status()>& encode,
                             const std::function<void()>& report) {
   constexpr size_t kMaxQuickBytes = 256U << 10;
-  constexpr std::chrono::milliseconds kInterval{200};
   report();
   const auto [context, text] = texts_of(request);
   if (context.size() + text.size() <= kMaxQuickBytes) return encode();
-  std::future<Status> encoded = std::async(std::launch::async, encode);
-  for (auto left = std::chrono::minutes(5) / kInterval; left > 0; --left) {
-    if (encoded.wait_for(kInterval) == std::future_status::ready) break;
-    report();
-  }
-  return encoded.get();
+  const ProgressTicker ticker(report);
+  return encode();
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/cause.h"
 #include "base/frame.h"
 #include "base/printable.h"
 #include "engine/cores/core_share.h"
@@ -21,10 +22,12 @@ constexpr size_t kMostWords = 2000;  // Bytes of a message: it may quote a file.
 constexpr auto kProgressEvery = std::chrono::milliseconds(200);
 
 Json failure_message(int64_t id, const Error& error) {
-  return Json{{"type", "failed"},
-              {"id", id},
-              {"code", std::string(to_string(error.code))},
-              {"message", printable(error.message, kMostWords)}};
+  Json message{{"type", "failed"},
+               {"id", id},
+               {"code", std::string(to_string(error.code))},
+               {"message", printable(error.message, kMostWords)}};
+  if (error.cause == Cause::kCacheTooSmall) message["cause"] = to_string(error.cause);
+  return message;
 }
 
 Result<std::vector<Request>> requests_in(const Json& item) {
@@ -41,12 +44,13 @@ Result<std::vector<Request>> requests_in(const Json& item) {
   return requests;
 }
 
-// 0 if the message sets no bound.
-Result<int64_t> kv_cache_in(const Json& message) {
-  if (get_or_null(message, "kv_cache_bytes").is_null()) return 0;
-  auto bytes = get_int(message, "kv_cache_bytes");
+// 0 if the message lacks the key.
+Result<int64_t> bytes_in(const Json& message, const char* key) {
+  if (get_or_null(message, key).is_null()) return 0;
+  auto bytes = get_int(message, key);
   if (bytes && *bytes >= 0) return bytes;
-  return fail(Code::kInvalidArgument, "load: kv_cache_bytes must be a whole number of at least 0");
+  return fail(Code::kInvalidArgument,
+              std::string("load: ") + key + " must be a whole number of at least 0");
 }
 
 class Session {
@@ -92,8 +96,10 @@ class Session {
 
   // Loads the model, and returns the `ready` message.
   Result<Json> prepare(int64_t id, const Json& message) {
-    MUSTER_TRY(const int64_t kv_cache, kv_cache_in(message));
-    MUSTER_TRY(model_, loader_(message, kv_cache));
+    CacheBounds bounds;
+    MUSTER_TRY(bounds.limit, bytes_in(message, "kv_cache_bytes"));
+    MUSTER_TRY(bounds.share, bytes_in(message, "cache_share_bytes"));
+    MUSTER_TRY(model_, loader_(message, bounds));
     MUSTER_TRY(Json ready, model_->describe());
     MUSTER_TRY(const std::string numeric_class, get_string(ready, "numeric_class"));
     Predictor& predictor = model_->predictor();
@@ -159,6 +165,7 @@ class Session {
     if (!scheduler_) return message;
     message["running_texts"] = scheduler_->generator().running();
     message["generated_tokens"] = scheduler_->generator().generated_tokens();
+    if (model_->has_moved_cache_to_ram()) message["cache_in_ram"] = true;
     return message;
   }
 

@@ -1,5 +1,6 @@
 #include "io/engine/card_list.h"
 
+#include <signal.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "base/byte_size.h"
 #include "base/child_process.h"
 #include "base/json.h"
+#include "base/llama_library.h"
 #include "base/printable.h"
 #include "wire/bounds.h"
 #include "wire/model/model_needs.h"
@@ -34,6 +36,8 @@ Result<Json> run_cards_command(const Path& program, const std::stop_token& stop)
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
+  if (child->wait().signal == SIGILL)
+    return fail(Code::kFailed, std::string("crashed: ") + kOtherProcessorAdvice);
   if (!child->wait().succeeded()) return fail(Code::kFailed, child->wait().describe());
   std::string text(kMaxListBytes, '\0');
   text.resize(
@@ -49,6 +53,7 @@ std::string card_text(const Json& object, const char* key) {
 
 Card read_card(const Json& entry) {
   Card card{card_text(entry, "name"), 0, card_text(entry, "problem")};
+  card.is_integrated = get_or_null(entry, "is_integrated") == true;
   if (!card.problem.empty()) return card;
   const auto free_bytes =
       static_cast<uint64_t>(std::max<int64_t>(0, get_int(entry, "free_bytes").value_or(0)));
@@ -69,9 +74,10 @@ std::vector<std::string> card_list_names(const Json& listed, const char* key) {
 }
 
 // Whether the user has withheld cards in a way that the engine's backend does not see.
-bool ignores_card_choice(const CardList& list) {
+bool ignores_card_choice(const Json& cards) {
   const auto is_set = [](const char* name) { return std::getenv(name) != nullptr; };
-  return std::count(list.backends.begin(), list.backends.end(), "Vulkan") > 0 &&
+  const auto is_vulkan = [](const Json& card) { return get_or_null(card, "backend") == "Vulkan"; };
+  return std::any_of(cards.begin(), cards.end(), is_vulkan) &&
          (is_set("CUDA_VISIBLE_DEVICES") || is_set("HIP_VISIBLE_DEVICES")) &&
          !is_set("GGML_VK_VISIBLE_DEVICES");
 }
@@ -82,7 +88,7 @@ CardList read_card_list(const Json& listed) {
   CardList list{.runtime = card_text(listed, "runtime"),
                 .backends = card_list_names(listed, "backends"),
                 .confinement = card_list_names(listed, "confinement")};
-  if (ignores_card_choice(list)) {
+  if (ignores_card_choice(get_or_null(listed, "cards"))) {
     list.problem =
         "Vulkan ignores --device cuda:N and CUDA_VISIBLE_DEVICES; also set GGML_VK_VISIBLE_DEVICES";
     return list;
@@ -101,6 +107,20 @@ CardList list_cards(const Path& program, const std::stop_token& stop) {
   const Result<Json> listed = run_cards_command(program, stop);
   if (listed) return read_card_list(*listed);
   return {.problem = "'" + program.filename().string() + " cards' " + listed.error().message};
+}
+
+Status check_llama_card(const Path& program, size_t number) {
+  const auto checked = run_child({.arguments = {program.string(), "check-card"},
+                                  .variables = {{"MUSTER_LLAMA_CARDS", std::to_string(number)}},
+                                  .dies_with_parent = true},
+                                 {.timeout = std::chrono::minutes(5)});
+  if (!checked) return fail(checked.error());
+  if (checked->exit.succeeded()) return {};
+  // The driver may have printed more before the engine's own message.
+  std::string said = checked->err.substr(0, checked->err.find_last_not_of('\n') + 1);
+  said.erase(0, said.rfind('\n') + 1);
+  return fail(Code::kFailed, "the test " + checked->exit.describe() +
+                                 (said.empty() ? "" : ": " + printable(said, 300)));
 }
 
 }  // namespace muster::io

@@ -61,19 +61,21 @@ Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
       new EngineChild(*std::move(child), std::move(own_end), limits));
 }
 
-// The process is not reaped, because the destructor still needs its id.
 bool EngineChild::has_crashed() const {
+  const int signal = fatal_signal();
+  return signal == SIGABRT || signal == SIGSEGV || signal == SIGFPE;
+}
+
+// The process is not reaped, because the destructor still needs its id.
+int EngineChild::fatal_signal() const {
   for (int tries = 0; tries < 100; ++tries) {
     siginfo_t info{};
     if (::waitid(P_PID, static_cast<id_t>(process_.pid()), &info, WEXITED | WNOHANG | WNOWAIT) != 0)
       break;
-    if (info.si_pid != 0) {
-      return info.si_code != CLD_EXITED &&
-             (info.si_status == SIGABRT || info.si_status == SIGSEGV || info.si_status == SIGFPE);
-    }
+    if (info.si_pid != 0) return info.si_code == CLD_EXITED ? 0 : info.si_status;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
-  return false;
+  return 0;
 }
 
 Status EngineChild::check_memory() const {

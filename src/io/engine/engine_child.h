@@ -45,6 +45,8 @@ class EngineChild {
   // process, rather than another program or the kernel's lack of memory. Waits for at most a
   // second.
   [[nodiscard]] bool has_crashed() const;
+  // Likewise, the signal that ended it, or 0.
+  [[nodiscard]] int fatal_signal() const;
 
   // kFailed if the child has allocated more than its limit.
   [[nodiscard]] Status check_memory() const;

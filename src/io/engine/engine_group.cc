@@ -1,6 +1,7 @@
 #include "io/engine/engine_group.h"
 
 #include <poll.h>
+#include <signal.h>
 
 #include <algorithm>
 #include <set>
@@ -10,6 +11,7 @@
 
 #include "base/cause.h"
 #include "base/engines.h"
+#include "base/llama_library.h"
 #include "base/printable.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
@@ -44,6 +46,16 @@ uint64_t count_in(const Json& message, const char* key) {
 // Raises `total` to `reported`, and returns the increase.
 uint64_t advance(uint64_t& total, uint64_t reported) {
   return reported > total ? reported - std::exchange(total, reported) : 0;
+}
+
+// Empty if the cards have all weights, or the engine does not say. The output head counts as a
+// layer.
+std::string describe_weights_in_ram(const Json& ready) {
+  const uint64_t on_cards = count_in(ready, "gpu_layers"), layers = count_in(ready, "layers") + 1;
+  const uint64_t experts = count_in(ready, "expert_layers_in_ram");
+  if (!ready.contains("gpu_layers") || (on_cards >= layers && experts == 0)) return "";
+  return std::to_string(on_cards) + " of " + std::to_string(layers) + " layers on the GPUs" +
+         (experts == 0 ? "" : ", the experts of " + std::to_string(experts) + " in RAM");
 }
 
 const EngineSpec& spec_or_fallback(const std::string& engine) {
@@ -90,6 +102,13 @@ std::string EngineGroup::describe() const {
   for (const Copy& copy : copies_) cards += copy.cards.size();
   if (!on_gpu_) return engine_ + " on the CPU";
   return engine_ + " on " + std::to_string(cards) + (cards == 1 ? " GPU" : " GPUs");
+}
+
+std::string EngineGroup::parts_in_ram() const {
+  if (weights_in_ram_.empty() && !has_cache_in_ram_) return "";
+  return weights_in_ram_ + (weights_in_ram_.empty() ? "" : ", ") + "a KV cache of " +
+         std::to_string(capacity_.cache_tokens()) + " tokens" +
+         (has_cache_in_ram_ ? " that a longer text has moved to RAM" : "");
 }
 
 std::string EngineGroup::Fault::place() const {
@@ -250,6 +269,9 @@ Status EngineGroup::start(Copy& copy) {
   message["device"] = on_gpu_ ? "cuda" : "cpu";
   message["threads"] = settings_.threads;
   if (settings_.kv_cache_bytes > 0) message["kv_cache_bytes"] = settings_.kv_cache_bytes;
+  if (settings_.cache_share_bytes > 0) message["cache_share_bytes"] = settings_.cache_share_bytes;
+  copy.may_spread = on_gpu_ && model_.can_spread(copy.cards);
+  if (copy.may_spread) message["may_spread"] = true;
   if (settings_.safetensors_only) message["safetensors_only"] = true;
   copy.child->send(message);
   copy.load_probed_at = Clock::now();
@@ -312,6 +334,8 @@ void EngineGroup::receive(Copy& copy) {
     if (!copy.child) return;
   }
   if (next) return;
+  if (engine_ == kLlamaEngine.name && copy.child->fatal_signal() == SIGILL)
+    return on_failure(copy, {Code::kFailed, kOtherProcessorAdvice});
   if (blames_file() && copy.child->has_crashed())
     return on_failure(copy,
                       {Code::kUnsupported,
@@ -345,6 +369,7 @@ Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
     return fail(Code::kFailed, "it computes in another numeric class than the other cards");
   }
   numeric_class_ = reported;
+  if (on_gpu_ && weights_in_ram_.empty()) weights_in_ram_ = describe_weights_in_ram(reply);
   copy.tolerance = get_number(reply, "tolerance").value_or(0);
   copy.room_tokens = static_cast<uint64_t>(get_int(reply, "room_tokens").value_or(0));
   const uint64_t max_texts = count_in(reply, "max_texts");
@@ -360,6 +385,7 @@ Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
 void EngineGroup::note_load(Copy& copy, const Json& message) {
   events_.computed_tokens += advance(copy.computed_tokens, count_in(message, "computed_tokens"));
   events_.generated_tokens += advance(copy.generated_tokens, count_in(message, "generated_tokens"));
+  has_cache_in_ram_ |= get_or_null(message, "cache_in_ram") == true;
   if (!message.contains("running_texts")) return;
   copy.running_texts =
       static_cast<uint32_t>(std::min<uint64_t>(count_in(message, "running_texts"), copy.max_texts));
@@ -383,6 +409,8 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
       faults_.push_back({engine_, copy.cards, {error.code, error.message, cause}});
       return drop_all_copies();
     }
+    // The other cards have failed since the load. Its next child may move the cache to RAM.
+    if (cause == Cause::kCacheTooSmall && copy.may_spread) return end_child(copy);
     return cause == Cause::kGpuFault ? on_failure(copy, error, id) : answer(copy, id, fail(error));
   }
   if (!files) files = model_.check_files();

@@ -29,6 +29,8 @@ class EngineGroup {
     Path program;
     int threads = 0;              // For all children together. 0: their share of the cores.
     uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
+    uint64_t cache_share_bytes =
+        0;  // The most for a batch of texts, beside other models. 0: default.
     bool safetensors_only = false;
     // Shorter than a lease lasts without progress, so that the lease's withdrawal ends the child.
     std::chrono::milliseconds hung_after = std::chrono::seconds(8);
@@ -82,6 +84,8 @@ class EngineGroup {
   [[nodiscard]] std::vector<int> busy_cards() const;
   // The tokens that a copy has room for, once it got a text that may grow longer. Otherwise 0.
   [[nodiscard]] uint64_t tight_room() const { return tight_room_; }
+  // "20 of 37 layers on the GPUs" or the like, if a copy keeps something in RAM. Otherwise empty.
+  [[nodiscard]] std::string parts_in_ram() const;
   [[nodiscard]] bool has_failed() const { return copies_.empty(); }
   // Whether other programs keep a child that has work from running.
   [[nodiscard]] bool is_starved() const { return is_starved_; }
@@ -117,7 +121,8 @@ class EngineGroup {
     bool must_start = true, is_ready = false, is_dropped = false;
     bool has_worked = false;  // Since the last watch().
     bool is_hung = false;
-    int faults = 0;  // Since its last answer.
+    bool may_spread = false;  // What its child was told at the load.
+    int faults = 0;           // Since its last answer.
     Clock::time_point load_deadline, load_probed_at, progress_at;
     double tolerance = 0;
     uint64_t room_tokens = 0;                            // 0: the model's whole context.
@@ -159,7 +164,8 @@ class EngineGroup {
   std::vector<Copy> copies_;
   std::map<uint64_t, Items> unassigned_;  // By lease.
   uint64_t next_lease_ = 0, tight_room_ = 0;
-  std::string numeric_class_, note_;
+  std::string numeric_class_, note_, weights_in_ram_;
+  bool has_cache_in_ram_ = false;
   pb::TextCapacity capacity_;
   uint32_t largest_batch_ = 0;  // That a copy has run.
   bool is_loaded_ = false, is_starved_ = false;

@@ -166,14 +166,21 @@ std::string EnginePlan::describe_faults() const { return faults_text(faults_, fa
 EnginePlan::Fallback EnginePlan::fallback(const EngineGroup& running) const {
   Faults faults = faults_;
   faults.insert(faults.end(), running.faults().begin(), running.faults().end());
-  if (faults.empty() && why_no_gpu_.empty() && running.tight_room() == 0) return {};
+  const std::string in_ram = running.parts_in_ram();
+  if (faults.empty() && why_no_gpu_.empty() && running.tight_room() == 0 && in_ram.empty())
+    return {};
   Fallback text{"uses " + running.describe(), "loaded its latest model with " + running.describe()};
   if (!why_no_gpu_.empty()) text.for_job += " (" + why_no_gpu_ + ")";
+  if (!in_ram.empty()) {
+    text.for_job += " (" + in_ram + ")";
+    text.for_status += " (" + in_ram + ")";
+  }
   if (running.tight_room() > 0) {
     const std::string tokens = std::to_string(running.tight_room());
     const std::string room = " with room for " + tokens + " tokens per text";
-    text.for_job +=
-        room + " (longer ones need more GPUs; max_length=" + tokens + " ends them there)";
+    text.for_job += room + " (longer ones need more " +
+                    (wire::is_packed(model_) ? "memory" : "GPUs") + "; max_length=" + tokens +
+                    " ends them there)";
     text.for_status += room;
   }
   if (faults.empty()) return text;

@@ -65,6 +65,24 @@ TEST(EnginePlan, CopiesHaveRoomForTheCacheOfLongTexts) {
   EXPECT_EQ(copies_for(64, {80, 10}, 32768), CardGroups(1, {0}));
 }
 
+TEST(EnginePlan, APackedCopyHasRoomForOneLongText) {
+  const auto copies = [](uint32_t text_tokens, uint32_t window_tokens) {
+    pb::Engine cards;
+    for (int card = 0; card < 3; ++card) cards.add_card_free_bytes(24'000'000'000);
+    pb::ModelPin pin;  // It has the cache of Gemma 3 27B.
+    pin.set_dtype(kPackedDtype);
+    pin.set_bytes(17'000'000'000);
+    pin.set_cache_values_per_token(uint64_t{10} * 4096);
+    pin.set_window_values_per_token(uint64_t{52} * 4096);
+    pin.set_window_tokens(window_tokens);
+    pin.set_text_tokens(text_tokens);
+    return wire::copies_on_cards(cards, pin);
+  };
+  EXPECT_EQ(copies(32'768, 1024), (CardGroups{{0}, {1}, {2}}));
+  EXPECT_EQ(copies(131'072, 1024), (CardGroups{{0, 1}, {2}}));
+  EXPECT_EQ(copies(32'768, 32'768), (CardGroups{{0, 1}, {2}}));
+}
+
 TEST(EnginePlan, TensorParallelSizeAppliesAsFarAsTheCardsAllow) {
   EXPECT_EQ(copies_for(10, {24, 24, 24, 24}, 0, 2), (CardGroups{{0, 1}, {2, 3}}));
   EXPECT_EQ(copies_for(64, {80, 80}, 32768, 1), (CardGroups{{0}, {1}}));

@@ -26,13 +26,14 @@ void clear_event(int event_fd) {
   (void)::eventfd_read(event_fd, &count);
 }
 
-// Of a model on the CPU, with the KV cache that the native engine keeps by default.
+constexpr uint64_t kKeptCacheBytes = uint64_t{1} << 30;  // What the native engine keeps by default.
+
+// Of a model on the CPU, with that KV cache.
 uint64_t resident_bytes(const pb::Abilities& abilities, const pb::ModelPin& pin,
                         const std::string& engine) {
-  constexpr uint64_t kCacheBytes = uint64_t{1} << 30;
   for (const pb::Engine& offer : wire::offers_for(abilities, pin)) {
     if (offer.name() == engine && !offer.on_gpu())
-      return wire::memory_needed(pin, offer) + kCacheBytes;
+      return wire::memory_needed(pin, offer) + kKeptCacheBytes;
   }
   return abilities.memory_bytes();
 }
@@ -312,7 +313,12 @@ void EngineProcess::start_group() {
   const auto can_spread = [this](const std::vector<int>& cards) {
     return model_->plan->can_spread(cards, group_->faults());
   };
-  group_.emplace(options_.children,
+  EngineGroup::Settings settings = options_.children;
+  // Parked models keep their caches, which together may take half of what make_room() leaves.
+  if (options_.max_models > 1)
+    settings.cache_share_bytes =
+        kKeptCacheBytes + abilities_.current().memory_bytes() / 8 / options_.max_models;
+  group_.emplace(std::move(settings),
                  EngineGroup::Model{model_->pin, model_->folders, must_generate,
                                     [this] { return check_files(); }, can_spread},
                  plan.current());

@@ -12,12 +12,14 @@ namespace {
 
 using CardGroups = std::vector<std::vector<int>>;
 
-// A pin comes from a client, so the product must not overflow.
+// Of one text of the job's full length. A pin comes from a client, so nothing may overflow.
 uint64_t cache_memory(const pb::ModelPin& model) {
   constexpr uint64_t kMaxValues = uint64_t{1} << 28, kMaxTokens = uint64_t{1} << 24;
-  return kMinBatchTexts * (model.dtype() == "float32" ? 4 : 2) *
-         std::min(model.cache_values_per_token(), kMaxValues) *
-         std::min<uint64_t>(model.text_tokens(), kMaxTokens);
+  const uint64_t tokens = std::min<uint64_t>(model.text_tokens(), kMaxTokens);
+  return (model.dtype() == "float32" ? 4 : 2) *
+         (std::min(model.cache_values_per_token(), kMaxValues) * tokens +
+          std::min(model.window_values_per_token(), kMaxValues) *
+              std::min<uint64_t>(tokens, model.window_tokens()));
 }
 
 CardGroups groups_of_size(const pb::Engine& engine, size_t size, const std::multiset<int>& failed) {
@@ -84,14 +86,20 @@ uint64_t even_room(const pb::Engine& engine, const std::vector<int>& cards) {
 std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb::ModelPin& model,
                                               const std::multiset<int>& failed) {
   const uint64_t weights = weight_memory(model, engine), cache = cache_memory(model);
-  if (is_packed(model)) return group_cards(engine, std::min(weights, total_room(engine)), failed);
   CardGroups copies;
-  if (const uint32_t size = model.options().tensor_parallel_size(); size > 0) {
+  if (is_packed(model)) {
+    constexpr uint64_t kIncludedCacheBytes = 1'000'000'000;  // In kCardWorkingBytes.
+    const uint64_t bytes = weights + cache - std::min(cache, kIncludedCacheBytes);
+    copies = group_cards(engine, std::min(bytes, total_room(engine)), failed);
+  } else if (const uint32_t size = model.options().tensor_parallel_size(); size > 0) {
     copies = groups_of_size(engine, size, failed);
   } else if (cache > 0) {
-    copies = groups_with_cache(engine, weights + cache, failed);
+    copies = groups_with_cache(engine, weights + kMinBatchTexts * cache, failed);
   }
-  std::erase_if(copies, [&](const auto& copy) { return even_room(engine, copy) < weights; });
+  // llama.cpp divides a model by the cards' sizes, and leaves the rest in RAM.
+  std::erase_if(copies, [&](const auto& copy) {
+    return !is_packed(model) && even_room(engine, copy) < weights;
+  });
   pb::Engine rest = engine;
   for (const std::vector<int>& copy : copies) {
     for (const int card : copy) rest.set_card_free_bytes(card, 0);

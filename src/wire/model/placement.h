@@ -27,7 +27,8 @@ std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t byt
 // a group also has tensor_parallel_size cards, or without that option room for the KV cache of
 // kMinBatchTexts texts of the job's full length.
 //
-// A packed model that exceeds the cards gets all of them, and keeps its other layers in RAM.
+// A packed model's group has room for one such text. One that exceeds the cards gets all of them,
+// and keeps the rest in RAM.
 inline constexpr uint64_t kMinBatchTexts = 8;
 std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb::ModelPin& model,
                                               const std::multiset<int>& failed = {});
