@@ -22,14 +22,14 @@ Result<identity::Login> trade(const identity::Token& token, std::string secret_k
 
 Result<identity::Login> log_in(const identity::Access& access, dial::Dialer& dialer,
                                const std::atomic<bool>& given_up) {
-  MUSTER_TRY(const auto token, access.find_token());
+  MUSTER_TRY(const auto token, access.require_token("researcher", given_up));
   return trade(token, identity::make_login_key(), dialer, given_up);
 }
 
 Result<identity::Login> log_in_for_good(const identity::Access& access,
                                         const std::atomic<bool>& given_up) {
   const Path file = identity::login_file();
-  MUSTER_TRY(const auto token, access.find_token());
+  MUSTER_TRY(const auto token, access.require_token("researcher", given_up));
   MUSTER_TRY(auto key, identity::keep_login_key(file));
   dial::Dialer dialer(access.route());
   MUSTER_TRY(auto login, trade(token, std::move(key), dialer, given_up));

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "dial/dial.h"
@@ -21,9 +23,19 @@ struct Access {
 
   [[nodiscard]] dial::Route route() const { return {address, proxy}; }
 
-  // The one that was given, else the one that a server on this machine has left. kPermission: none
-  // was given, and there can be no other; kUnavailable: no server of this user has left one here.
+  // The token that was given, or else the one that a server on this machine has left. It opens no
+  // connection. kNotFound: there is none; kUnavailable: the local one cannot be read.
   [[nodiscard]] Result<Token> find_token() const;
+
+  // The same, with an error that tells the user how to get a token of this role ("worker",
+  // "coordinator" or "researcher"). A missing token is kPermission, but kUnavailable at a local
+  // address, where a server may still start and leave one. To tell a missing token from a missing
+  // server, it then opens one connection and sends nothing.
+  [[nodiscard]] Result<Token> require_token(std::string_view role,
+                                            const std::atomic<bool>& given_up) const;
 };
+
+// The commands that create a token of this role, for each kind of deployment.
+std::string token_commands(std::string_view role);
 
 }  // namespace muster::identity

@@ -7,6 +7,7 @@
 #include "apps/doctor/checks.h"
 #include "base/cause.h"
 #include "dial/dial.h"
+#include "identity/access.h"
 #include "identity/application.h"
 #include "identity/certificate.h"
 #include "identity/channels/knock.h"
@@ -107,7 +108,8 @@ struct ConnectionChecks {
       return;
     }
     token = {"token", kFailed, "this machine has not joined, and no token was given",
-             std::string(kGetToken) + "; then set MUSTER_TOKEN or pass --token_file"};
+             std::string(kGetToken) + " (" + identity::token_commands("worker") +
+                 "); then set MUSTER_TOKEN or pass --token_file"};
     const std::vector<Credential> credentials = credentials_to_try(*access, state_dir);
     for (const Credential& credential : credentials) {
       const auto pass = present(*access, credential);

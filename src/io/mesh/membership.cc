@@ -96,7 +96,8 @@ void Membership::try_another_token() {
 }
 
 Status Membership::join() {
-  MUSTER_TRY(const identity::Token token, access_.find_token());
+  const char* role = role_ == pb::POOL_ROLE_COORDINATOR ? "coordinator" : "worker";
+  MUSTER_TRY(const identity::Token token, access_.require_token(role, given_up_));
   MUSTER_TRY(auto request, identity::make_join_request(keys_.secret_key(), role_));
   request.set_owner(owner_);
   request.set_token(token.word());

@@ -126,6 +126,19 @@ class Tokens(PoolTest):
         self.assertEqual(self.muster("status", env={**self.elsewhere, "MUSTER_TOKEN": word}).returncode, 0)
         self.assert_fails(self.muster("status", env=self.elsewhere), 69, "token")
 
+    def test_a_missing_one_is_named_on_the_servers_machine(self):
+        done = self.muster("run", "--llm_name", "lab/tiny", env=self.elsewhere)
+        self.assert_fails(done, 69, "requires a token", "'muster token create --role researcher'",
+                          "kubectl exec deploy/server --", "docker-compose exec server")
+        self.assertNotRegex(done.stderr, "no muster server|--local")
+        for role in ("worker", "coordinator"):
+            daemon = self.start(role, env=self.elsewhere)
+            daemon.wait_for(f"requires a token.*'muster token create --role {role}'")
+        # They keep retrying, and join once the token is there.
+        os.makedirs(self.path("elsewhere/muster"), exist_ok=True)
+        os.symlink(self.path("state/muster/local"), self.path("elsewhere/muster/local"))
+        self.server.wait_for("(worker|coordinator) .* joined", 2)
+
     def test_of_another_pool_spent_cut_or_mistyped(self):
         other = self.start("server", port=free_port())
         other.wait_for("serving on")
@@ -320,7 +333,7 @@ class TokensOfAnOperator(PoolTest):
                              "muster-worker:0.6.0 worker --status_port 8787 "
                              f"--ip pool.example --port {self.port}\n")
         master = self.muster("token", "create", "--role", "coordinator", "--print_docker_command", "--address", "there:7").stdout
-        self.assertRegex(master, r" muster:0\.5\.0 coordinator --ip there --port 7\n$")
+        self.assertRegex(master, r" muster:0\.6\.0 coordinator --ip there --port 7\n$")
         self.assert_fails(self.muster("token", "create", "--role", "researcher", "--print_docker_command"), 2, "requires --role worker")
 
     def test_the_printed_docker_command_asks_for_gpus_where_there_are_some(self):
