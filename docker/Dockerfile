@@ -1,6 +1,6 @@
 # The images of muster. `docker-compose build` makes these:
-#   muster                      server, coordinator, website, mailer, every command that needs no model, and lm-eval
-#   muster-worker               the same with the native engine instead of muster-parquet and lm-eval; with --build-arg CUDA=1 it equals the next image
+#   muster                      server, coordinator, website, mailer, every command, the native engine and lm-eval
+#   muster-worker               the same without muster-parquet and lm-eval; with --build-arg CUDA=1 it equals the next image
 #   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs; --build-arg VLLM=1 adds vLLM
 #   muster-sql                  PostgreSQL 15
 # `docker-compose build llama-worker` makes one more:
@@ -97,6 +97,8 @@ RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends python3
  && ln -s /usr/lib/muster/lm-eval/bin/muster-lm-eval /usr/bin/ \
  && muster-lm-eval check
 COPY --from=build /out/parquet /usr
+# send.py runs `muster run` in this image, which needs the engine for a model in a directory.
+COPY --from=build /out/worker /usr
 USER 10001:10001
 
 # The transformers engine, in the place where muster-engine looks for it.
