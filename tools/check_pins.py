@@ -24,11 +24,12 @@ def originals() -> Iterator[tuple[str, str, str]]:
         yield rf"(?<![\w-]){spellings}(?:==|-(?=\S+\.whl)){VERSION}", version, PINS
     (own,) = re.findall(rf"project\(muster VERSION {VERSION}", Path("CMakeLists.txt").read_text())
     yield r"\bmuster(?:-[a-z]+)*:(\d+\.\d+\.\d+)", own, "CMakeLists.txt"
+    yield r"\bmuster-secret-(\d+-\d+-\d+)", own.replace(".", "-"), "CMakeLists.txt"
     yield rf'^python/pyproject.toml:\d+:version = "{VERSION}', own, "CMakeLists.txt"
 
 
 def findings() -> Iterator[str]:
-    search = ["git", "grep", "--untracked", "--no-color", "-nI", r"[0-9]\.[0-9*]", "--", *FILES]
+    search = ["git", "grep", "--untracked", "--no-color", "-nI", r"[0-9][.-][0-9*]", "--", *FILES]
     lines = subprocess.check_output(search, text=True, errors="replace").split("\n")
     for pattern, version, source in originals():
         for line in lines:

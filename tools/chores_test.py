@@ -82,7 +82,8 @@ class Pins(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_a_different_copy_is_reported(self):
-        for text in ('version = "1.2.4"', "muster-sql:1.2.4", "Some_Tool==4.6.*", "some_tool-4.5.7-py3-none-any.whl"):
+        own = ('version = "1.2.4"', "muster-sql:1.2.4", "muster-secret-1-2-4")
+        for text in (*own, "Some_Tool==4.6.*", "some_tool-4.5.7-py3-none-any.whl"):
             done = self.check(text)
             self.assertEqual(done.returncode, 1, text)
             self.assertRegex(done.stderr, r"^python/pyproject.toml:1: version \S+ differs")

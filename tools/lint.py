@@ -144,7 +144,7 @@ def outdated_manifests():
     """k8s/external-db/ holds copies, because a checkout on Windows turns symbolic links into text files."""
     for name in sorted(os.listdir("k8s")):
         source, copy = f"k8s/{name}", f"k8s/external-db/{name}"
-        if name.endswith(".yaml") and name != "sql.yaml":
+        if name.endswith(".yaml") and name not in ("secret.yaml", "sql.yaml"):
             if os.path.islink(copy) or not os.path.exists(copy) or not filecmp.cmp(source, copy, shallow=False):
                 yield f"{copy}: must be a copy of {source}"
 

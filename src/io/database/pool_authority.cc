@@ -56,8 +56,12 @@ Result<identity::Authority> unseal(const Row& row, const std::optional<identity:
   }
   auto secret = key->open(row.sealed_key);
   if (!secret) {
-    return fail(Code::kPermission, "this pool's CA key in " + database +
-                                       " cannot be decrypted; --pool_key belongs to another pool");
+    return fail(
+        Code::kPermission,
+        "this pool's CA key in " + database +
+            " cannot be decrypted; --pool_key belongs to another pool. No data was changed. "
+            "Keep the old copy of the key and put it back; on Kubernetes, that is the Secret "
+            "'muster' (docs/pools/kubernetes.md#put-a-lost-secret-back)");
   }
   return identity::Authority::read({row.certificate, *secret});
 }

@@ -48,6 +48,7 @@ class Elsewhere(PostgresTest):
         other = self.serve(serves=False)
         self.assertEqual(other.wait(60), 77)
         self.assertIn("--pool_key belongs to another pool", "\n".join(other.lines))
+        self.assertIn("Keep the old copy", "\n".join(other.lines))
         none = self.start("server", "--database", self.postgres.url())
         self.assertEqual(none.wait(60), 77)
         self.assertIn("pass --pool_key FILE", "\n".join(none.lines))
