@@ -1,17 +1,21 @@
-"""The images, the whole pool of docker-compose.yml, and the manual's two scenarios with the manual's own commands, in real
-containers of a Docker of their own."""
+"""The images, the whole pool of docker-compose.yml, and send.py, in real containers of a Docker of their own.
+manual_test.py has the manual's scenarios."""
 import json
 import os
+import select
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
+from pathlib import Path
 
 from tests.containers.docker import CHECKOUT, FOR_GGUF, FOR_GPUS, Docker
 from tests.containers.table import LIMIT, SMOL_THERE, expected_values, say, values_of
 from tests.support.evaluation import scores_alone
-from tests.support.programs import BIN, MODELS, SMOL
+from tests.support.programs import BIN, MODELS, NEOX, SMOL
 from tests.support.stand_in_driver import NAME, make_driver
 from tests.support.waiting import eventually, until
 
@@ -82,7 +86,7 @@ class ContainerTest(unittest.TestCase):
                            HOST, "--storage_port", port)
         docker.wait_for(f"slave-{number}", "connected to the server")
 
-    def gather(self, slaves=6):
+    def gather(self, slaves):
         """The manual's steps 1 to 4."""
         self.start_server()
         token = self.token("worker")
@@ -93,12 +97,6 @@ class ContainerTest(unittest.TestCase):
                 docker.wait_for("muster_server_1", "holds a copy", count=number)
         self.assertNotIn("storage: ready", docker.said("slave-3"))
         self.begin_master()
-
-    def begin_researcher(self):
-        """Step 5: send.py."""
-        return docker.begin("docker", "run", "--rm", "--label", "muster.test", "-v", f"{MODELS}:/models:ro", "-e",
-                            "MUSTER_TOKEN=" + self.token("researcher"), "muster-worker:0.6.0", "run", "--ip", HOST, "--port", "30000",
-                            "--llm_name", SMOL_THERE, "--num_fewshot", "0", "--limit", str(LIMIT))
 
     def assert_table(self, run):
         code = run.wait(600)
@@ -293,29 +291,70 @@ class WholePool(ContainerTest):
         self.assertLess(again, 8)
 
 
-class Manual(ContainerTest):
-    def test_scenario_1_the_flawless_run(self):
-        self.gather()
-        run = self.begin_researcher()
-        self.assert_table(run)
-        for store in ("slave-1", "slave-2"):
-            self.assertRegex(docker.said(store), r"storage: \d+ records? of .* stored")
+class Send(ContainerTest):
+    """send.py for a user who is not root and has no muster."""
+    USER = 4321
 
-    def test_scenario_2_several_failures(self):
-        self.gather()
-        run = self.begin_researcher()
-        docker.wait_for("slave-6", r"lease \d+: ")
-        docker.do("docker", "kill", "slave-6")
-        docker.wait_for("muster_server_1", "is gone: its connection closed")
-        docker.do("docker", "kill", "master")
-        run.wait_for("coordinator lost, waiting")
-        docker.do("docker", "start", "master")
-        docker.wait_for("master", "taking over")
-        docker.wait_for("slave-1", r"storage: \d+ records? of .* stored")
-        docker.do("docker", "kill", "slave-1")
-        docker.wait_for("muster_server_1", "storage node .* is down and no longer stores answers")
-        docker.wait_for("muster_server_1", "becomes a storage node", count=3)
-        self.assert_table(run)
+    def setUp(self):
+        super().setUp()
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.work = self.home / 'my "runs", 1:2'
+        shutil.copytree(NEOX, self.work / "model")
+        shutil.copy(f"{CHECKOUT}/send.py", self.home)
+        (self.work / "quiz.csv").write_text("question,A,B,answer\nOne?,yes,no,A\nTwo?,yes,no,B\n")
+        self.start_server()
+        self.researcher = self.token("researcher")
+        (self.home / "token").write_text(self.researcher + "\n")
+        subprocess.run(["chown", "-R", f"{self.USER}:{self.USER}", self.home], check=True)
+        os.chmod(docker.folder, 0o711)
+        os.chown(f"{docker.folder}/sock", self.USER, self.USER)
+
+    def as_user(self, *command, **env):
+        env = {"HOME": self.home, "PATH": os.path.dirname(shutil.which("docker")), "DOCKER_HOST": docker.env["DOCKER_HOST"], **env}
+        return ["setpriv", f"--reuid={self.USER}", f"--regid={self.USER}", "--clear-groups", "env", "-i", "-C", str(self.work),
+                *(f"{name}={value}" for name, value in env.items()), *command]
+
+    def send(self, *arguments, **env):
+        return self.as_user("/usr/bin/python3", "../send.py", "--llm_name", "./model", "--tasks", "quiz.csv", *arguments, **env)
+
+    def interrupt_in_a_terminal(self, command):
+        """Types Ctrl-C once the job is accepted, and returns the exit code."""
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        send = subprocess.Popen(docker.command("setsid", "--ctty", *command), stdin=terminal, stdout=terminal, stderr=terminal)
+        self.addCleanup(send.kill)
+        os.close(terminal)
+        shown = b""
+        while b"job " not in shown:
+            self.assertTrue(select.select([keyboard], [], [], 120)[0], shown)
+            shown += os.read(keyboard, 4096)
+        os.write(keyboard, b"\x03")
+        return send.wait(60)
+
+    def test_reads_and_writes_the_current_folder_and_nothing_else(self):
+        done = docker.do(*self.send("--local", "-o", "out", "--system_column", "", "--prompt", "$(id) `id` {question}", "-s"))
+        self.assertIn("|quiz", done.stdout)
+        samples, = self.work.glob("out/*/samples_*")
+        self.assertEqual(samples.stat().st_uid, self.USER)
+        self.assertIn("$(id) `id` One?", samples.read_text())
+        lost = docker.do(*self.send("--local", "-o", "/tmp/out"), check=False)
+        self.assertNotEqual(lost.returncode, 0)
+        self.assertIn("Read-only file system", lost.stderr)
+
+    def test_passes_tokens_the_login_and_ctrl_c(self):
+        done = docker.do(*self.send(), check=False)
+        self.assertEqual(done.returncode, 69)
+        self.assertIn("requires a token", done.stderr)
+        docker.do(*self.send("--detach", MUSTER_TOKEN=self.researcher))
+        docker.do(*self.send("--detach", "--token_file", "../token"))
+        shutil.copy(f"{BIN}/muster", self.home / "login")
+        docker.do(*self.as_user("../login", "login", "--token_file", "../token"))
+        waiting = docker.begin(*self.send("--json"))
+        waiting.wait_until(lambda: waiting.printed, "the job is not accepted")
+        self.assertEqual(waiting.stop(signal.SIGINT), 130)
+        self.assertEqual(waiting.count("detached"), 1)
+        self.assertEqual(self.interrupt_in_a_terminal(self.send()), 130)
+        self.assertEqual(docker.ask("ps", "-aq", "--filter", "label=com.docker.compose.project=muster").split(), docker.ask("ps", "-aq").split())
 
 
 if __name__ == "__main__":

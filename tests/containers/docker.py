@@ -129,13 +129,18 @@ class Docker:
         finally:
             self.stop()
 
+    def host_network_for_builds(self):
+        """Returns a further Compose file. The daemon that builds has no bridge."""
+        network = os.path.join(self.folder, "network.yml")
+        with open(network, "w") as file:
+            file.write("services: {sql: {build: {network: host}}, server: {build: {network: host}}, "
+                       "storage-1: {build: {network: host}}, transformers-worker: {build: {network: host}}, "
+                       "llama-worker: {build: {network: host}}}\n")
+        return network
+
     def build_images(self, for_gpus=False):
         with self.for_building():
-            network = os.path.join(self.folder, "network.yml")
-            with open(network, "w") as file:
-                file.write("services: {sql: {build: {network: host}}, server: {build: {network: host}}, "
-                           "storage-1: {build: {network: host}}, transformers-worker: {build: {network: host}}, "
-                           "llama-worker: {build: {network: host}}}\n")
+            network = self.host_network_for_builds()
             self.do("docker-compose", "-f", "docker-compose.yml", "-f", network, "build")
             if for_gpus:
                 self.do("docker-compose", "-f", "docker-compose.yml", "-f", network, "build", "llama-worker")

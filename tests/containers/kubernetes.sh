@@ -5,10 +5,11 @@
 #                                                compiled from the Go module proxy (Go 1.24 or newer; ten minutes, once);
 #                                                containerd, runc, CNI plugins and etcd from Debian, unpacked and not installed
 #   kubernetes.sh node IMAGES.tar -- COMMAND     a node in namespaces of its own (mounts, network, pids) with these images: runs
-#                                                COMMAND, for which kubectl is there, and is gone with it
+#                                                COMMAND, for which kubectl is there, and is gone with it. Its address is 10.200.0.1.
+#                                                With KUBERNETES_NETWORK=/proc/PID/ns/net, it joins that private network instead.
 #
 # It lives in $KUBERNETES_LAB (build/kubernetes: 2 GB), and needs root. What is not as elsewhere: limits and network policies are accepted and
-# not enforced, names of services are not resolved, nothing is pulled, and volumes are made by hand.
+# not enforced, dnsmasq resolves the names of services, nothing is pulled, and volumes are made by hand.
 set -euo pipefail
 self=$(readlink -f "$0")
 lab=${KUBERNETES_LAB:-$(cd "$(dirname "$self")/../.." && pwd)/build/kubernetes}
@@ -18,7 +19,7 @@ debian=(etcd-server containerd runc containernetworking-plugins iptables conntra
   libnfnetlink0 libnftnl11 libxtables12)
 pause=muster.test/pause:1
 sock=/run/containerd.sock
-api=https://127.0.0.1:16443
+api=https://10.200.0.1:16443
 
 say() { printf 'kubernetes: %s\n' "$*" >&2; }
 
@@ -204,11 +205,11 @@ start_control_plane() {
   start etcd etcd --data-dir "$node/etcd" --listen-client-urls http://127.0.0.1:12379 --advertise-client-urls http://127.0.0.1:12379 \
     --listen-peer-urls http://127.0.0.1:12380 --initial-advertise-peer-urls http://127.0.0.1:12380 \
     --initial-cluster default=http://127.0.0.1:12380 --unsafe-no-fsync
-  start kube-apiserver kube-apiserver --etcd-servers=http://127.0.0.1:12379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1 \
+  start kube-apiserver kube-apiserver --etcd-servers=http://127.0.0.1:12379 --bind-address=10.200.0.1 --advertise-address=10.200.0.1 \
     --secure-port="${api##*:}" --cert-dir="$certificates" --service-cluster-ip-range=10.96.0.0/16 \
     --service-account-issuer=https://kubernetes.default.svc --service-account-key-file="$node/accounts.key" \
     --service-account-signing-key-file="$node/accounts.key" --token-auth-file="$node/tokens.csv" --authorization-mode=Node,RBAC \
-    --allow-privileged=true --endpoint-reconciler-type=none --kubelet-preferred-address-types=InternalIP
+    --allow-privileged=true --kubelet-preferred-address-types=InternalIP
   cat > "$node/kubeconfig" <<YAML
 apiVersion: v1
 kind: Config
@@ -238,6 +239,8 @@ enforceNodeAllocatable: []
 failSwapOn: false
 containerRuntimeEndpoint: unix://$sock
 resolvConf: ""
+clusterDNS: [10.200.0.1]
+clusterDomain: cluster.local
 featureGates: {KubeletInUserNamespace: true}
 evictionHard: {nodefs.available: "1%", imagefs.available: "1%"}
 localStorageCapacityIsolation: false
@@ -249,6 +252,25 @@ YAML
     --conntrack-max-per-core=0 --conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0 --bind-address=10.200.0.1
   await "$node/log/kubelet" kubectl wait --for=condition=Ready node/node --timeout=1s
   await "$node/log/kube-controller-manager" kubectl get serviceaccount default
+}
+
+# Keeps one hosts file per service, and makes dnsmasq read them after each change.
+publish_services() {  # PID
+  local address name
+  kubectl get services -A --watch -o jsonpath='{.spec.clusterIP} {.metadata.name}.{.metadata.namespace}{"\n"}' |
+    while read -r address name; do
+      echo "$address $name.svc.cluster.local" > "$node/hosts/$name"
+      kill -HUP "$1"
+    done
+}
+
+start_dns() {
+  mkdir "$node/hosts"
+  start dnsmasq dnsmasq --keep-in-foreground --log-facility=- --conf-file=/dev/null --user=root --pid-file= --no-resolv --no-hosts \
+    --local=/#/ --bind-interfaces --listen-address=10.200.0.1 --addn-hosts="$node/hosts"
+  local dns=$!
+  await "$node/log/dnsmasq" grep -q started "$node/log/dnsmasq"
+  start services publish_services $dns
 }
 
 inside() {  # FOLDER IMAGES... -- COMMAND...
@@ -265,6 +287,7 @@ inside() {  # FOLDER IMAGES... -- COMMAND...
   wrap_programs
   start_containerd "${images[@]}"
   start_control_plane
+  start_dns
   start_kubelet
   say "the node is ready"
   "$@"
@@ -277,7 +300,9 @@ case "${1:-}" in
     (build)
     node=$(mktemp -d "$lab/node.XXXXXX")
     trap 'rm -rf --one-file-system "$node"' EXIT
-    unshare --mount --net --pid --fork --mount-proc --kill-child --propagation private "$self" inside "$node" "$@" &
+    network=(unshare --net)
+    [ -z "${KUBERNETES_NETWORK:-}" ] || network=(nsenter "--net=$KUBERNETES_NETWORK")
+    "${network[@]}" unshare --mount --pid --fork --mount-proc --kill-child --propagation private "$self" inside "$node" "$@" &
     trap 'kill $!' INT TERM
     wait $!
     ;;
@@ -286,7 +311,7 @@ case "${1:-}" in
     inside "$@"
     ;;
   *)
-    sed -n '2,11s/^# \{0,1\}//p' "$self"
+    sed -n '2,12s/^# \{0,1\}//p' "$self"
     exit 2
     ;;
 esac

@@ -54,7 +54,7 @@ class FakeHub:
     data_requests the kind (revision, tree, resolve or cdn) and the revision of each request for a data set
     """
 
-    def __init__(self, tls=None):
+    def __init__(self, tls=None, host="127.0.0.1"):
         self.trouble, self.token, self.access, self.downloads, self.offsets = None, None, "private", [], []
         self.dribbling, self.over = threading.Semaphore(0), threading.Event()
         self.main, self.files, self.others, self.commits = COMMIT, {}, {}, {}
@@ -74,10 +74,10 @@ class FakeHub:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = http.server.ThreadingHTTPServer((host, 0), Handler)
         if tls:
             self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
-        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server.server_port}"
+        self.url = f"{'https' if tls else 'http'}://{host}:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, args=[0.05], daemon=True).start()  # stop() waits for a poll.
 
     def stop(self):

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 #: system containers   test the images and docker-compose.yml in a private Docker daemon; needs root; add a test's name to run only that test
 #: system k8s          test the Kubernetes manifests on a temporary one-node cluster; needs root, and micromamba or Go 1.24
+#: system manual       follow docs/pools/manual.md on such a cluster and a private Docker daemon; 'system k8s' includes it
 #: system slurm        run and lend on a real one-node Slurm in a network namespace; needs root
 #: system systemd      install the Debian package on containers that boot systemd, and use, upgrade and reboot them; needs root
 #: system upgrade      build each earlier release, let it write a pool, and open all of it with the current programs
@@ -60,15 +61,17 @@ cmd_system() {
   case "${1:-}" in
     upgrade) system_upgrade "${@:2}"; return ;;
     slurm) with_slurm tests.slurm.real_test --verbose "${@:2}"; return ;;
-    containers | k8s | systemd) ;;
+    containers | k8s | manual | systemd) ;;
     *) usage_error ;;
   esac
-  debian ca-certificates docker.io docker-compose iptables debootstrap util-linux gcc libc6-dev
+  debian ca-certificates docker.io docker-compose iptables debootstrap util-linux dnsmasq-base gcc libc6-dev
   # This runs as the user, who has micromamba or Go, and first, so that their absence is reported at once.
-  [ "$1" != k8s ] || run tests/containers/kubernetes.sh build
+  [[ ! $1 =~ ^(k8s|manual)$ ]] || run tests/containers/kubernetes.sh build
   setup_build
   setup_models
+  [[ ! $1 =~ ^(k8s|manual)$ ]] || setup_datasets
   if [ "$1" = containers ]; then setup_transformers; setup_llama_tests; fi
   if [ "$1" = systemd ]; then dev package debian; else build release; fi
   as_root env MUSTER_BIN=$BIN MUSTER_MODELS=$MODELS python3 -m "tests.containers.$1_test" --verbose "${@:2}"
+  [ "$*" != k8s ] || as_root env MUSTER_BIN=$BIN MUSTER_MODELS=$MODELS python3 -m tests.containers.manual_test --verbose
 }

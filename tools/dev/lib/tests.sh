@@ -29,10 +29,14 @@ setup_models() {
   cached_files $NEOX "$(digest < tools/models/make_random_neox.py)" random_neox
 }
 
-setup_tests() {
-  setup_models
+setup_datasets() {
   cached_files $DEPS/datasets "$ARROW $(cat data/*.csv tools/{*_wheel*,invented_rows,make_test_datasets}.py | digest)" \
     test_datasets "$OLMO" "$OLMO_EVAL" "$LM_EVAL"
+}
+
+setup_tests() {
+  setup_models
+  setup_datasets
   debian "${BROWSER[@]}" "${SANITIZE_PACKAGES[@]}"
   tools "${TEST_TOOLS[@]}"
 }
