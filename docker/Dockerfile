@@ -158,7 +158,7 @@ FROM ${CUDA_IMAGE} AS cuda-toolkit
 RUN mkdir -p /usr/local/cuda
 
 # Each backend is a module. The engine loads those whose driver is present, and the best one for the processor.
-# The variants for aarch64 need a newer compiler.
+# The variants for aarch64 need a newer compiler. The confined engine keeps no compiled kernels, so common cards get machine code.
 FROM tools AS llama
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends glslc libvulkan-dev spirv-headers > /dev/null \
  && rm -rf /var/lib/apt/lists/*
@@ -169,6 +169,10 @@ RUN mv build/deps/llama-source llama/source && mkdir /out \
  && if [ "$(uname -m)" = x86_64 ]; then set -- "$@" -DGGML_CPU_ALL_VARIANTS=ON; fi \
  && if [ -x /usr/local/cuda/bin/nvcc ]; then \
       set -- "$@" -DGGML_CUDA=ON -DCMAKE_CUDA_COMPILER=/usr/local/cuda/bin/nvcc; \
+      cards='50-virtual;61-virtual;70-virtual;75-real;80;86-real;89-real;90'; \
+      /usr/local/cuda/bin/nvcc --list-gpu-arch | grep -qx compute_50 || cards="${cards#*70-virtual;}"; \
+      if /usr/local/cuda/bin/nvcc --list-gpu-arch | grep -qx compute_120; then cards="$cards;120a-real"; fi; \
+      set -- "$@" "-DCMAKE_CUDA_ARCHITECTURES=$cards"; \
       cp -P /usr/local/cuda/lib64/libcudart.so.* /usr/local/cuda/lib64/libcublas*.so.* /out; \
     fi \
  && cmake -S llama -B llama/build -G Ninja --log-level=ERROR "$@" \
