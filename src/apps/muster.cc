@@ -13,6 +13,7 @@
 
 #include "apps/commands/commands.h"
 #include "apps/commands/gguf_header_command.h"
+#include "apps/commands/keep_import.h"
 #include "apps/daemon/data_source.h"
 #include "apps/doctor/doctor_command.h"
 #include "apps/hub_download.h"
@@ -88,7 +89,8 @@ int main(int argc, char** argv) {
   muster::cli::add_pool_commands(app, commands);
   muster::cli::add_change_commands(app, commands);
   muster::cli::add_results_command(app, commands, muster::apps::download_from_hub);
-  muster::cli::add_score_command(app, commands, muster::apps::download_from_hub);
+  muster::cli::add_score_command(app, commands, muster::apps::download_from_hub,
+                                 muster::apps::keep_imported_run);
   muster::cli::add_compare_command(app, commands);
   muster::apps::add_view_command(app, commands);
   muster::cli::add_machine_commands(app, commands);

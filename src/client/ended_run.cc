@@ -9,17 +9,6 @@
 #include "wire/route.h"
 
 namespace muster::client {
-namespace {
-
-void add_item_scores(const pb::ItemScores& scores, pb::ItemChunk& chunk) {
-  int64_t number = chunk.first();
-  for (pb::ItemResult& item : *chunk.mutable_results()) {
-    if (number >= scores.items_size()) return;
-    wire::merge_scores(scores.items(static_cast<int>(number++)), item);
-  }
-}
-
-}  // namespace
 
 EndedRun::EndedRun(PoolClient& pool, const pb::JobRow& row)
     : pool_(&pool),
@@ -55,7 +44,7 @@ wire::ItemCursor EndedRun::answers(const std::string& task, const pb::ItemScores
                      grading](uint32_t item) -> Result<pb::ItemChunk> {
     auto chunk = through_outage(*pool, [&] { return pool->answers(job, run, name, item); });
     if (chunk) MUSTER_TRY_STATUS(add_kept_grades(*pool, job, run, grading, *chunk));
-    if (chunk && scores != nullptr) add_item_scores(*scores, *chunk);
+    if (chunk && scores != nullptr) wire::merge_scores(*scores, *chunk);
     return chunk;
   };
   if (has_all_answers_) return {task, read};

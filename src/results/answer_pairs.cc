@@ -2,129 +2,101 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
+#include <string>
 #include <utility>
-
-#include "eval/metric.h"
-#include "eval/tasks/evaluate.h"
-#include "eval/text.h"
-#include "wire/pages/item_requests.h"
-#include "wire/results/grades.h"
-#include "wire/results/leading_metric.h"
 
 namespace muster::results {
 namespace {
 
-bool is_choice_item(const eval::Item& item) {
-  return item.requests.size() > 1 && item.lengths.size() == item.requests.size();
+bool passes_by_scores(const TaskComparison& comparison, size_t index, PairFilter filter) {
+  if (filter == PairFilter::kAll) return true;
+  if (!comparison.result) return filter == PairFilter::kChanged;
+  const double a = comparison.values_a[index], b = comparison.values_b[index];
+  if (filter == PairFilter::kChanged) return a != b;
+  const bool is_reversed = comparison.lower_is_better && !comparison.by_loglikelihood;
+  return (filter == PairFilter::kBetter) != is_reversed ? b > a : b < a;
 }
 
-std::string without_examples(const eval::Item& item, const std::string& context) {
-  return context.substr(std::min(static_cast<size_t>(item.examples_bytes), context.size()));
-}
-
-// In a task such as WinoGrande, the choices are the contexts.
-std::string choice_text(const eval::Item& item, size_t index) {
-  constexpr size_t kLetters = 26;
-  if (index >= item.requests.size()) return "";
-  const eval::Request& request = item.requests[index];
-  const bool is_context = item.requests[0].context != item.requests[1].context;
-  const std::string text =
-      eval::strip(is_context ? without_examples(item, request.context) : request.continuation);
-  const std::string label =
-      index < kLetters ? std::string(1, static_cast<char>('A' + index)) : std::to_string(index + 1);
-  return text == label ? label : label + ". " + text;
-}
-
-// Reads the document that begins with the item `next`, and moves that past it.
-Result<AnswerPair::Side> read_side(AnswerSource& source, const std::string& metric, size_t& next) {
-  AnswerPair::Side side;
-  for (; next < source.task.items.size(); ++next) {
-    const eval::Item item = source.task.items.read(next, eval::Detail::kRequests);
-    MUSTER_TRY(const pb::ItemResult* result, source.answers.at(next, item.requests.size()));
-    if (!side.samples.empty() && !result->continues_document()) break;
-    side.samples.push_back(shown_answer(item, *result, metric));
+// Gives some documents of a run in any order, but reads them in the stored one.
+class DocumentQueue {
+ public:
+  DocumentQueue(AnswerSource source, std::string metric, std::vector<size_t> wanted)
+      : source_(std::move(source)),
+        metric_(std::move(metric)),
+        starts_(document_starts(source_.task, source_.result)),
+        wanted_(std::move(wanted)) {
+    std::ranges::sort(wanted_);
   }
-  if (side.samples.empty()) return fail(Code::kDataLoss, "the job's pages lack some of its items");
-  return side;
-}
+
+  // Each wanted document can be taken once.
+  Result<std::vector<AnswerRow>> take(size_t document) {
+    for (; next_ < wanted_.size() && wanted_[next_] <= document; ++next_) {
+      const size_t index = wanted_[next_];
+      if (index + 1 >= starts_.size())
+        return fail(Code::kDataLoss, "the job's pages lack some of its items");
+      MUSTER_TRY(AnswerDocument read,
+                 read_answer_document(source_, metric_, starts_[index], starts_[index + 1]));
+      waiting_[index] = std::move(read.samples);
+    }
+    return std::move(waiting_.extract(document).mapped());
+  }
+
+ private:
+  AnswerSource source_;
+  std::string metric_;
+  std::vector<size_t> starts_, wanted_;
+  size_t next_ = 0;  // An index into `wanted_`.
+  std::map<size_t, std::vector<AnswerRow>> waiting_;
+};
 
 Json answer_side_json(const AnswerPair::Side& side) {
   Json json{{"score", side.score ? Json(*side.score) : Json()}};
-  for (const AnswerPair::Sample& sample : side.samples) json["responses"].push_back(sample.text);
+  for (const AnswerRow& sample : side.samples)
+    json["responses"].push_back(sample.labelled_response());
+  json["doc_id"] = side.samples.front().doc_id;
   return json;
 }
 
 }  // namespace
 
-std::string shown_question(const eval::Item& item) {
-  const eval::Request& request = item.requests.front();
-  std::string text = request.kind == eval::Kind::kRolling ? request.continuation
-                                                          : without_examples(item, request.context);
-  for (const Json& message : item.messages) {
-    if (get_or_null(message, "role") == "user") text = get_string(message, "content").value_or("");
-  }
-  return text;
-}
-
-// The items of a task that lm-eval scores do not know their right choice.
-std::string shown_target(const eval::Scoring& scoring, const eval::Item& item) {
-  if (item.requests.front().kind == eval::Kind::kRolling) return "";
-  const bool knows_gold = scoring.output == eval::Output::kMultipleChoice && is_choice_item(item);
-  return knows_gold ? choice_text(item, static_cast<size_t>(item.gold)) : item.target;
-}
-
-AnswerPair::Sample shown_answer(const eval::Item& item, const pb::ItemResult& result,
-                                const std::string& metric) {
-  AnswerPair::Sample sample;
-  if (metric.starts_with(wire::kScorerMetric)) {
-    sample.grade = result.grade();
-  } else if (!wire::is_right(result, wire::Lead::kLmEval)) {
-    sample.grade.set_miss(pb::MISS_WRONG_ANSWER);
-  }
-  const std::vector<eval::Response> responses = wire::to_responses(result.responses());
-  if (responses.empty()) return sample;
-  if (item.requests.front().kind == eval::Kind::kGenerate) {
-    sample.text = eval::answer_text(item.requests.front().generation, responses.front());
-  } else if (is_choice_item(item)) {
-    const eval::Picks picks = eval::picks_of(item, responses);
-    sample.text =
-        choice_text(item, metric.starts_with("acc_norm") ? picks.per_length : picks.plain);
-  }
-  return sample;
-}
-
-bool AnswerPair::has_changed() const {
-  if (a.score) return a.score != b.score;
-  return !std::ranges::equal(a.samples, b.samples, {}, &Sample::text, &Sample::text);
-}
-
 Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, AnswerSource b,
-                         const std::function<void(const AnswerPair&)>& take) {
-  size_t next_a = 0, next_b = 0;
-  for (size_t document = 0; std::cmp_less(document, comparison.common); ++document) {
-    const size_t first = next_a;
+                         PairFilter filter, const std::function<void(const AnswerPair&)>& take) {
+  std::vector<size_t> listed, in_a, in_b;
+  for (size_t i = 0; std::cmp_less(i, comparison.common); ++i) {
+    if (!passes_by_scores(comparison, i, filter)) continue;
+    listed.push_back(i);
+    in_a.push_back(comparison.pair(i).a);
+    in_b.push_back(comparison.pair(i).b);
+  }
+  DocumentQueue of_a(std::move(a), comparison.metric, std::move(in_a));
+  DocumentQueue of_b(std::move(b),
+                     comparison.metric_of_b.empty() ? comparison.metric : comparison.metric_of_b,
+                     std::move(in_b));
+  for (const size_t i : listed) {
     AnswerPair pair;
-    MUSTER_TRY(pair.a, read_side(a, comparison.metric, next_a));
-    MUSTER_TRY(pair.b, read_side(b, comparison.metric, next_b));
-    if (document < comparison.values_a.size()) {
-      pair.a.score = comparison.values_a[document];
-      pair.b.score = comparison.values_b[document];
+    MUSTER_TRY(pair.a.samples, of_a.take(comparison.pair(i).a));
+    MUSTER_TRY(pair.b.samples, of_b.take(comparison.pair(i).b));
+    if (comparison.result) {
+      pair.a.score = comparison.values_a[i];
+      pair.b.score = comparison.values_b[i];
+    } else if (filter == PairFilter::kChanged &&
+               std::ranges::equal(pair.a.samples, pair.b.samples, {}, &AnswerRow::response,
+                                  &AnswerRow::response)) {
+      continue;
     }
-    const eval::Item item = a.task.items[first];
-    pair.doc_id = item.doc_id;
-    pair.question = shown_question(item);
-    pair.target = shown_target(a.task.scoring, item);
-    pair.columns = item.columns;
     take(pair);
   }
   return {};
 }
 
 Json answer_pair_json(const AnswerPair& pair) {
-  return {{"doc_id", pair.doc_id},
-          {"question", pair.question},
-          {"target", pair.target.empty() ? Json() : Json(pair.target)},
-          {"columns", pair.columns.is_null() ? Json::object() : pair.columns},
+  const AnswerRow& first = pair.a.samples.front();
+  const std::string target = first.labelled_target();
+  return {{"doc_id", first.doc_id},
+          {"question", first.question},
+          {"target", target.empty() ? Json() : Json(target)},
+          {"columns", first.columns.is_null() ? Json::object() : first.columns},
           {"a", answer_side_json(pair.a)},
           {"b", answer_side_json(pair.b)}};
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "base/json.h"
 #include "base/result.h"
 #include "eval/item_list.h"
 #include "eval/scoring.h"
@@ -32,6 +33,33 @@ std::optional<std::string> filter_answer(const eval::Scoring& scoring, const pb:
 // is judged again for them.
 std::vector<double> item_values(const eval::Scoring& scoring, const eval::Item& asked,
                                 const pb::ItemResult& item);
+
+// One document's value under each of lm-eval's metrics, as its line in a samples file has them.
+class DocumentMetrics {
+ public:
+  struct Value {
+    std::string metric, filter;
+    Json value;  // A number. For a perplexity, the log-likelihood and the text's length.
+  };
+
+  // Both arguments outlive the object.
+  DocumentMetrics(const eval::Scoring& scoring, const pb::TaskResult& task)
+      : scoring_(scoring), task_(task), stored_(static_cast<size_t>(task.metrics_size())) {}
+
+  // Adds the document's next item. `answer` is as wire::ItemCursor gives it.
+  void add(const eval::Item& item, const pb::ItemResult& answer);
+  // Several samples give their mean, or nothing if one of them has no answer.
+  [[nodiscard]] std::vector<Value> values() const;
+  // The same as an object, with keys such as "acc" and "exact_match,strict-match".
+  [[nodiscard]] Json by_key() const;
+
+ private:
+  const eval::Scoring& scoring_;
+  const pb::TaskResult& task_;
+  std::vector<std::vector<double>> stored_;  // By metric of the result, then by item.
+  std::vector<Value> judged_;
+  bool is_complete_ = true;
+};
 
 // TaskResult.documents_digest as it would be if the task had only `items`, its first ones.
 Digest first_documents_digest(const pb::TaskResult& task, const eval::ItemList& items);

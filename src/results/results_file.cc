@@ -148,6 +148,7 @@ Json about_muster(const pb::JobRow& row) {
              {"generation", applied_generation(row)},
              {"settings", run_settings(row.request())},
              {"uploaded", wire::route_of(row).is_upload()}};
+  if (row.is_imported()) about["imported"] = true;
   for (const auto& task : row.result().tasks()) {
     if (task.has_grading()) about["grading"][task.task()] = wire::grading_json(task.grading());
   }
@@ -172,6 +173,7 @@ std::string model_args(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
   std::string args =
       "pretrained=" + (model.path().empty() ? model.name() : wire::checkpoint_path(model.path()));
+  if (row.is_imported()) return args;  // Its files may not tell the rest.
   if (model.path().empty()) args += ",revision=" + model.commit();
   return args + ",dtype=" + model.dtype() + option_args(model.options());
 }

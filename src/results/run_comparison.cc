@@ -47,6 +47,44 @@ std::optional<ComparedTask> compared_task(const RunItems& run, const std::string
   return ComparedTask{run, *result, *marks};
 }
 
+std::optional<ComparedTask> compared_task(std::span<const RunItems> parts,
+                                          const std::string& task) {
+  for (const RunItems& run : parts) {
+    if (auto found = compared_task(run, task)) return found;
+  }
+  return std::nullopt;
+}
+
+std::optional<ComparedTask> only_task_of(std::span<const RunItems> parts) {
+  if (parts.size() != 1 || parts.front().row.request().tasks_size() != 1) return std::nullopt;
+  return compared_task(parts.front(), parts.front().row.request().tasks(0));
+}
+
+bool is_uploaded_task(const ComparedTask& side) {
+  return wire::route_of(side.run.row.request(), side.result).is_upload();
+}
+
+// Bits per byte, and the logarithm of a perplexity, are proportional to the mean log-likelihood.
+double scaled_score(const std::string& metric, double score, double ratio) {
+  return metric.find("perplexity") != std::string::npos ? std::pow(score, ratio) : score * ratio;
+}
+
+// A run's own score counts if all its documents are common.
+void score_common_documents(const pb::Metric* of_a, const pb::Metric* of_b, TaskComparison& out) {
+  if (of_a != nullptr && out.common == out.items_a) out.score_a = of_a->value();
+  if (of_b != nullptr && out.common == out.items_b) out.score_b = of_b->value();
+  if (!out.result) return;
+  const double mean_a = eval::mean(out.values_a), mean_b = eval::mean(out.values_b);
+  if (!out.by_loglikelihood) {
+    out.score_a = out.score_a.value_or(mean_a);
+    out.score_b = out.score_b.value_or(mean_b);
+  } else if (out.score_a && !out.score_b) {
+    out.score_b = scaled_score(out.metric, *out.score_a, mean_b / mean_a);
+  } else if (out.score_b && !out.score_a) {
+    out.score_a = scaled_score(out.metric, *out.score_b, mean_a / mean_b);
+  }
+}
+
 // 1 where an item is right, 0 where it is not.
 std::vector<double> values_of(const std::string& marks, size_t count) {
   std::vector<double> values;
@@ -149,22 +187,20 @@ class RunComparer {
                        .items_b = static_cast<int64_t>(b.documents())};
     out.has_samples = a.has_samples() || b.has_samples();
     out.reported = a.result.reported() || b.result.reported();
-    out.settings_difference = describe_difference(a.settings(), b.settings());
-    const bool same_prompts = a.marks.task_digest() == b.marks.task_digest();
-    const std::string &of_a = a.result.documents_digest(), &of_b = b.result.documents_digest();
-    out.same_items = a.documents() == b.documents() &&
-                     (of_a.empty() || of_b.empty() ? same_prompts : of_a == of_b);
-    if (!out.same_items && has_same_questions(a.result, b.result)) {
-      out.same_items = true;
+    out.task_of_b = b.result.task();
+    // The files of an imported run do not have all its settings.
+    if (!a.run.row.is_imported() && !b.run.row.is_imported())
+      out.settings_difference = describe_difference(a.settings(), b.settings());
+    pair_documents(a, b, out);
+    if (out.common == 0) return out;
+    if (out.task != out.task_of_b)
+      add_sentence("In B, the task is named " + printable(out.task_of_b) + ".",
+                   out.settings_difference);
+    if (out.targets_differ) {
       add_sentence("The questions are the same, but each run is scored by its own targets.",
                    out.settings_difference);
     }
-    if (!out.same_items && !begin_alike(a, b)) return out;
-    out.common = std::min(out.items_a, out.items_b);
     out.lacks_targets = has_no_targets(a.result) || has_no_targets(b.result);
-    out.prompts_differ = out.same_items && a.result.repeats() == b.result.repeats()
-                             ? !same_prompts
-                             : a.result.num_fewshot() != b.result.num_fewshot();
     auto values = paired_values(a, b, out);
     const auto result = values.and_then(test_values);
     if (!result) {
@@ -180,6 +216,7 @@ class RunComparer {
     out.result = *result;
     out.values_a = std::move(values->a);
     out.values_b = std::move(values->b);
+    score_common_documents(nullptr, nullptr, out);
     compared_[out.task] = out;
     return out;
   }
@@ -200,6 +237,7 @@ class RunComparer {
       out.common += part.common;
       out.same_items = out.same_items && part.same_items;
       out.prompts_differ = out.prompts_differ || part.prompts_differ;
+      out.targets_differ = out.targets_differ || part.targets_differ;
       out.has_samples = out.has_samples || part.has_samples;
       out.reported = out.reported || part.reported;
       if (out.settings_difference.empty()) out.settings_difference = part.settings_difference;
@@ -209,7 +247,13 @@ class RunComparer {
     const pb::Metric* metric = named_metric(entry.group->metrics(), out.metric);
     if (metric == nullptr) return std::nullopt;
     out.metric = metric->name();
+    out.task_of_b = out.task;
+    out.lower_is_better = metric->traits().lower_is_better();
     if (const auto result = test_values(all)) out.result = *result;
+    if (out.result) {
+      out.score_a = eval::mean(all.a);
+      out.score_b = eval::mean(all.b);
+    }
     return out;
   }
 
@@ -219,7 +263,7 @@ class RunComparer {
   }
 
   static bool can_rebuild(const ComparedTask& side) {
-    return !wire::route_of(side.run.row.request(), side.result).is_upload() &&
+    return !is_uploaded_task(side) &&
            wire::rebuild_task(side.result.task(), side.documents(), side.marks.task_digest());
   }
 
@@ -235,6 +279,48 @@ class RunComparer {
                longer.run, longer.result,
                shorter.documents() *
                    static_cast<size_t>(wire::items_per_document(longer.result))) == digest;
+  }
+
+  // Decides from the stored digests, which needs no text.
+  [[nodiscard]] bool pair_by_position(const ComparedTask& a, const ComparedTask& b,
+                                      TaskComparison& out) const {
+    const bool same_prompts = a.marks.task_digest() == b.marks.task_digest();
+    const std::string &of_a = a.result.documents_digest(), &of_b = b.result.documents_digest();
+    out.same_items = a.documents() == b.documents() &&
+                     (of_a.empty() || of_b.empty() ? same_prompts : of_a == of_b);
+    if (!out.same_items && has_same_questions(a.result, b.result))
+      out.same_items = out.targets_differ = true;
+    if (!out.same_items && !begin_alike(a, b)) return false;
+    out.common = std::min(out.items_a, out.items_b);
+    out.prompts_differ = out.same_items && a.result.repeats() == b.result.repeats()
+                             ? !same_prompts
+                             : a.result.num_fewshot() != b.result.num_fewshot();
+    return true;
+  }
+
+  [[nodiscard]] Status pair_by_question(const ComparedTask& a, const ComparedTask& b,
+                                        TaskComparison& out) const {
+    MUSTER_TRY(const TaskQuestions of_a, sources_.questions(a.run, a.result));
+    MUSTER_TRY(const TaskQuestions of_b, sources_.questions(b.run, b.result));
+    if (of_a.documents.size() != a.documents() || of_b.documents.size() != b.documents())
+      return fail(Code::kDataLoss, "the job's pages lack some of its items");
+    QuestionPairs found = pair_questions(of_a, of_b);
+    out.common = std::ssize(found.pairs);
+    out.same_items = out.common > 0 && out.common == out.items_a && out.common == out.items_b;
+    out.pairs = std::move(found.pairs);
+    out.prompts_differ = found.prompts_differ;
+    out.targets_differ = found.targets_differ;
+    return {};
+  }
+
+  void pair_documents(const ComparedTask& a, const ComparedTask& b, TaskComparison& out) const {
+    const bool is_paired = pair_by_position(a, b, out);
+    // The digest of an imported task lacks the generation settings, so it differs for equal
+    // prompts.
+    const bool has_import = a.run.row.is_imported() || b.run.row.is_imported();
+    if ((is_paired && !has_import) || !sources_.questions) return;
+    if (const Status paired = pair_by_question(a, b, out); !paired && !is_paired)
+      out.obstacle = paired.error().message;
   }
 
   // As CompareSources::metric, for one task.
@@ -266,9 +352,25 @@ class RunComparer {
     out.lower_is_better = metric != nullptr && metric->traits().lower_is_better();
     if (asked.empty()) out.metric_of_b = main_with_other_filter(b.result, out.metric);
     const std::string& in_b = out.metric_of_b.empty() ? out.metric : out.metric_of_b;
+    const pb::Metric* of_b = counterpart_in(b.result, in_b);
+    // Samples without their results file do not tell the direction.
+    out.lower_is_better |= of_b != nullptr && of_b->traits().lower_is_better();
+    score_common_documents(counterpart_in(a.result, out.metric), of_b, out);
     PairedValues values;
-    MUSTER_TRY(values.a, item_values(a, out.metric, static_cast<size_t>(out.common)));
-    MUSTER_TRY(values.b, item_values(b, in_b, static_cast<size_t>(out.common)));
+    MUSTER_TRY(values.a, common_values(a, out.metric, out, &DocumentPair::a));
+    MUSTER_TRY(values.b, common_values(b, in_b, out, &DocumentPair::b));
+    return values;
+  }
+
+  [[nodiscard]] Result<std::vector<double>> common_values(const ComparedTask& side,
+                                                          const std::string& name,
+                                                          const TaskComparison& paired,
+                                                          size_t DocumentPair::*position) const {
+    if (paired.pairs.empty()) return item_values(side, name, static_cast<size_t>(paired.common));
+    const size_t last = std::ranges::max(paired.pairs, {}, position).*position;
+    MUSTER_TRY(const std::vector<double> all, item_values(side, name, last + 1));
+    std::vector<double> values;
+    for (const DocumentPair& pair : paired.pairs) values.push_back(all.at(pair.*position));
     return values;
   }
 
@@ -384,32 +486,51 @@ std::string about_counts(const eval::PairedCounts& counts, double p) {
 
 }  // namespace
 
-std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
+std::vector<TaskComparison> compare_runs(std::span<const RunItems> a, std::span<const RunItems> b,
                                          const CompareSources& sources) {
   RunComparer comparer(sources);
   std::vector<TaskComparison> all, groups;
-  for (const std::string& task : a.row.request().tasks()) {
-    const auto of_a = compared_task(a, task), of_b = compared_task(b, task);
-    if (!of_a || !of_b) continue;
-    const pb::Metric* in_b = named_metric(of_b->result.metrics(), sources.metric);
-    if (sources.metric.empty() || named_metric(of_a->result.metrics(), sources.metric) != nullptr ||
+  const auto add_task = [&](const ComparedTask& of_a, const ComparedTask& of_b) {
+    const pb::Metric* in_b = named_metric(of_b.result.metrics(), sources.metric);
+    if (sources.metric.empty() || named_metric(of_a.result.metrics(), sources.metric) != nullptr ||
         (in_b != nullptr && in_b->traits().is_of_scorer() && in_b->name() != sources.metric)) {
-      all.push_back(comparer.compare_task(*of_a, *of_b));
+      all.push_back(comparer.compare_task(of_a, of_b));
     }
+  };
+  for (const RunItems& part : a) {
+    for (const std::string& task : part.row.request().tasks()) {
+      const auto of_a = compared_task(part, task), of_b = compared_task(b, task);
+      if (of_a && of_b) add_task(*of_a, *of_b);
+    }
+  }
+  // A file's task is named after the file, so a copy of it has another name.
+  const auto only_a = only_task_of(a), only_b = only_task_of(b);
+  if (sources.questions && only_a && only_b && only_a->result.task() != only_b->result.task() &&
+      (is_uploaded_task(*only_a) || is_uploaded_task(*only_b))) {
+    add_task(*only_a, *only_b);
+    std::erase_if(all, [](const TaskComparison& one) { return one.common == 0; });
   }
   adjust(all);
   if (!sources.with_groups) return all;
-  for (const wire::OutlineEntry& entry : wire::result_outline(a.row.result())) {
-    if (entry.group == nullptr) continue;
-    auto group = comparer.compare_group(entry);
-    if (!group || has_other_weights(a.row.result(), *group) ||
-        has_other_weights(b.row.result(), *group))
-      continue;
-    groups.push_back(*std::move(group));
+  for (const RunItems& part : a) {
+    for (const wire::OutlineEntry& entry : wire::result_outline(part.row.result())) {
+      auto group = entry.group == nullptr ? std::nullopt : comparer.compare_group(entry);
+      const auto weights_otherwise = [&](const RunItems& run) {
+        return has_other_weights(run.row.result(), *group);
+      };
+      if (group && !weights_otherwise(part) && std::ranges::none_of(b, weights_otherwise))
+        groups.push_back(*std::move(group));
+    }
   }
   adjust(groups);
   all.insert(all.end(), groups.begin(), groups.end());
   return all;
+}
+
+double in_score_units(double difference, const TaskComparison& comparison, double score_a) {
+  if (!comparison.by_loglikelihood) return difference;
+  const double ratio = 1 + difference / eval::mean(comparison.values_a);
+  return scaled_score(comparison.metric, score_a, ratio) - score_a;
 }
 
 const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& name) {
@@ -455,7 +576,9 @@ std::string sentence_of(const TaskComparison& comparison) {
   }
   if (!comparison.result) {
     return "A has " + counted(comparison.items_a) + " and B has " + counted(comparison.items_b) +
-           ", but the items differ.";
+           (comparison.obstacle.empty()
+                ? ", but the items differ."
+                : ", and their questions cannot be paired: " + comparison.obstacle + ".");
   }
   const std::string on = comparison.same_items
                              ? "On the same " + counted(comparison.common) + ", "

@@ -3,10 +3,13 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "eval/statistics/comparison.h"
+#include "eval/task_data.h"
+#include "results/question_pairs.h"
 #include "wire/pb.h"
 #include "wire/results/leading_metric.h"
 #include "wire/results/metric_traits.h"
@@ -17,6 +20,12 @@ namespace muster::results {
 struct RunItems {
   pb::JobRow row;
   std::vector<pb::TaskMarks> tasks;
+  // Verdicts that are not stored with the run, and replace the stored ones. Usually empty.
+  std::vector<pb::ItemScores> scores{};
+  // A client sets these two, because the runs that it compares may lie in different places.
+  std::function<Result<eval::TaskData>(const pb::JobRow&, const pb::TaskResult&)> read_task{};
+  std::function<Result<pb::ItemChunk>(const pb::JobRow&, const pb::TaskResult&, uint32_t item)>
+      read_chunk{};
 };
 
 // Two runs on one task or group that both have, by one metric. All counts are of documents:
@@ -24,8 +33,8 @@ struct RunItems {
 struct TaskComparison {
   std::string task;
   int64_t items_a = 0, items_b = 0;
-  int64_t common = 0;       // Items that both answered; what follows is about these, the first.
-  bool same_items = false;  // Both runs have exactly the same documents.
+  int64_t common = 0;       // Items that both answered; what follows is about these.
+  bool same_items = false;  // Both runs have exactly the same questions, in any order.
   // None if nothing is common, or if `obstacle` is set. For a perplexity it compares the items'
   // log-likelihoods, so a positive difference always means that B is better.
   std::optional<eval::Comparison> result;
@@ -36,7 +45,7 @@ struct TaskComparison {
   bool by_loglikelihood = false;  // The metric is a perplexity or bits per byte.
   bool prompts_differ = false;    // The same documents were asked in other words.
   bool is_group = false;
-  std::string obstacle;  // Why common items cannot be compared; else empty.
+  std::string obstacle;  // Why the items cannot be paired or compared; else empty.
   bool lower_is_better = false;
   bool has_samples = false;         // A run has several items per document.
   bool reported = false;            // A run's scores were computed by its submitter.
@@ -49,6 +58,18 @@ struct TaskComparison {
   bool lacks_targets = false;  // The runs have common questions, which one asked without targets.
   // The documents whose answers differ. A caller that has read the texts sets it for sentence_of().
   std::optional<int64_t> changed_texts;
+  std::string task_of_b{};  // Differs from `task` only if that is each run's only task.
+  // The common documents, in A's order. Empty if they are the first ones of both runs.
+  std::vector<DocumentPair> pairs{};
+  bool targets_differ = false;  // On some common question.
+  // Each run's score on the common documents, in the metric's own unit, if that is known. A metric
+  // such as BLEU has these without a `result`.
+  std::optional<double> score_a{}, score_b{};
+
+  // index < common.
+  [[nodiscard]] DocumentPair pair(size_t index) const {
+    return pairs.empty() ? DocumentPair{index, index} : pairs[index];
+  }
 };
 
 struct CompareSources {
@@ -63,6 +84,8 @@ struct CompareSources {
   // first_documents_digest() of the first `count` items; empty if it is not known. May be null.
   std::function<std::string(const RunItems& run, const pb::TaskResult& task, size_t count)>
       first_documents;
+  // As read_questions(). Without it, runs pair only if one begins with the other's documents.
+  std::function<Result<TaskQuestions>(const RunItems& run, const pb::TaskResult& task)> questions;
   bool with_groups = false;  // Append the groups that aggregate the compared metric.
   // Chooses each task's metric if `metric` is empty. With kScorer, runs that were graded
   // differently are not compared. If only one has a scorer, lm-eval's metric is used, and the
@@ -73,8 +96,20 @@ struct CompareSources {
 // Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their
 // documents have the same items; for a run of release 1 the digests of the requests decide. Where
 // one has a smaller --limit, rebuilding or `first_documents` shows that it begins like the other.
-std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
+// Otherwise pair_questions() decides. If each side has one task and one of them is an upload, their
+// names may differ.
+//
+// A side may consist of several jobs, which have no task in common.
+std::vector<TaskComparison> compare_runs(std::span<const RunItems> a, std::span<const RunItems> b,
                                          const CompareSources& sources = {});
+inline std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
+                                                const CompareSources& sources = {}) {
+  return compare_runs(std::span(&a, 1), std::span(&b, 1), sources);
+}
+
+// Converts a difference as in TaskComparison::result into one of the score. The two differ only for
+// a perplexity or bits per byte. `score_a` is A's score on the common documents.
+double in_score_units(double difference, const TaskComparison& comparison, double score_a);
 
 // The metric with this name, or null. One of muster's may be named without its scorer, as in
 // "muster_acc_maj@8", and "muster_acc" also names its average over several samples.

@@ -54,24 +54,6 @@ Json response_json(const eval::Request& request, const eval::Response& response)
   return Json::array({std::move(loglikelihood), response.is_greedy ? "True" : "False"});
 }
 
-// NAME_raw differs from NAME only in how the items' values are aggregated.
-std::string sample_metric_name(const eval::Metric& metric) {
-  constexpr std::string_view kRaw = "_raw";
-  return metric.name.substr(0,
-                            metric.name.size() - (metric.name.ends_with(kRaw) ? kRaw.size() : 0));
-}
-
-Json sample_metric_value(const eval::Metric& metric, const eval::Item& item, double value) {
-  if (metric.aggregation == eval::Aggregation::kWordPerplexity) {
-    return Json::array({value, item.words});
-  }
-  if (metric.aggregation == eval::Aggregation::kBytePerplexity ||
-      metric.aggregation == eval::Aggregation::kBitsPerByte) {
-    return Json::array({value, item.bytes});
-  }
-  return metric.measure == eval::Measure::kGreedy ? Json(static_cast<int>(value)) : Json(value);
-}
-
 Json sample_hashes(const eval::Item& item) {
   const std::string_view prompt =
       item.requests.empty() ? std::string_view() : first_argument(item.requests.front());
@@ -99,7 +81,7 @@ class SampleLine {
               {"target", first.target}, {"arguments", Json::object()},
               {"resps", Json::array()}, {"filtered_resps", Json::array()},
               {"filter", filter},       {"metrics", Json::array()}},
-        values_(static_cast<size_t>(result.metrics_size())) {
+        metrics_(task.scoring, result) {
     const Json hashes = sample_hashes(first);
     for (const Json& hash : hashes) task_hash.add(hash.get<std::string>());
     line_.update(hashes);
@@ -112,6 +94,7 @@ class SampleLine {
     const bool is_repeat = previous_ && has_same_texts(*previous_, item);
     const size_t first = line_["resps"].size() - (is_repeat ? item.requests.size() : 0);
     previous_ = item;
+    metrics_.add(item, answered);
     if (responses.size() != item.requests.size()) return add_missing(number, item, first, answered);
     for (size_t i = 0; i < responses.size(); ++i) {
       const eval::Request& request = item.requests[i];
@@ -121,21 +104,12 @@ class SampleLine {
           eval::split_thinking(request.generation, responses[i]).thinking);
     }
     if (answered.has_grade()) add_grade(answered);
-    if (!has_stored_metrics(task_.scoring, result_)) return add_judged_metrics(item, answered);
-    for (size_t i = 0; i < values_.size(); ++i) {
-      if (const auto value = stored_value(result_.metrics(static_cast<int>(i)), answered))
-        values_[i].push_back(*value);
-    }
   }
 
   // The line with its end.
   std::string finish() {
-    if (!is_complete_) values_.clear();
-    for (size_t i = 0; i < values_.size(); ++i) {
-      const pb::Metric& metric = result_.metrics(static_cast<int>(i));
-      const auto name = wire::split_metric_name(metric.name());
-      if (name.filter == filter_ && !values_[i].empty() && !metric.traits().is_of_scorer())
-        add_metric(name.metric, eval::mean(values_[i]));
+    for (DocumentMetrics::Value& value : metrics_.values()) {
+      if (value.filter == filter_) add_metric(value.metric, std::move(value.value));
     }
     return line_.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
   }
@@ -144,7 +118,6 @@ class SampleLine {
   // Its responses are null, so that the other samples of the document keep their positions.
   void add_missing(size_t number, const eval::Item& item, size_t index,
                    const pb::ItemResult& result) {
-    is_complete_ = false;
     line_["missing"].push_back({{"item", number}, {"cause", result.failure()}});
     for (const eval::Request& request : item.requests) {
       if (eval::separates_thinking(request.generation)) line_["thinking"][index].push_back(nullptr);
@@ -161,6 +134,8 @@ class SampleLine {
                {"reason", grade.reason()},
                {"cause", wire::miss_name(grade.miss())},
                {"reached_limit", answered.responses(0).ending() == pb::ENDING_LIMIT}};
+    const double score = metric == nullptr ? 0 : stored_value(*metric, answered).value_or(0);
+    if (score != 0 && score != 1) entry["score"] = score;
     if (!grade.program().empty()) entry["program"] = grade.program();
     line_["muster"]["scorer"] =
         metric != nullptr ? Json(wire::split_metric_name(metric->name()).filter) : Json();
@@ -185,15 +160,6 @@ class SampleLine {
     }
   }
 
-  void add_judged_metrics(const eval::Item& item, const pb::ItemResult& answered) {
-    const std::vector<double> values = item_values(task_.scoring, item, answered);
-    for (size_t i = 0; i < values.size(); ++i) {
-      const eval::Metric& metric = task_.scoring.metrics[i];
-      if (metric.filter.name != filter_) continue;
-      add_metric(sample_metric_name(metric), sample_metric_value(metric, item, values[i]));
-    }
-  }
-
   void add_metric(const std::string& name, Json value) {
     if (line_.contains(name)) return;
     line_["metrics"].push_back(name);
@@ -204,9 +170,8 @@ class SampleLine {
   const pb::TaskResult& result_;
   const std::string& filter_;
   Json line_;
-  std::vector<std::vector<double>> values_;  // By metric of the result, then by item.
+  DocumentMetrics metrics_;
   std::optional<eval::Item> previous_;
-  bool is_complete_ = true;
 };
 
 }  // namespace

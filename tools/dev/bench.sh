@@ -4,6 +4,7 @@
 #: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
 #: bench agreement     honest engines that compute differently, and cheats: [choices | texts | gguf] --model NAME --dtype D --items N --texts N
 #: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE
+#: bench pairing       the CPU time and memory of muster compare on shuffled answers: --sizes A,B
 #: bench steps         the Python time and the waits for the device in a step of 256 texts, for both Python engines: --steps N --engine E
 #: bench pool          jobs per second that a server finishes, on SQLite and PostgreSQL, also with crashes: JOBS WINDOW
 #:                     then the time to recover under another server, and to disconnect a revoked machine
@@ -61,7 +62,7 @@ cmd_bench() {
     cards | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
-    search) measure python3 search "$@" ;;
+    pairing | search) measure python3 "$name" "$@" ;;
     website) debian wrk; measure python3 website "$@" ;;
     *) usage_error ;;
   esac

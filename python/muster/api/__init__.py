@@ -1,10 +1,8 @@
 """The names that `import muster` offers."""
 
-from muster.api.comparison import Comparison, TaskComparison, compare
+from muster.api.comparison import Comparison, Gate, TaskComparison, TaskGate, compare
 from muster.api.errors import (
     DiskError,
-    JobCancelledError,
-    JobFailedError,
     MusterError,
     PermissionDeniedError,
     TryLaterError,
@@ -15,12 +13,13 @@ from muster.api.errors import (
 )
 from muster.api.jobs import Job, run, submit
 from muster.api.options import RunOptions, SubmitOptions
-from muster.api.results import GroupScore, Incomplete, Metric, Result, TaskResult
+from muster.api.results import GroupScore, Incomplete, JobCancelledError, JobFailedError, Metric, Result, TaskResult
 from muster.api.sweeps import Ranking, sweep
 
 __all__ = [
     "Comparison",
     "DiskError",
+    "Gate",
     "GroupScore",
     "Incomplete",
     "Job",
@@ -34,6 +33,7 @@ __all__ = [
     "RunOptions",
     "SubmitOptions",
     "TaskComparison",
+    "TaskGate",
     "TaskResult",
     "TryLaterError",
     "UnavailableError",

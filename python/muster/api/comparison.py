@@ -1,21 +1,23 @@
 """Compares two runs item by item, as `muster compare` does."""
 
+import os
 from dataclasses import dataclass, field
 from typing import Literal, Unpack
 
-from muster.api.answers import with_columns
+from muster.api.answers import Row, with_columns
 from muster.api.errors import UsageError
 from muster.api.html_table import html_table
-from muster.api.options import JobLocation, flags
+from muster.api.options import JobLocation, StrPath, flags
 from muster.api.program import call
-from muster.api.results import Result, Row
+from muster.api.results import Result
 
 
 @dataclass(frozen=True)
 class TaskComparison:
     """`difference` is B's score minus A's on their common `items`. `p_value` is adjusted for the number of tasks.
 
-    They are None if the task has no scores to compare, and `summary` then says why.
+    They are None if the task has no scores to compare, and `summary` then says why. `score_a` and `score_b` are the
+    runs' scores on those items, and `left_out_a` and `left_out_b` count their other items.
     """
 
     metric: str
@@ -24,68 +26,143 @@ class TaskComparison:
     interval: tuple[float, float] | None
     p_value: float | None
     summary: str
+    score_a: float | None = None
+    score_b: float | None = None
+    left_out_a: int = 0
+    left_out_b: int = 0
+
+
+@dataclass(frozen=True)
+class TaskGate:
+    """`drop` is by how much B's score is worse, with its 95% `interval`. Both are None if they are not known."""
+
+    metric: str
+    passed: bool
+    drop: float | None
+    interval: tuple[float, float] | None
+    too_few_questions: bool
+
+
+@dataclass(frozen=True)
+class Gate:
+    """Whether B may replace A. It is true if it has passed, so `assert comparison.gate` works."""
+
+    passed: bool
+    max_drop: float
+    failures: tuple[str, ...]
+    tasks: dict[str, TaskGate] = field(repr=False)
+
+    def __bool__(self) -> bool:
+        return self.passed
+
+    def __str__(self) -> str:
+        few = [name for name, task in self.tasks.items() if task.too_few_questions]
+        notes = [f"{name}: too few questions to tell a drop of {self.max_drop:g} from chance" for name in few]
+        return "\n".join(["Gate passed." if self.passed else "Gate FAILED.", *self.failures, *notes])
 
 
 @dataclass(frozen=True)
 class Comparison:
-    """The differences between two runs, by task."""
+    """The differences between two runs, by task. `gate` is None without `max_drop`."""
 
     tasks: dict[str, TaskComparison]
-    _commands: list[list[str]] = field(repr=False, compare=False)
+    _arguments: list[str] = field(repr=False, compare=False)
+    gate: Gate | None = None
+
+    def __bool__(self) -> bool:
+        """False only if a gate has failed, so that `assert muster.compare(..., max_drop=0.02)` cannot pass then."""
+        return self.gate is None or self.gate.passed
 
     def __getitem__(self, task: str) -> TaskComparison:
         return self.tasks[task]
 
     def __str__(self) -> str:
-        return "\n".join(f"{name}: {task.summary}" for name, task in self.tasks.items())
+        lines = [f"{name}: {task.summary}" for name, task in self.tasks.items()]
+        return "\n".join(lines if self.gate is None else [*lines, str(self.gate)])
 
     def _repr_html_(self) -> str:
         rows = [
             (name, one.metric, one.items, one.difference, one.p_value, one.summary) for name, one in self.tasks.items()
         ]
-        return html_table("", ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows)
+        notes = [] if self.gate is None else str(self.gate).splitlines()
+        return html_table("", ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, notes)
 
     def answers(self, show: Literal["changed", "better", "worse", "all"] = "changed") -> list[Row]:
         """One row per document, with both answers. "better" and "worse" describe run B."""
-        tasks = _compared_tasks([[*command, f"--show={show}"] for command in self._commands])
+        tasks = _compared([*self._arguments, f"--show={show}"])["tasks"]
         return [_pair_row(task["task"], pair) for task in tasks for pair in task["answers"]]
 
 
 def compare(
-    a: Result | str,
-    b: Result | str,
+    a: Result | StrPath,
+    b: Result | StrPath,
     *,
     task: str | None = None,
     metric: str | None = None,
     grading: str | None = None,
+    max_drop: float | None = None,
     **location: Unpack[JobLocation],
 ) -> Comparison:
-    """Each run is a result, a name or a job id. The leading verdict decides, unless `metric` names another."""
+    """Each run is a result, a name, a job id or a folder of samples.
+
+    The leading verdict decides, unless `metric` names another. With `max_drop`, the result has a `gate`, which fails if
+    B is worse than A by more than that, is unfinished, or lacks questions of A. A failed gate raises no error.
+    """
     results = [run for run in (a, b) if isinstance(run, Result)]
-    jobs_a, jobs_b = (run.job_id.split() if isinstance(run, Result) else [run] for run in (a, b))
-    if len(jobs_a) != len(jobs_b) or (task and len(jobs_a) > 1):
-        raise UsageError("a run consists of several jobs; compare one id from each job_id")
-    if not all(isinstance(job, str) and not job.startswith("-") for job in jobs_a + jobs_b):
-        raise UsageError("muster.compare takes results, names of runs or job ids")
-    where = flags(location) if location or not results else results[0]._location
-    gradings = {job: scorer for result in results for job, scorer in result._gradings.items()}
-    options = flags({"task": task, "metric": metric, "verdict": None if metric else "muster"})
-    commands = [
-        [x, y, *where, *options, *flags({"grading": grading or gradings.get(x) or gradings.get(y)})]
-        for x, y in zip(jobs_a, jobs_b, strict=True)
-    ]
-    return Comparison({one["task"]: _task_comparison(one) for one in _compared_tasks(commands)}, commands)
+    # One command reaches the kept runs and one pool.
+    places = sorted((list(result._location) for result in results), key=lambda place: "--local" in place)
+    where = flags(location) if location or not places else places[0]
+    shown = [one for result in results for one in result._gradings.values()]
+    grading = grading or min(shown, key=lambda one: one == "default", default=None)
+    options = {"task": task, "metric": metric, "verdict": None if metric else "muster", "grading": grading}
+    arguments = [_run_argument(a, where), _run_argument(b, where), *where, *flags(options | {"max_drop": max_drop})]
+    document = _compared(arguments)
+    tasks = {one["task"]: _task_comparison(one) for one in document["tasks"]}
+    return Comparison(tasks, arguments, _gate(document["gate"]) if "gate" in document else None)
 
 
-def _compared_tasks(commands: list[list[str]]) -> list[Row]:
-    return [task for command in commands for task in call("compare", command).check().document["tasks"]]
+def _run_argument(run: object, where: list[str]) -> str:
+    if isinstance(run, Result):
+        is_elsewhere = "--local" in run._location and "--local" not in where
+        return ("local:" if is_elsewhere else "") + ",".join(run.job_id.split())
+    if isinstance(run, os.PathLike):
+        return str(os.path.abspath(run))
+    if not isinstance(run, str) or run.startswith("-"):
+        raise UsageError("muster.compare takes results, names of runs, job ids or folders")
+    return run
+
+
+def _compared(arguments: list[str]) -> Row:
+    output = call("compare", arguments)
+    has_failed_gate = output.exit_code == 1 and "gate" in output.document
+    return (output if has_failed_gate else output.check()).document
+
+
+def _interval(entry: Row) -> tuple[float, float] | None:
+    return None if entry.get("low") is None else (entry["low"], entry["high"])
 
 
 def _task_comparison(task: Row) -> TaskComparison:
-    interval = None if task.get("low") is None else (task["low"], task["high"])
     return TaskComparison(
-        task["metric"], task["common"], task.get("difference"), interval, task.get("p_adjusted"), task["sentence"]
+        metric=task["metric"],
+        items=task["common"],
+        difference=task.get("difference"),
+        interval=_interval(task),
+        p_value=task.get("p_adjusted"),
+        summary=task["sentence"],
+        score_a=task.get("score_a"),
+        score_b=task.get("score_b"),
+        left_out_a=task["left_out_a"],
+        left_out_b=task["left_out_b"],
     )
+
+
+def _gate(gate: Row) -> Gate:
+    tasks = {
+        one["task"]: TaskGate(one["metric"], one["passed"], one["drop"], _interval(one), one["too_few_questions"])
+        for one in gate["tasks"]
+    }
+    return Gate(gate["passed"], gate["max_drop"], tuple(gate["failures"]), tasks)
 
 
 def _pair_row(task: str, pair: Row) -> Row:

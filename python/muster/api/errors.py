@@ -1,28 +1,10 @@
 """An exception for each exit code of the program (docs/reference/cli.md)."""
 
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from muster.api.results import Result
-
 
 class MusterError(RuntimeError):
     """A failure with a message for the user."""
 
     exit_code = 1
-
-
-class JobFailedError(MusterError):
-    """The pool accepted the job, which then ended without a complete result.
-
-    `partial` has the tasks that were scored, or is None if there are none.
-    """
-
-    partial: "Result | None" = None
-
-
-class JobCancelledError(JobFailedError):
-    """The job was cancelled."""
 
 
 class UsageError(MusterError, ValueError):

@@ -7,7 +7,7 @@ import re
 import time
 from typing import Literal, Unpack, cast
 
-from muster.api.errors import JobCancelledError, JobFailedError, MusterError, TryLaterError, UsageError
+from muster.api.errors import MusterError, TryLaterError, UsageError
 from muster.api.options import (
     ConnectionOptions,
     GroupingOptions,
@@ -24,7 +24,7 @@ from muster.api.options import (
 )
 from muster.api.program import Event, call
 from muster.api.questions import Questions, with_questions
-from muster.api.results import Result, job_id, read_partial, read_result
+from muster.api.results import JobCancelledError, JobFailedError, Result, check_job, job_id, read_partial, read_result
 
 State = Literal["running", "failed", "cancelled", "done"]
 
@@ -51,7 +51,7 @@ def run(
     if options.get("local") or options.get("slurm"):
         location = flags({"local": True, "no_keep": options.get("no_keep")})
     with with_questions(tasks, questions) as named:
-        output = call("run", run_arguments(model, named, options), quiet).check(location=location)
+        output = check_job(call("run", run_arguments(model, named, options), quiet), location=location)
     return read_result(output.events("done"), output.warnings, location)
 
 
@@ -70,7 +70,7 @@ def submit(
             raise UsageError(f"muster.submit does not take {name}; pass it to {place}")
     grading = take_deferred_grading(options)
     with with_questions(tasks, questions) as named:
-        output = call("run", ["--detach", *run_arguments(model, named, options)], quiet).check()
+        output = check_job(call("run", ["--detach", *run_arguments(model, named, options)], quiet))
     connection = {name: value for name, value in options.items() if name in ConnectionOptions.__annotations__}
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))
     job.warnings = tuple(output.warnings)
@@ -142,7 +142,7 @@ class Job:
             arguments = [part, "--wait", *self._connection, *flags(asked)]
             output = call("results", arguments, quiet, functools.partial(is_late, part))
             try:
-                warnings += output.check(lines).warnings
+                warnings += check_job(output, lines).warnings
             except JobFailedError as error:
                 failure = failure or error
             lines += output.events("done")
@@ -165,7 +165,7 @@ class Job:
     def _state_of(self, part: str) -> State:
         output = call("results", [part, *self._connection])
         try:
-            output.check()
+            check_job(output)
         except JobCancelledError:
             return "cancelled"
         except JobFailedError:

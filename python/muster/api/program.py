@@ -12,8 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any
 
-from muster.api.errors import JobCancelledError, JobFailedError, UnsupportedError, WaitTimeoutError, error_for
-from muster.api.results import read_partial
+from muster.api.errors import UnsupportedError, WaitTimeoutError, error_for
 
 Event = dict[str, Any]
 
@@ -80,23 +79,18 @@ class Output(Listener):
     def events(self, kind: str) -> list[Event]:
         return [event for event in self._events if event["type"] == kind]
 
-    def check(self, earlier: Sequence[Event] = (), location: Sequence[str] = ()) -> "Output":
-        """Raises the error that the exit code and the job's state stand for.
+    @property
+    def failure(self) -> str:
+        """The message of a command that has failed."""
+        return self._last_message or f"muster exited with code {self.exit_code}"
 
-        `earlier` are the `done` lines of the same model's other jobs, which a partial result includes.
-        """
+    def check(self) -> "Output":
+        """Raises the error that the exit code stands for."""
         if self.exit_code == 0:
             return self
         if self.exit_code < 0:
             raise error_for(128 - self.exit_code, f"muster was ended by signal {-self.exit_code}")
-        message = self._last_message or f"muster exited with code {self.exit_code}"
-        states = [event["state"] for event in self.events("done")]
-        for state, kind in (("failed", JobFailedError), ("cancelled", JobCancelledError)):
-            if state in states and self.exit_code == kind.exit_code:
-                error = kind(message)
-                error.partial = read_partial([*earlier, *self.events("done")], self.warnings[:-1], location)
-                raise error
-        raise error_for(self.exit_code, message)
+        raise error_for(self.exit_code, self.failure)
 
     def add_event(self, event: Event) -> None:
         if event["type"] == "progress":

@@ -5,10 +5,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from muster.api.errors import UnsupportedError, UsageError
+from muster.api.answers import Row, read_answers
+from muster.api.errors import MusterError, UnsupportedError, UsageError
 from muster.api.html_table import html_table
-
-Row = dict[str, Any]
+from muster.api.program import Output
 
 
 @dataclass(frozen=True)
@@ -127,17 +127,44 @@ class Result:
 
     def answers(self, task: str | None = None) -> list[Row]:
         """Fetches one row per answer, of all tasks or of one task or group. `pandas.DataFrame` takes the list."""
-        from muster.api.answers import read_answers  # That module imports this one.
-
         if "--no_keep" in self._location:
             raise UsageError("the answers were not kept; omit no_keep, or pass output_path and log_samples")
-        return read_answers(self, list(self.tasks) if task is None else _leaves(self.raw, self[task].name))
+        name = None if task is None else self[task].name
+        jobs = self.job_id.split()
+        return [row for job in jobs for row in read_answers(job, self._location, self._gradings.get(job), name)]
 
     @property
     def scores(self) -> dict[str, float]:
         """Every value, under "TASK/METRIC"."""
         tasks = self.tasks.values()
         return {f"{task.name}/{name}": metric.value for task in tasks for name, metric in task.metrics.items()}
+
+
+class JobFailedError(MusterError):
+    """The pool accepted the job, which then ended without a complete result.
+
+    `partial` has the tasks that were scored, or is None if there are none.
+    """
+
+    partial: Result | None = None
+
+
+class JobCancelledError(JobFailedError):
+    """The job was cancelled."""
+
+
+def check_job(output: Output, earlier: Sequence[dict[str, Any]] = (), location: Sequence[str] = ()) -> Output:
+    """Like `Output.check`, but a job that has failed or was cancelled raises its own error.
+
+    `earlier` are the `done` lines of the same model's other jobs, which a partial result includes.
+    """
+    states = [event["state"] for event in output.events("done")]
+    for state, kind in (("failed", JobFailedError), ("cancelled", JobCancelledError)):
+        if state in states and output.exit_code == kind.exit_code:
+            error = kind(output.failure)
+            error.partial = read_partial([*earlier, *output.events("done")], output.warnings[:-1], location)
+            raise error
+    return output.check()
 
 
 def read_result(lines: Sequence[dict[str, Any]], warnings: Iterable[str], location: Sequence[str] = ()) -> Result:

@@ -9,6 +9,7 @@ from muster.api.html_table import html_table
 from muster.api.options import RunOptions, StrPath, Tasks, sweep_arguments
 from muster.api.program import call
 from muster.api.questions import Questions, with_questions
+from muster.api.results import check_job
 
 
 @dataclass(frozen=True)
@@ -49,7 +50,7 @@ def sweep(
     if not vary:
         raise UsageError("vary is empty; give a setting and its values, such as {'num_fewshot': [0, 5]}")
     with with_questions(tasks, questions) as named:
-        output = call("run", sweep_arguments(models, named, vary, options), quiet).check()
+        output = check_job(call("run", sweep_arguments(models, named, vary, options), quiet))
     (summary,) = output.events("summary")
     rows = [
         {"task": task["task"], "metric": task["metric"], **row, "job": _job_id(row)}

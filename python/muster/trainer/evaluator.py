@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from muster.api.errors import TryLaterError, UnavailableError, WaitTimeoutError
 from muster.api.program import call
-from muster.api.results import Result, read_result
+from muster.api.results import Result, check_job, read_result
 
 _FIRST_RETRY_SECONDS, _LAST_RETRY_SECONDS = 2, 60
 
@@ -68,7 +68,7 @@ class Evaluator:
         delay = _FIRST_RETRY_SECONDS
         while True:
             try:
-                output = call("run", self._arguments(step), should_stop=self._stopping.is_set).check()
+                output = check_job(call("run", self._arguments(step), should_stop=self._stopping.is_set))
                 return read_result(output.events("done"), output.warnings)
             except (UnavailableError, TryLaterError) as error:
                 if delay == _FIRST_RETRY_SECONDS:

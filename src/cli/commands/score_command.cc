@@ -44,8 +44,9 @@ struct ScoreOptions {
   std::vector<std::string> sources;
   ScorerFlags scorer;
   client::ResponseFormat format;
-  std::string task, show, label_column;
-  bool json = false;
+  std::string task, show, label_column, name;
+  client::KeepImportedRun keep;
+  bool json = false, rows = false;
 };
 
 std::vector<std::string> names_to_show() {
@@ -107,6 +108,7 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
   }
   if (scorer.is_automatic())
     MUSTER_TRY_STATUS(client::show_grading(pool, row, options.scorer.kept));
+  if (options.rows) return print_answer_rows(pool, row, options.task);
   const auto take = [&](const client::ScoredResponses& scored) {
     if (!is_in_sweep && options.sources.size() == 1) return take_named(scored);
     client::ScoredResponses named = scored;
@@ -114,8 +116,10 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
     take_named(named);
   };
   bool has_any = false;
-  client::RunGrading asked{
-      .grading = scorer.on(pool, &row), .rubric = scorer.rubric, .only = options.task};
+  client::RunGrading asked{.grading = scorer.on(pool, &row),
+                           .rubric = scorer.rubric,
+                           .leads = !options.name.empty(),
+                           .only = options.task};
   asked.on_task = [&](const client::GradedTask& task) -> Status {
     const client::ScoredResponses& scored = task.responses;
     if (task.applied.failure) return fail(task.applied.failure->in(scored.set.name));
@@ -129,7 +133,7 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
   if (!has_any && scorer.is_automatic()) {
     MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, take));
   }
-  if (has_any) return {};
+  if (has_any || !options.name.empty()) return {};
   if (options.task.empty() && std::ranges::any_of(row.result().tasks(), wire::is_ungraded)) {
     return fail(
         Code::kUnsupported,
@@ -179,6 +183,32 @@ Status score_jobs(const ScoreOptions& options, const std::string& text, const Ch
   return {};
 }
 
+// A judge's pool serves the kept runs too, so `options.server` reaches the new run in any case.
+Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
+                        const TakeScores& take) {
+  const auto print_note = [](const std::string& note) {
+    std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
+  };
+  client::ResponseFormat format = options.format;
+  format.use.needs_no_targets = scorer.judge || !scorer.grading.is_by_rules();
+  MUSTER_TRY(const client::ImportedRun run,
+             client::read_imported_run(options.sources.front(), std::move(format),
+                                       scorer.grading.scorer, print_note));
+  MUSTER_TRY(const pb::JobRow row, options.keep(run, options.name));
+  print_note("kept as the imported run '" + options.name + "', job " + row.job() + "; " +
+             "'muster view' shows it");
+  ServerAddress server = options.server;
+  server.local = !scorer.judge;
+  MUSTER_TRY(const auto source, RunSource::open(server));
+  client::PoolClient pool(source.access());
+  const bool is_own_grading = scorer.judge || !scorer.grading.is_by_rules();
+  if (run.grading && !is_own_grading)
+    MUSTER_TRY_STATUS(client::keep_grading(pool, row, *run.grading, run.grades));
+  // The run already has the verdicts of the rules that were asked for.
+  return score_job_texts(pool, options, {row.job(), row.run()},
+                         is_own_grading ? scorer : ChosenScorer(), /*is_in_sweep=*/false, take);
+}
+
 Status score_sources(const ScoreOptions& options, const ChosenScorer& scorer) {
   ScoreSummary summary;
   const auto take = [&](const client::ScoredResponses& scored) {
@@ -186,18 +216,28 @@ Status score_sources(const ScoreOptions& options, const ChosenScorer& scorer) {
     summary.add(scored);
   };
   for (const std::string& source : options.sources) {
-    MUSTER_TRY_STATUS(names_job(source) ? score_jobs(options, source, scorer, take)
-                                        : score_file_texts(options, source, scorer, take));
+    MUSTER_TRY_STATUS(!options.name.empty() ? import_and_score(options, scorer, take)
+                      : names_job(source)   ? score_jobs(options, source, scorer, take)
+                                            : score_file_texts(options, source, scorer, take));
   }
-  if (!options.json) std::printf("%s", summary.text().c_str());
+  if (!options.json && !options.rows) std::printf("%s", summary.text().c_str());
   return {};
 }
 
 Status check_and_score(ScoreOptions options) {
   const bool has_file = !std::ranges::all_of(options.sources, names_job);
   const bool has_job = std::ranges::any_of(options.sources, names_job);
+  if (!options.name.empty()) {
+    MUSTER_TRY_STATUS(wire::check_run_name(options.name));
+    if (has_job || options.sources.size() > 1) {
+      return fail(Code::kInvalidArgument,
+                  "--name keeps one existing file or folder as a run; 'muster rename' names a job");
+    }
+  }
   if (has_file && !options.task.empty())
     return fail(Code::kInvalidArgument, "--task applies only to a job; remove it");
+  if (has_file && options.rows)
+    return fail(Code::kInvalidArgument, "--rows applies only to a job; use --json for a file");
   if (has_file && !options.scorer.kept.empty())
     return fail(Code::kInvalidArgument, "--grading applies only to a job; remove it");
   if (has_job && (!options.label_column.empty() || options.show == kDisagreements))
@@ -221,8 +261,10 @@ Status check_and_score(ScoreOptions options) {
 
 }  // namespace
 
-void add_score_command(CLI::App& app, Commands& commands, client::HubDownload download) {
+void add_score_command(CLI::App& app, Commands& commands, client::HubDownload download,
+                       client::KeepImportedRun keep) {
   auto options = std::make_shared<ScoreOptions>();
+  options->keep = std::move(keep);
   auto* command = app.add_subcommand(
       "score", "Score the generated answers of a job or a file, and list misses");
   command
@@ -247,9 +289,23 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
       "--json", options->json,
       "Print a JSON line for each text instead of the summary, with the keys correct, "
       "answer and reason");
+  command
+      ->add_flag("--rows", options->rows,
+                 "Print a JSON line for each stored answer of any task, with its question, target "
+                 "and verdict, and score nothing again")
+      ->excludes("--scorer")
+      ->excludes("--show");
   add_verbose_flag(*command)->description("Also print how a judge's verdicts were computed");
   add_response_flags(*command, options->format);
   add_run_source_flags(*command, options->server);
+  auto* name =
+      command
+          ->add_option("--name", options->name,
+                       "Keep the file, or a folder from --log_samples, as a local run with "
+                       "this name, to view, grade and compare")
+          ->type_name("NAME");
+  for (const char* other : {"--label_column", "--ip", "--port", "--token_file"})
+    name->excludes(other);
   command->footer("Example:\n  muster score answers.csv --scorer number --show no_answer");
   commands["score"] = [options] { return check_and_score(*options); };
 }

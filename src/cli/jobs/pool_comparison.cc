@@ -1,48 +1,112 @@
 #include "cli/jobs/pool_comparison.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "client/gradings.h"
 #include "client/job_pages.h"
+#include "client/outage.h"
 #include "results/item_scores.h"
+#include "wire/results/merge_scores.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 namespace {
 
+using results::RunItems;
+
+// Both arguments must outlive the result.
+wire::ChunkReader compared_chunks(const RunItems& run, const pb::TaskResult& task) {
+  return [&run, &task](uint32_t item) -> Result<pb::ItemChunk> {
+    MUSTER_TRY(pb::ItemChunk chunk, run.read_chunk(run.row, task, item));
+    const auto scores = std::ranges::find(run.scores, task.task(), &pb::ItemScores::task);
+    if (scores != run.scores.end()) wire::merge_scores(*scores, chunk);
+    return chunk;
+  };
+}
+
+// Texts that are restricted, expired or of another release leave a task unpaired. Other errors end
+// the comparison.
+bool is_lasting_text_error(const Error& error) {
+  return error.code == Code::kPermission || error.code == Code::kNotFound ||
+         error.code == Code::kUnsupported;
+}
+
 // `failure` receives the first error of the server, which compare_runs() would only describe.
-results::CompareSources pool_sources(client::PoolClient& pool, const std::string& metric,
-                                     wire::Lead lead, Status& failure) {
+results::CompareSources readable_sources(const std::string& metric, wire::Lead lead,
+                                         Status& failure) {
   return {.metric = metric,
           .values =
-              [&](const results::RunItems& run, const pb::TaskResult& task, uint32_t index,
-                  size_t count) {
-                const auto read = [&](uint32_t item) {
-                  return client::graded_answers(pool, run.row, task, item);
-                };
-                auto values = results::read_document_values(read, task, index, count);
+              [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
+                auto values =
+                    results::read_document_values(compared_chunks(run, task), task, index, count);
                 if (!values && failure) failure = fail(values.error());
                 return values;
               },
           .first_documents =
-              [&](const results::RunItems& run, const pb::TaskResult& task, size_t count) {
-                auto data = client::read_run_task(pool, run.row, task);
+              [](const RunItems& run, const pb::TaskResult& task, size_t count) {
+                auto data = run.read_task(run.row, task);
                 if (!data || data->items.size() < count) return std::string();
                 data->items = data->items.slice(0, count);
                 return std::string(results::first_documents_digest(task, data->items).view());
               },
+          .questions = [&](const RunItems& run,
+                           const pb::TaskResult& task) -> Result<results::TaskQuestions> {
+            const auto data = run.read_task(run.row, task);
+            if (data)
+              return results::read_questions(*data, task, run.row.request().prompt_template());
+            if (failure && !is_lasting_text_error(data.error())) failure = fail(data.error());
+            return fail(data.error());
+          },
           .with_groups = true,
           .lead = lead};
 }
 
 }  // namespace
 
-Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,
-                                                             const results::RunItems& a,
-                                                             const results::RunItems& b,
-                                                             const std::string& metric,
-                                                             wire::Lead lead) {
+RunItems readable_in_pool(client::PoolClient& pool, RunItems run) {
+  run.read_task = [&pool](const pb::JobRow& row, const pb::TaskResult& task) {
+    return client::read_run_task(pool, row, task);
+  };
+  run.read_chunk = [&pool](const pb::JobRow& row, const pb::TaskResult& task, uint32_t item) {
+    return client::through_outage(pool,
+                                  [&] { return client::graded_answers(pool, row, task, item); });
+  };
+  return run;
+}
+
+Result<std::vector<results::TaskComparison>> compare_readable(std::span<const RunItems> a,
+                                                              std::span<const RunItems> b,
+                                                              const std::string& metric,
+                                                              wire::Lead lead) {
   Status failure;
-  auto tasks = results::compare_runs(a, b, pool_sources(pool, metric, lead, failure));
+  auto tasks = results::compare_runs(a, b, readable_sources(metric, lead, failure));
   MUSTER_TRY_STATUS(failure);
   return tasks;
+}
+
+Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,
+                                                             const RunItems& a, const RunItems& b,
+                                                             const std::string& metric,
+                                                             wire::Lead lead) {
+  const RunItems of_a = readable_in_pool(pool, a), of_b = readable_in_pool(pool, b);
+  return compare_readable(std::span(&of_a, 1), std::span(&of_b, 1), metric, lead);
+}
+
+Result<results::AnswerSource> open_answers(std::span<const RunItems> parts,
+                                           const std::string& task) {
+  for (const RunItems& run : parts) {
+    const auto& scored = run.row.result().tasks();
+    const auto result = std::ranges::find(scored, task, &pb::TaskResult::task);
+    const auto marks = std::ranges::find(run.tasks, task, &pb::TaskMarks::task);
+    if (result == scored.end() || marks == run.tasks.end()) continue;
+    MUSTER_TRY(eval::TaskData data, run.read_task(run.row, *result));
+    std::optional<std::string> open_marks;
+    if (!wire::has_all_answers(run.row)) open_marks = marks->marks();
+    return results::AnswerSource{
+        std::move(data), *result, {task, compared_chunks(run, *result), std::move(open_marks)}};
+  }
+  return fail(Code::kNotFound, "the run has no finished task " + task);
 }
 
 }  // namespace muster::cli

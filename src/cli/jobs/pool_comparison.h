@@ -1,20 +1,37 @@
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "client/pool_client.h"
+#include "results/answer_row.h"
 #include "results/run_comparison.h"
 
+// Compares runs whose items a client can read.
 namespace muster::cli {
 
-// results::compare_runs() with the groups, on the items' values in a pool. An empty `metric` lets
-// `lead` choose. Errors are those of the server.
+// Sets the run's readers. `pool` must outlive the result.
+results::RunItems readable_in_pool(client::PoolClient& pool, results::RunItems run);
+
+// results::compare_runs() with the groups, on runs that have their readers. An empty `metric` lets
+// `lead` choose. Errors are those of the readers.
+Result<std::vector<results::TaskComparison>> compare_readable(std::span<const results::RunItems> a,
+                                                              std::span<const results::RunItems> b,
+                                                              const std::string& metric,
+                                                              wire::Lead lead);
+
+// The same for two runs of one pool, which need no readers.
 Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,
                                                              const results::RunItems& a,
                                                              const results::RunItems& b,
                                                              const std::string& metric,
                                                              wire::Lead lead);
+
+// A finished task of one of these runs, which have their readers and must outlive the result.
+// kNotFound: none has it.
+Result<results::AnswerSource> open_answers(std::span<const results::RunItems> parts,
+                                           const std::string& task);
 
 }  // namespace muster::cli

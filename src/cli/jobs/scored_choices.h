@@ -16,4 +16,7 @@ Result<bool> read_scored_choices(client::PoolClient& pool, const pb::JobRow& row
                                  const std::string& only,
                                  const std::function<void(const client::ScoredResponses&)>& take);
 
+// Prints a JSON line for each answer of an ended run, with its stored verdict. `only` is as above.
+Status print_answer_rows(client::PoolClient& pool, const pb::JobRow& row, const std::string& only);
+
 }  // namespace muster::cli

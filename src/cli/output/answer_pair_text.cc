@@ -14,7 +14,7 @@
 namespace muster::cli {
 namespace {
 
-using PairedSample = results::AnswerPair::Sample;
+using PairedSample = results::AnswerRow;
 using PairedSide = results::AnswerPair::Side;
 
 constexpr size_t kPairedFieldBytes = 300, kPairedTextBytes = 600;
@@ -47,18 +47,18 @@ std::string graded_excerpt(const PairedSide& side, const PairedSide& other) {
     return wire::is_right(sample.grade) == (side.score > other.score);
   });
   const PairedSample& sample = typical == side.samples.end() ? side.samples.front() : *typical;
-  return marked_excerpt(sample.text, sample.grade, kPairedTextBytes);
+  return marked_excerpt(sample.labelled_response(), sample.grade, kPairedTextBytes);
 }
 
 // Long texts are quoted from shortly before their first difference.
 std::string ungraded_excerpt(const PairedSide& side, const PairedSide& other) {
-  const auto [own, others] = std::ranges::mismatch(side.samples, other.samples, {},
-                                                   &PairedSample::text, &PairedSample::text);
+  const auto [own, others] = std::ranges::mismatch(
+      side.samples, other.samples, {}, &PairedSample::response, &PairedSample::response);
   if (own == side.samples.end() || others == other.samples.end())
-    return printable(side.samples.front().text, kPairedTextBytes);
-  const std::string& text = own->text;
+    return printable(side.samples.front().labelled_response(), kPairedTextBytes);
+  const std::string text = own->labelled_response();
   const auto shared =
-      static_cast<size_t>(std::ranges::mismatch(text, others->text).in1 - text.begin());
+      static_cast<size_t>(std::ranges::mismatch(text, others->response).in1 - text.begin());
   size_t from = shared > kPairedTextBytes / 2 ? shared - kPairedTextBytes / 4 : 0;
   while (from > 0 && (static_cast<unsigned char>(text[from]) & 0xC0U) == 0x80U) --from;
   return (from > 0 ? "…" : "") + printable(text.substr(from), kPairedTextBytes);
@@ -68,14 +68,16 @@ std::string ungraded_excerpt(const PairedSide& side, const PairedSide& other) {
 
 std::string answer_pair_paragraph(const results::TaskComparison& comparison,
                                   const results::AnswerPair& pair) {
-  std::string text = printable(comparison.task) + ", document " + std::to_string(pair.doc_id);
+  const results::AnswerRow &row = pair.a.samples.front(), &of_b = pair.b.samples.front();
+  std::string text = printable(comparison.task) + ", document " + std::to_string(row.doc_id);
+  if (of_b.doc_id != row.doc_id) text += " (" + std::to_string(of_b.doc_id) + " in B)";
   if (pair.a.score) {
     text += ": A " + paired_score(comparison, *pair.a.score) + ", B " +
             paired_score(comparison, *pair.b.score);
   }
-  text += "\n" + paired_line("question: ", marked_excerpt(pair.question, {}, kPairedFieldBytes)) +
-          paired_line("columns:  ", paired_columns(pair.columns)) +
-          paired_line("target:   ", marked_excerpt(pair.target, {}, kPairedFieldBytes));
+  text += "\n" + paired_line("question: ", marked_excerpt(row.question, {}, kPairedFieldBytes)) +
+          paired_line("columns:  ", paired_columns(row.columns)) +
+          paired_line("target:   ", marked_excerpt(row.labelled_target(), {}, kPairedFieldBytes));
   const auto excerpt = pair.a.score ? graded_excerpt : ungraded_excerpt;
   const std::string a = excerpt(pair.a, pair.b), b = excerpt(pair.b, pair.a);
   if (a.empty() && b.empty()) return text;

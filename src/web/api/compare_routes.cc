@@ -1,6 +1,7 @@
 // Two runs on the same items.
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "results/run_comparison.h"
 #include "web/api/api.h"
@@ -16,6 +17,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::web {
@@ -63,13 +65,41 @@ std::string marks_of_task(const RunItems& run, const std::string& task) {
   return "";
 }
 
+// A run's part in the comparison of a task.
+struct SideOfTask {
+  std::string TaskComparison::*task;
+  std::vector<double> TaskComparison::*values;
+  size_t results::DocumentPair::*position;
+};
+constexpr SideOfTask kSideA{&TaskComparison::task, &TaskComparison::values_a,
+                            &results::DocumentPair::a};
+constexpr SideOfTask kSideB{&TaskComparison::task_of_b, &TaskComparison::values_b,
+                            &results::DocumentPair::b};
+
+// The task's marks, with those of the common documents first.
+std::string marks_in_paired_order(const RunItems& run, const pb::TaskResult& task,
+                                  const TaskComparison& what, const SideOfTask& side) {
+  std::string marks = marks_of_task(run, task.task()), ordered;
+  const auto samples = static_cast<size_t>(wire::items_per_document(task));
+  if (what.pairs.empty() || samples == 0) return marks;
+  std::vector<bool> is_common(marks.size() / samples);
+  for (const results::DocumentPair& pair : what.pairs) {
+    is_common.at(pair.*side.position) = true;
+    ordered += marks.substr(pair.*side.position * samples, samples);
+  }
+  for (size_t i = 0; i < is_common.size(); ++i) {
+    if (!is_common[i]) ordered += marks.substr(i * samples, samples);
+  }
+  return ordered;
+}
+
 // Null if the run lacks muster's metric, or if its values on the common documents are not known.
 Json scorer_score_json(const RunItems& run, const pb::TaskResult& task, const TaskComparison& what,
-                       const std::vector<double>& values) {
+                       const std::string& marks, const std::vector<double>& values) {
   const pb::Metric* metric = wire::scorer_metric(task.metrics());
   if (metric == nullptr || (!what.same_items && values.empty())) return nullptr;
   if (what.same_items) return noted_score_json(run.row, task, *metric);
-  return noted_score_json(run.row, task, *metric, marks_of_task(run, what.task), values);
+  return noted_score_json(run.row, task, *metric, marks, values);
 }
 
 bool has_scorer_metric(const RunItems& run) {
@@ -81,7 +111,7 @@ bool has_scorer_metric(const RunItems& run) {
 // `what`: null: the two have no items in common. The score is the run's own, as everywhere; where
 // the other run has other items it is that of the common ones.
 Json side_json(const CompareQuery& query, const RunItems& run, const TaskComparison* what,
-               std::vector<double> TaskComparison::*values) {
+               const SideOfTask& part) {
   Json side{{"job", run.row.job()},
             {"run", run.row.run()},
             {"model", model_json(run.row.model())},
@@ -90,25 +120,27 @@ Json side_json(const CompareQuery& query, const RunItems& run, const TaskCompari
     side["name"] = std::move(name);
   if (what == nullptr) return side;
   for (const pb::TaskResult& result : run.row.result().tasks()) {
-    if (result.task() != what->task) continue;
-    side["score"] = query.by_scorer ? scorer_score_json(run, result, *what, what->*values)
-                    : what->same_items
-                        ? main_score_json(run.row, result)
-                        : main_score_json(run.row, result, marks_of_task(run, what->task),
-                                          static_cast<size_t>(what->common));
+    if (result.task() != what->*part.task) continue;
+    if (result.task() != what->task) side["task"] = result.task();
+    const std::string marks = marks_in_paired_order(run, result, *what, part);
+    side["score"] =
+        query.by_scorer ? scorer_score_json(run, result, *what, marks, what->*part.values)
+        : what->same_items
+            ? main_score_json(run.row, result)
+            : main_score_json(run.row, result, marks, static_cast<size_t>(what->common));
   }
   return side;
 }
 
 // A run's task. Its marks hold the verdicts of the main metric.
 struct ComparedRunTask : RunTask {
-  const std::vector<double>* scorer_values = nullptr;  // By document. They replace the marks.
+  std::optional<std::vector<double>> scorer_values;  // By document. They replace the marks.
   bool has_credit = false;  // Whether values other than 0 and 1 are shown and compared.
 };
 
 // The number of correct samples of a document that the task has.
 int64_t right_samples(const ComparedRunTask& task, size_t document) {
-  if (task.scorer_values != nullptr) {
+  if (task.scorer_values) {
     return std::llround(std::clamp(task.scorer_values->at(document), 0.0, 1.0) *
                         static_cast<double>(task.outline.samples));
   }
@@ -131,38 +163,60 @@ const char* who_is_right(bool in_a, bool in_b) {
 
 struct Pair {
   ComparedRunTask a, b;
+  std::vector<std::optional<size_t>> partners{};  // B's document for each of A's.
 };
 
+Pair paired_tasks(RunTask a, RunTask b, const TaskComparison& what, bool has_values,
+                  bool has_credit) {
+  Pair tasks{{std::move(a), std::nullopt, has_credit}, {std::move(b), std::nullopt, has_credit}};
+  const auto documents = [](const RunTask& task) {
+    return task.marks.size() / static_cast<size_t>(task.outline.samples);
+  };
+  const size_t in_a = documents(tasks.a), in_b = documents(tasks.b);
+  tasks.partners.resize(in_a);
+  if (has_values) {
+    tasks.a.scorer_values.emplace(in_a);
+    tasks.b.scorer_values.emplace(in_b);
+  }
+  for (size_t i = 0; std::cmp_less(i, what.common); ++i) {
+    const results::DocumentPair pair = what.pair(i);
+    if (pair.a >= in_a || pair.b >= in_b) continue;
+    tasks.partners[pair.a] = pair.b;
+    if (!has_values) continue;
+    (*tasks.a.scorer_values)[pair.a] = what.values_a[i];
+    (*tasks.b.scorer_values)[pair.b] = what.values_b[i];
+  }
+  return tasks;
+}
+
 // `from` and the result count A's items. A document is listed as its first item.
-PickedItems pick(const CompareQuery& query, const Pair& tasks, int64_t common, int64_t from) {
-  const auto in_a = static_cast<size_t>(tasks.a.outline.samples),
-             in_b = static_cast<size_t>(tasks.b.outline.samples);
-  const size_t documents = std::min(
-      {static_cast<size_t>(common), tasks.a.marks.size() / in_a, tasks.b.marks.size() / in_b});
+PickedItems pick(const CompareQuery& query, const Pair& tasks, int64_t from) {
+  const auto in_a = static_cast<size_t>(tasks.a.outline.samples);
   const auto is_candidate = [&](size_t number) {
-    if (number % in_a != 0) return false;
-    const bool by_a = is_mostly_right(tasks.a, number / in_a),
-               by_b = is_mostly_right(tasks.b, number / in_a);
+    const size_t document = number / in_a;
+    const std::optional<size_t> partner = tasks.partners[document];
+    if (number % in_a != 0 || !partner) return false;
+    const bool by_a = is_mostly_right(tasks.a, document), by_b = is_mostly_right(tasks.b, *partner);
     if (query.only == "changed" && tasks.a.has_credit)
-      return tasks.a.scorer_values->at(number / in_a) != tasks.b.scorer_values->at(number / in_a);
+      return tasks.a.scorer_values->at(document) != tasks.b.scorer_values->at(*partner);
     if (query.only == "changed") return by_a != by_b;
     return query.only.empty() || query.only == who_is_right(by_a, by_b);
   };
-  return pick_items({from, documents * in_a, query.size}, is_candidate);
+  return pick_items({from, tasks.partners.size() * in_a, query.size}, is_candidate);
 }
 
 Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
   Json json = compare_answer_json(first);
   const auto document = static_cast<size_t>(first.number / first.samples);
   json["right"] = is_mostly_right(task, document);
-  if (task.scorer_values != nullptr) {
+  if (task.scorer_values) {
     const Json grade = grade_json(first, false);
     const Json& answer = get_or_null(grade, "answer");
     json["answer"] = answer == "" ? Json() : answer;
   }
   if (Json text = first.kind == eval::Kind::kGenerate ? compared_text_json(first) : Json();
       !text.is_null()) {
-    text["right"] = task.scorer_values != nullptr && first.result->has_grade()
+    text["right"] = task.scorer_values && first.result->has_grade()
                         ? first.result->grade().miss() == pb::MISS_NONE
                         : (first.result->marks() & wire::item_mark::kRight) != 0;
     json["text"] = std::move(text);
@@ -180,10 +234,15 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
                                        const RunItems& b, Pair& tasks, PickedItems& picked) {
   const std::vector<int64_t>& numbers = picked.numbers;
   std::vector<int64_t> numbers_in_b;
-  for (const int64_t number : numbers)
-    numbers_in_b.push_back(number / tasks.a.outline.samples * tasks.b.outline.samples);
+  for (const int64_t number : numbers) {
+    const size_t partner = *tasks.partners[static_cast<size_t>(number / tasks.a.outline.samples)];
+    numbers_in_b.push_back(static_cast<int64_t>(partner) * tasks.b.outline.samples);
+  }
+  std::vector<int64_t> ascending_in_b = numbers_in_b;
+  std::ranges::sort(ascending_in_b);
   MUSTER_ANSWER(const auto of_a, results_of(sources.archive, a.row, tasks.a.name(), numbers));
-  MUSTER_ANSWER(const auto of_b, results_of(sources.archive, b.row, tasks.b.name(), numbers_in_b));
+  MUSTER_ANSWER(const auto of_b,
+                results_of(sources.archive, b.row, tasks.b.name(), ascending_in_b));
   Json items = Json::array();
   for (size_t i = 0; i < numbers.size(); ++i) {
     if (tasks.a.text.has_read_enough() || tasks.b.text.has_read_enough()) {
@@ -199,6 +258,8 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
                      {"target", target_line(in_a)},
                      {"a", document_answer_json(tasks.a, in_a)},
                      {"b", document_answer_json(tasks.b, in_b)}});
+    if (in_b.number / in_b.samples != in_a.number / in_a.samples)
+      items.back()["number_b"] = in_b.number / in_b.samples;
     if (!gold_label(in_a).is_null())
       items.back()["gold_text"] = in_a.question->options[static_cast<size_t>(in_a.question->gold)];
   }
@@ -209,15 +270,14 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
                                       const RunItems& a, const RunItems& b,
                                       const TaskComparison& what, Json& json) {
   MUSTER_ANSWER(RunTask of_a, find_task(sources, a.row, what.task, query.caller));
-  MUSTER_ANSWER(RunTask of_b, find_task(sources, b.row, what.task, query.caller));
+  MUSTER_ANSWER(RunTask of_b, find_task(sources, b.row, what.task_of_b, query.caller));
   if (wire::items_per_document(of_a.outline.result) == 0 ||
       wire::items_per_document(of_b.outline.result) == 0)
     return {};
   if (query.by_scorer && !what.result && !query.verdict.is_asked) return {};
   const bool has_values = query.by_scorer && what.result.has_value();
   const bool has_credit = has_values && query.verdict.is_asked && !what.has_samples;
-  Pair tasks{{std::move(of_a), has_values ? &what.values_a : nullptr, has_credit},
-             {std::move(of_b), has_values ? &what.values_b : nullptr, has_credit}};
+  Pair tasks = paired_tasks(std::move(of_a), std::move(of_b), what, has_values, has_credit);
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
   const std::string list = "compare " + query.a + " " + query.b + " " + what.task + " " +
@@ -227,7 +287,7 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     from = place.get<int64_t>();
   }
-  PickedItems picked = pick(query, tasks, what.common, from);
+  PickedItems picked = pick(query, tasks, from);
   MUSTER_ANSWER(json["items"], items_json(sources, a, b, tasks, picked));
   json["text_status"] = to_string(tasks.a.text.status());
   if (picked.next) json["next"] = cursors.make(list, *picked.next);
@@ -309,13 +369,15 @@ Answer compare(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(query.viewer, job_viewer(sources, request));
   MUSTER_ANSWER(RunItems a, find_run_items(sources, query.a, query.viewer));
   MUSTER_ANSWER(RunItems b, find_run_items(sources, query.b, query.viewer));
+  wire::mark_readable_options(query.viewer, a.row);
+  wire::mark_readable_options(query.viewer, b.row);
   MUSTER_ANSWER(const auto gradings_a,
                 apply_verdict(sources.archive, query.verdict, query.viewer, a.row));
   MUSTER_ANSWER(const auto gradings_b,
                 apply_verdict(sources.archive, query.verdict, query.viewer, b.row));
   // An upload's task shares nothing with a built-in one, whatever it is called.
   const wire::Route of_a = wire::route_of(a.row), of_b = wire::route_of(b.row);
-  if (of_a.is_upload() != of_b.is_upload() &&
+  if (of_a.is_upload() != of_b.is_upload() && !a.row.is_imported() && !b.row.is_imported() &&
       (of_a.is_own_benchmark() || of_b.is_own_benchmark())) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job can be compared only with another uploaded job.");
@@ -325,7 +387,12 @@ Answer compare(const ApiSources& sources, const Request& request) {
   // A sweep can plot a group, whose items are compared task by task.
   if (std::ranges::count(a.row.result().groups(), query.task, &pb::GroupResult::group) > 0)
     query.task.clear();
-  results::CompareSources compared = compare_sources(sources.archive, query.task);
+  MUSTER_ANSWER(const wire::TextAccess access_a, text_access_of(sources, query.caller, a.row));
+  MUSTER_ANSWER(const wire::TextAccess access_b, text_access_of(sources, query.caller, b.row));
+  results::CompareSources compared =
+      compare_sources(sources.archive, query.task, [&](const pb::TaskResult& task) {
+        return wire::may_read(std::min(access_a, access_b), task.gated());
+      });
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
   compared.lead = query.verdict.lead;
   const auto all = results::compare_runs(a, b, compared);
@@ -342,8 +409,8 @@ Answer compare(const ApiSources& sources, const Request& request) {
     const auto added = add_items(sources, query, a, b, *what, json);
     if (!added) return tl::make_unexpected(added.error());
   }
-  json["a"] = side_json(query, a, what, &TaskComparison::values_a);
-  json["b"] = side_json(query, b, what, &TaskComparison::values_b);
+  json["a"] = side_json(query, a, what, kSideA);
+  json["b"] = side_json(query, b, what, kSideB);
   if (has_scorer_metric(a) || has_scorer_metric(b)) json["has_muster_acc"] = true;
   Reply reply = json_reply(json);
   set_tag(request, stricter, reply);

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "eval/item.h"
+#include "results/answer_row.h"
 #include "web/items/conversation.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
@@ -11,14 +13,6 @@
 
 namespace muster::web {
 namespace {
-
-std::string text_of(const Json& doc, std::initializer_list<const char*> keys) {
-  for (const char* key : keys) {
-    const auto found = doc.find(key);
-    if (found != doc.end() && found->is_string()) return found->get<std::string>();
-  }
-  return "";
-}
 
 bool continues_a_character(char byte) { return (byte & 0xC0) == 0x80; }
 
@@ -60,15 +54,20 @@ void take_requests(const wire::PackedRequests& requests, Question& question) {
   }
 }
 
-std::vector<std::string> options_of(const Question& question, const Json& doc) {
-  const Json& texts = get_or_null(doc, "choices");
-  std::vector<std::string> options;
-  for (size_t i = 0; i < question.choices.size(); ++i) {
-    const bool is_listed = texts.is_array() && i < texts.size() && texts[i].is_string();
-    options.push_back(in_a_line(is_listed ? texts[i].get<std::string>() : question.choices[i],
-                                Question::kMostOption));
+// Only the requests that were stored with a context have one, so that a shared one is not copied.
+eval::Item item_to_show(const pb::PageItem& stored, Json doc, Json messages) {
+  eval::Item item;
+  for (const pb::Request& request : stored.requests()) {
+    eval::Request& added = item.requests.emplace_back();
+    added.context = request.context();
+    added.continuation = request.continuation();
+    if (request.kind() == pb::REQUEST_KIND_ROLLING) added.kind = eval::Kind::kRolling;
+    if (request.kind() == pb::REQUEST_KIND_GENERATE) added.kind = eval::Kind::kGenerate;
   }
-  return options;
+  item.doc = std::move(doc);
+  item.examples_bytes = stored.examples_bytes();
+  item.messages = std::move(messages);
+  return item;
 }
 
 // The bytes at the prompt's beginning that are examples. Without shots, a single paragraph before
@@ -81,22 +80,13 @@ size_t examples_in(std::string_view prompt, int64_t before_question, int64_t sho
   return shots > 0 || has_more ? at : 0;
 }
 
-// The document's question if it has one. Otherwise the end of the prompt, where the question is.
-std::string headline_of(const Question& question, const Json& doc) {
-  std::string text = text_of(doc, {"question", "query", "ctx", "sentence", "goal", "question_stem",
-                                   "context", "text", "problem", "Question", "prompt"});
-  for (auto turn = question.messages.rbegin(); text.empty() && turn != question.messages.rend();
-       ++turn) {
-    if (turn->at("role") == "user") text = turn->at("content").get<std::string>();
-  }
-  const std::string& prompt = question.prompt;
-  if (text.empty() && question.kind == eval::Kind::kRolling) text = prompt;
-  if (!text.empty()) return in_a_line(std::move(text), Question::kMostBegin);
+// The beginning of the question, or the end of a prompt.
+std::string headline_of(const results::ShownQuestion& question) {
   constexpr size_t kTailBytes = 100;
-  size_t from = std::max(question.examples, prompt.size() - std::min(prompt.size(), kTailBytes));
-  while (from < prompt.size() && continues_a_character(prompt[from])) ++from;
-  return in_a_line((from > question.examples ? "…" : "") + prompt.substr(from),
-                   Question::kMostBegin);
+  const std::string& text = question.text;
+  size_t from = question.is_prompt ? text.size() - std::min(text.size(), kTailBytes) : 0;
+  while (from > 0 && from < text.size() && continues_a_character(text[from])) ++from;
+  return in_a_line((from > 0 ? "…" : "") + text.substr(from), Question::kMostBegin);
 }
 
 }  // namespace
@@ -116,14 +106,17 @@ Question question_of(const pb::PageItem& item, int64_t shots) {
                     .bytes = item.bytes()};
   take_requests(item.requests(), question);
   question.examples = examples_in(question.prompt, item.examples_bytes(), shots);
-  const Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
+  Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
   if (!doc.is_null()) question.doc = item.doc();
   if (!item.messages().empty()) question.messages = conversation_of(item.messages());
   if (item.has_parent()) question.parent = item.parent();
   question.columns = item.columns();
-  question.options = options_of(question, doc);
   question.subject = subject_of(doc);
-  question.begins = headline_of(question, doc);
+  const results::ShownQuestion shown =
+      results::shown_question(item_to_show(item, std::move(doc), question.messages));
+  for (const std::string& choice : shown.choices)
+    question.options.push_back(in_a_line(choice, Question::kMostOption));
+  question.begins = headline_of(shown);
   return question;
 }
 
@@ -139,7 +132,7 @@ bool has_phrase(const pb::PageItem& item, int64_t shots, TextFinder& finder) {
 
 std::string subject_of(const Json& doc) {
   constexpr size_t kMaxSubject = 128;
-  return in_a_line(text_of(doc, {"subject"}), kMaxSubject);
+  return in_a_line(get_string(doc, "subject").value_or(""), kMaxSubject);
 }
 
 }  // namespace muster::web

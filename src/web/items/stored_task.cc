@@ -23,7 +23,7 @@ constexpr size_t kMaxGroupedBytes = size_t{64} << 20U;
 
 struct ReadBudget {
   size_t values = kMaxComparedValues, bytes = kMaxComparedBytes;
-  size_t result_bytes = kMaxComparedResultBytes;
+  size_t result_bytes = kMaxComparedResultBytes, question_bytes = kMaxComparedBytes;
 };
 
 // A page has a shared context once, but in memory each request has its own copy.
@@ -43,7 +43,8 @@ size_t bytes_in_memory(const std::string& unpacked) {
 
 // The bytes that the items take in memory are subtracted from `budget`.
 Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
-                                        const std::string& task, size_t count, size_t& budget) {
+                                        const std::string& task, size_t count, size_t& budget,
+                                        std::string_view digest = "") {
   const std::string& manifest = wire::manifest_of(run);
   const auto read = [&](const std::string& page) -> Result<std::string> {
     MUSTER_TRY(auto packed, archive.page(wire::page_owner(run), page));
@@ -54,7 +55,7 @@ Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& 
     budget -= bytes;
     return *std::move(packed);
   };
-  return wire::read_run_items(run, task, count, /*digest=*/"", read);
+  return wire::read_run_items(run, task, count, digest, read);
 }
 
 Result<std::vector<double>> read_compared_values(io::Archive& archive, const pb::JobRow& run,
@@ -104,7 +105,9 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
   return out;
 }
 
-results::CompareSources compare_sources(io::Archive& archive, const std::string& shown) {
+results::CompareSources compare_sources(
+    io::Archive& archive, const std::string& shown,
+    const std::function<bool(const pb::TaskResult&)>& may_read) {
   const auto budgets = std::make_shared<std::array<ReadBudget, 2>>();
   const auto budget_of = [budgets, shown](const pb::TaskResult& task) -> ReadBudget& {
     return budgets->at(task.task() == shown ? 0 : 1);
@@ -121,6 +124,17 @@ results::CompareSources compare_sources(io::Archive& archive, const std::string&
                 read_stored_task(archive, run.row, task.task(), count, budget_of(task).bytes);
             return data ? std::string(results::first_documents_digest(task, data->items).view())
                         : "";
+          },
+          .questions = [&archive, budget_of, may_read](
+                           const results::RunItems& run,
+                           const pb::TaskResult& task) -> Result<results::TaskQuestions> {
+            if (!may_read(task))
+              return fail(Code::kPermission, "you may not read the questions of both runs");
+            MUSTER_TRY(
+                const eval::TaskData data,
+                read_stored_task(archive, run.row, task.task(), static_cast<size_t>(task.items()),
+                                 budget_of(task).question_bytes, task.task_digest()));
+            return results::read_questions(data, task, run.row.request().prompt_template());
           }};
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,10 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
 // What one comparison may read beyond the marks: items' values, and the first documents of the
 // longer run. Both are limited, so that a request stays short. The task `shown` has limits of its
 // own, so that the others cannot use them up. `archive` outlives the result.
-results::CompareSources compare_sources(io::Archive& archive, const std::string& shown);
+//
+// Which questions two runs share tells something about their texts, so only the tasks that
+// `may_read` accepts are paired by their questions.
+results::CompareSources compare_sources(io::Archive& archive, const std::string& shown,
+                                        const std::function<bool(const pb::TaskResult&)>& may_read);
 
 }  // namespace muster::web

@@ -143,20 +143,4 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
   return outlines;
 }
 
-bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result) {
-  if (scoring.external) {
-    // The other items of a document with a failed one have no verdict, and would count as wrong.
-    if (result.has_incomplete() && wire::items_per_document(result) != 1) return false;
-    const pb::Metric* stored = wire::main_metric(result);
-    if (stored == nullptr || stored->traits().lower_is_better()) return false;
-    return stored->traits().has_value_index() &&
-           (stored->traits().is_proportion() || result.repeats() > 1);
-  }
-  if (scoring.output == Output::kRolling || scoring.output == Output::kUnscored) return false;
-  const eval::Metric* main = scoring.main();
-  if (main == nullptr && scoring.output == Output::kGenerate)
-    return wire::main_metric(result) != nullptr;  // Without it, the questions have no targets.
-  return main == nullptr || main->measure != eval::Measure::kLoglikelihood;
-}
-
 }  // namespace muster::web

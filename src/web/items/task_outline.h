@@ -8,6 +8,7 @@
 #include "eval/tasks/task.h"
 #include "io/database/jobs/archive.h"
 #include "muster/v1/pages.pb.h"
+#include "results/answer_row.h"
 #include "wire/pages/page_parts.h"
 #include "wire/pb.h"
 
@@ -45,9 +46,7 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
 // Reads the pages of an owner (wire::page_owner()). kDataLoss: the page is no longer stored.
 wire::PageReader stored_pages(io::Archive& archive, std::string owner);
 
-// Whether items count as right or wrong. Those of a perplexity or an unscored task do not.
-// For a task that lm-eval scores, only the result tells.
-bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result);
+using results::has_right_answers;
 
 // The task's output type, whoever scores it.
 inline eval::Output output_type(const eval::Scoring& scoring) {

@@ -279,10 +279,6 @@ void add_requests(const ItemView& item, Json& json) {
 
 }  // namespace
 
-std::string choice_label(size_t index) {
-  return index < 26 ? std::string(1, static_cast<char>('A' + index)) : std::to_string(index + 1);
-}
-
 std::vector<ItemMetric> item_metrics(const ItemView& item) {
   std::vector<ItemMetric> metrics;
   if (item.result == nullptr) return metrics;

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "eval/scoring.h"
+#include "results/answer_row.h"
 #include "web/items/task_text.h"
 #include "wire/pb.h"
 
@@ -46,8 +47,7 @@ Json item_json(const ItemView& item, bool whole);
 Json settled_item_json(const ItemView& item);
 // What a side of a comparison answered; of a settled item.
 Json compare_answer_json(const ItemView& item);
-// A, B, ...; from the 27th on by number.
-std::string choice_label(size_t index);
+using results::choice_label;
 // Null unless exactly one choice is known to be correct.
 Json gold_label(const ItemView& item);
 // What is expected, in a line, where gold_label() does not say it. Null if that is not known.

@@ -112,4 +112,12 @@ void merge_scores(const pb::ItemScore& score, pb::ItemResult& item) {
   item.set_marks((item.marks() & ~item_mark::kRight) | (score.is_right() ? item_mark::kRight : 0));
 }
 
+void merge_scores(const pb::ItemScores& scores, pb::ItemChunk& chunk) {
+  int64_t number = chunk.first();
+  for (pb::ItemResult& item : *chunk.mutable_results()) {
+    if (number >= scores.items_size()) return;
+    merge_scores(scores.items(static_cast<int>(number++)), item);
+  }
+}
+
 }  // namespace muster::wire

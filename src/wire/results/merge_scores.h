@@ -15,5 +15,7 @@ Status check_scores(const pb::ItemScores& scores);
 // Later scores replace earlier ones.
 void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task);
 void merge_scores(const pb::ItemScore& score, pb::ItemResult& item);
+// `scores` begins with the task's first item.
+void merge_scores(const pb::ItemScores& scores, pb::ItemChunk& chunk);
 
 }  // namespace muster::wire

@@ -48,7 +48,7 @@ class EquivalentInput(PoolTest):
         self.assertIn("each run is scored by its own targets", " ".join(compared.stdout.split()))
         Path(file).write_text(Path(file).read_text().replace("1+1", "2+0"))
         other = self.muster("compare", jobs[1], self.job(self.model, "--tasks", file, "--gen_kwargs", "max_gen_toks=2"))
-        self.assertIn("the items differ", other.stdout + other.stderr)
+        self.assertRegex(other.stdout, r"\| +1\|1 of A, 1 of B\|")
 
 
 if __name__ == "__main__":

@@ -128,7 +128,8 @@ class FailedItems(FailingPool):
         self.assertEqual((again.returncode, again.stdout), (1, done.stdout))
         compared = self.muster("compare", job, job)
         self.assert_fails(compared, 1, "only on its finished tasks")
-        self.assertIn("(incomplete: 1 of 2 tasks finished)\n\neasy: On the same 200 items", compared.stdout)
+        self.assertIn("(incomplete: 1 of 2 tasks finished)\n", compared.stdout)
+        self.assertIn("\neasy: On the same 200 items", compared.stdout)
         self.assertNotIn("hard:", compared.stdout)
         env = os.environ | self.address() | {"PYTHONPATH": str(ROOT / "python"), "MUSTER_BIN": self.path("bin")}
         caught = subprocess.check_output([sys.executable, "-c", CATCH, job], env=env, text=True, timeout=RUN_S)

@@ -118,6 +118,20 @@ class BuiltInTasks(PoolTest):
             self.assert_same_config(ours["configs"][task], config, task)
             self.assert_same_samples(read_samples(our_folder, task), read_samples(their_folder, task), task)
 
+    def assert_pairs_with_the_pool(self, job, their_folder):
+        done = self.muster("compare", their_folder, job, "--max_drop", "0", "--json")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for task in json.loads(done.stdout)["tasks"]:
+            self.assertAlmostEqual(task["score_a"], task["score_b"], delta=1e-12 * task["score_b"], msg=task)
+            self.assertEqual((task["same_items"], task["prompts_differ"]), (True, False), task)
+
+    def assert_imports_digit_for_digit(self, their_folder):
+        self.assert_fails(self.muster("score", their_folder, "--name", "theirs"), 0)
+        kept = json.loads(self.muster("results", "--local", "theirs", "--json").stdout.splitlines()[-1])["results"]
+        for task, entry in read_results(their_folder)["results"].items():
+            scores = {key: value for key, value in entry.items() if "," in key}
+            self.assertEqual({key: kept["results"][task][key] for key in scores}, scores, task)
+
     def assert_prints_requests(self, run, their_folder):
         done = self.muster("requests", ",".join(run["tasks"]), "--data_dir", DATASETS, *flags_of(run))
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -150,8 +164,11 @@ class BuiltInTasks(PoolTest):
             ours, theirs = self.path("ours", name), self.path("theirs", name)
             with self.subTest(name):
                 output = ["--redundancy", "1", "--output_path", ours, "--log_samples"]
-                self.run_job("--tasks", ",".join(run["tasks"]), *flags_of(run), *output, model=NEOX)
+                job = self.run_job("--tasks", ",".join(run["tasks"]), *flags_of(run), *output, model=NEOX)[0]["job"]
                 self.assert_same_files(ours, theirs)
+                self.assert_pairs_with_the_pool(job, theirs)
+        for name in ("none", "mmlu"):
+            self.assert_imports_digit_for_digit(self.path("theirs", name))
         self.assert_prints_requests(all_runs["default"], self.path("theirs", "default"))
 
     def test_tiny_hellaswag_has_no_examples_where_they_cannot_be_had(self):

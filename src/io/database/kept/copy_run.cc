@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
+#include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/revise_job.h"
 #include "io/database/schema/message_text.h"
@@ -152,6 +153,33 @@ Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store)
   MUSTER_TRY_STATUS(store.still_there());
   transaction.commit();
   return number;
+}
+
+Result<uint32_t> insert_run(pb::JobRow row, const wire::PackedJob& pages,
+                            const std::vector<std::vector<pb::ItemChunk>>& chunks,
+                            Connection& store) {
+  soci::session& sql = store.session();
+  Transaction transaction(store);
+  MUSTER_TRY_STATUS(migrate(store, kSchema));  // It only checks the version.
+  row.set_run(1);
+  row.set_run(free_run_number(sql, row));
+  const std::string owner = wire::page_owner(row);
+  for (const wire::PackedPage& page : pages.pages) {
+    const std::string name = to_hex(page.digest);
+    sql << "INSERT OR IGNORE INTO pages (owner, digest, bytes, used_ms, data) VALUES (:owner, "
+           ":digest, "
+        << page.packed.size() << ", " << row.accepted_at_ms() << ", "
+        << binary_literal(sql, page.packed) << ")",
+        soci::use(owner), soci::use(name);
+  }
+  for (const std::vector<pb::ItemChunk>& of_task : chunks) {
+    for (const pb::ItemChunk& chunk : of_task)
+      write_items(sql, {row.job(), row.run(), row.accepted_at_ms(), chunk, {}});
+  }
+  write_row(sql, row);
+  MUSTER_TRY_STATUS(store.still_there());
+  transaction.commit();
+  return row.run();
 }
 
 void delete_copied_run(Connection& source, const pb::JobRow& row) {

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "base/file.h"
 #include "base/result.h"
 #include "io/database/connection/connection.h"
+#include "wire/pages/page_parts.h"
 #include "wire/pb.h"
 
 // Moves a run between two SQLite databases of the current schema. A run consists of its rows in
@@ -18,6 +20,12 @@ namespace muster::io {
 //
 // It replaces an earlier snapshot of the run. If `row` is a snapshot, its answers are not reusable.
 Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store);
+
+// Stores a finished run that no server has computed, in one transaction, and returns its number.
+// `chunks` has those of each task. kUnsupported is as above.
+Result<uint32_t> insert_run(pb::JobRow row, const wire::PackedJob& pages,
+                            const std::vector<std::vector<pb::ItemChunk>>& chunks,
+                            Connection& store);
 
 // Deletes what copy_run() copies, except for the pages and texts, which other runs may use.
 void delete_copied_run(Connection& source, const pb::JobRow& row);

@@ -196,6 +196,16 @@ Status RunStore::move_run(Connection& own, const pb::JobRow& row) {
   return {};
 }
 
+Result<uint32_t> RunStore::add_run(const pb::JobRow& row, const wire::PackedJob& pages,
+                                   const std::vector<std::vector<pb::ItemChunk>>& chunks) {
+  MUSTER_TRY(const Descriptor lock, lock_store(options_.file));
+  MUSTER_TRY(const uint32_t number, try_on_database(*store_, kMaxStoreWriteAttempts, [&] {
+               return insert_run(row, pages, chunks, *store_);
+             }));
+  options_.on_kept();
+  return number;
+}
+
 Status RunStore::take_changes(roles::Commit& commit) {
   register_if_running(commit);
   std::vector<pb::Reason> reasons;

@@ -9,12 +9,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/file.h"
 #include "base/result.h"
 #include "io/database/connection/connection.h"
 #include "io/database/ended_run_store.h"
 #include "io/database/tables.h"
+#include "wire/pages/page_parts.h"
 
 namespace muster::io {
 
@@ -42,6 +44,10 @@ class RunStore final : public EndedRunStore {
   void take_ended_runs(Connection& own) override;
   Status take_changes(roles::Commit& commit) override;
   Result<roles::FoundJobs> complete(const roles::FindJobs& find, roles::FoundJobs own) override;
+
+  // Stores an imported run, as insert_run() does. It needs no server.
+  Result<uint32_t> add_run(const pb::JobRow& row, const wire::PackedJob& pages,
+                           const std::vector<std::vector<pb::ItemChunk>>& chunks);
 
   [[nodiscard]] const Path& file() const { return options_.file; }
   [[nodiscard]] const Path& own_file() const { return options_.own_file; }

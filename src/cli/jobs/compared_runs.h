@@ -1,0 +1,59 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/flags/server_address.h"
+#include "cli/local/kept_runs.h"
+#include "client/pool_client.h"
+#include "results/run_comparison.h"
+
+// Finds the two runs of `muster compare`. Each may lie in a pool, among the kept runs, or in files.
+namespace muster::cli {
+
+// The jobs that one argument stands for, with their readers. There is at least one.
+using ComparedRun = std::vector<results::RunItems>;
+
+struct ComparedRuns {
+  ComparedRun a, b;
+};
+
+// It connects only to the places that the arguments need, and must outlive the runs that it finds.
+class ComparedRunFinder {
+ public:
+  struct Request {
+    std::string a, b;
+    std::string task;  // Of a model's runs, those that share this task are chosen. May be empty.
+    // The name for client::show_grading(). Absent: each job's own verdicts.
+    std::optional<std::string> grading;
+  };
+
+  explicit ComparedRunFinder(ServerAddress server) : server_(std::move(server)) {}
+
+  // An argument is a name, ids separated by commas, a model, or else a path with samples. A name
+  // that the pool lacks is looked up among the kept runs, and so is one that begins with "local:".
+  Result<ComparedRuns> find(const Request& request);
+
+ private:
+  struct Place {
+    RunSource source;
+    std::unique_ptr<client::PoolClient> pool;
+  };
+  struct Side;
+
+  Result<client::PoolClient*> open_place(bool is_local);
+  Result<Side> find_in_place(const std::string& text, bool is_local);
+  static Result<Side> find_in_files(const std::string& path, const Request& request);
+  Result<Side> find_side(const std::string& text, const Request& request);
+
+  ServerAddress server_;
+  std::optional<Place> remote_, local_;
+};
+
+// "JOB.RUN" of the first job, or the path of its files.
+std::string compared_run_label(const ComparedRun& run);
+
+}  // namespace muster::cli

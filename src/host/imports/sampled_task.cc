@@ -1,0 +1,306 @@
+#include "host/imports/sampled_task.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <set>
+#include <utility>
+
+#include "base/printable.h"
+#include "eval/exact_match.h"
+#include "eval/files/json_rows.h"
+#include "eval/files/limits.h"
+#include "eval/files/table.h"
+#include "eval/generation_settings.h"
+#include "eval/text.h"
+
+#include "wire/score_limits.h"
+
+namespace muster::host {
+namespace {
+
+// lm-eval's default. A samples file need not state the limit.
+constexpr uint32_t kSampledTokenLimit = 256;
+
+tl::unexpected<Error> bad_sample(const std::string& what) { return fail(Code::kDataLoss, what); }
+
+// Python writes NaN and Infinity, which only the second parser reads.
+Result<Json> parse_sample_line(std::string_view line) {
+  auto json = parse_json(line, line.size());
+  if (!json) json = eval::files::parse_json_as_written(line);
+  if (json && json->is_object()) return json;
+  return bad_sample("it is no complete JSON object; the file may be truncated, so write it again");
+}
+
+std::string sampled_text(const Json& value) {
+  if (const auto text = eval::files::cell_text(value)) return *text;
+  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// lm-eval has written the arguments as lists, and as objects with numbered keys in any order.
+const Json& numbered_entry(const Json& entries, const char* prefix, size_t index) {
+  const auto named = entries.find(prefix + std::to_string(index));
+  return named != entries.end() ? *named : *std::next(entries.begin(), static_cast<int64_t>(index));
+}
+
+Result<eval::Request> sampled_request(const Json& arguments) {
+  if (!arguments.is_structured() || arguments.empty())
+    return bad_sample("'arguments' must have the prompt of each request");
+  eval::Request request{.context = sampled_text(numbered_entry(arguments, "arg_", 0))};
+  if (arguments.size() == 1) {
+    request.kind = eval::Kind::kRolling;
+    request.continuation = std::exchange(request.context, "");
+    return request;
+  }
+  const Json& second = numbered_entry(arguments, "arg_", 1);
+  if (second.is_string()) {
+    request.continuation = second.get<std::string>();
+    return request;
+  }
+  // The texts are already cut, so only the limit is kept, for display.
+  request.kind = eval::Kind::kGenerate;
+  const int64_t limit = get_int(second, "max_gen_toks").value_or(0);
+  request.generation.max_tokens = limit > 0 && limit <= eval::kMaxGeneratedTokens
+                                      ? static_cast<uint32_t>(limit)
+                                      : kSampledTokenLimit;
+  return request;
+}
+
+Result<pb::Response> sampled_response(eval::Kind kind, const Json& value) {
+  pb::Response response;
+  if (value.is_null()) {
+    return fail(Code::kFailed,
+                "the document has no answer, so the run is incomplete; repeat it until it is done");
+  }
+  if (kind == eval::Kind::kGenerate) {
+    if (!value.is_string()) return bad_sample("'resps' must have the generated text");
+    response.set_text(value.get<std::string>());
+    return response;
+  }
+  const bool is_pair = value.is_array() && value.size() == 2;
+  const auto likelihood = sampled_number(is_pair ? value[0] : value);
+  if (!likelihood) return bad_sample("'resps' must have a finite log-likelihood for each request");
+  response.set_loglikelihood(*likelihood);
+  response.set_is_greedy(is_pair && (value[1] == true || value[1] == "True"));
+  return response;
+}
+
+Status read_sampled_answers(const Json& line, SampledDocument& document) {
+  const Json &arguments = get_or_null(line, "arguments"), &responses = get_or_null(line, "resps");
+  if (!arguments.is_structured() || arguments.empty() || !responses.is_array() ||
+      responses.size() != arguments.size() || responses.size() > eval::files::kMaxChoices)
+    return bad_sample("'arguments' and 'resps' must each have one entry per request, at most 256");
+  std::vector<eval::Request>& requests = document.item.requests;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    MUSTER_TRY(requests.emplace_back(), sampled_request(numbered_entry(arguments, "gen_args_", i)));
+    if (arguments.size() > 1 && requests.back().kind != eval::Kind::kLoglikelihood)
+      return fail(Code::kUnsupported, "a document with several generations cannot be imported");
+  }
+  const eval::Kind kind = requests.front().kind;
+  document.answers.resize(kind == eval::Kind::kGenerate ? responses.front().size() : 1);
+  const Json& grades = get_or_null(get_or_null(line, "muster"), "grades");
+  for (const Json& samples : responses) {
+    if (!samples.is_array() || samples.empty() || samples.size() > wire::kMaxRepeats)
+      return bad_sample("each entry of 'resps' must be a list of 1 to 1024 responses");
+    for (size_t i = 0; i < document.answers.size(); ++i) {
+      SampledAnswer& answer = document.answers[i];
+      MUSTER_TRY(answer.responses.emplace_back(), sampled_response(kind, samples[i]));
+      if (grades.is_array() && i < grades.size()) answer.grade = grades[i];
+      if (get_or_null(answer.grade, "reached_limit") == true)
+        answer.responses.back().set_ending(pb::ENDING_LIMIT);
+    }
+  }
+  return {};
+}
+
+// The target is the right choice's index or its text. If it is neither, as in WinoGrande, the
+// document's accuracy may tell.
+std::optional<size_t> sampled_gold(const SampledDocument& document) {
+  const eval::Item& item = document.item;
+  const std::vector<pb::Response>& responses = document.answers.front().responses;
+  const auto best = static_cast<size_t>(
+      std::ranges::max_element(responses, {}, &pb::Response::loglikelihood) - responses.begin());
+  const auto accuracy = document.values.find("acc");
+  const bool is_judged = accuracy != document.values.end();
+  if (is_judged && accuracy->second != 0 && accuracy->second != 1) return std::nullopt;
+  if (is_judged && accuracy->second == 1) return best;
+  if (is_judged && responses.size() == 2) return 1 - best;
+  for (const bool is_index : {true, false}) {
+    for (size_t i = 0; i < item.requests.size(); ++i) {
+      const std::string name =
+          is_index ? std::to_string(i) : eval::strip(item.requests[i].continuation);
+      if (name == item.target && !(is_judged && i == best)) return i;
+    }
+  }
+  return std::nullopt;
+}
+
+void add_sampled_choices(SampledDocument& document) {
+  eval::Item& item = document.item;
+  const auto gold = item.requests.size() > 1 ? sampled_gold(document) : std::nullopt;
+  if (!gold) return;
+  item.gold = static_cast<int64_t>(*gold);
+  const bool are_contexts = item.requests[0].context != item.requests[1].context;
+  for (const eval::Request& request : item.requests) {
+    std::string_view choice = are_contexts ? request.context : request.continuation;
+    if (const size_t at = choice.rfind("\n\n"); are_contexts && at != std::string_view::npos)
+      choice.remove_prefix(at + 2);  // The examples.
+    if (choice.starts_with(' ')) choice.remove_prefix(1);
+    item.lengths.push_back(std::max<int64_t>(1, eval::length(choice)));
+  }
+}
+
+eval::Output sampled_output(const eval::Item& item) {
+  const eval::Kind kind = item.requests.front().kind;
+  if (kind == eval::Kind::kGenerate) return eval::Output::kGenerate;
+  if (kind == eval::Kind::kRolling) return eval::Output::kRolling;
+  return item.requests.size() > 1 ? eval::Output::kMultipleChoice : eval::Output::kLoglikelihood;
+}
+
+// Older files do not list their metrics.
+std::vector<std::string> sampled_metric_names(const Json& line) {
+  std::vector<std::string> names;
+  const Json& listed = get_or_null(line, "metrics");
+  for (const Json& name : listed) {
+    // lm-eval lists "bypass" after --predict_only.
+    if (name.is_string() && name != "bypass") names.push_back(name.get<std::string>());
+  }
+  if (!listed.is_null()) return names;
+  for (const auto& entry : line.items()) {
+    const bool is_number = entry.value().is_number() || entry.key().ends_with("perplexity") ||
+                           entry.key() == "bits_per_byte";
+    if (is_number && entry.key() != "doc_id" && entry.key() != "target")
+      names.push_back(entry.key());
+  }
+  return names;
+}
+
+// Collects the lines, of which a document has one per filter.
+class SampleCollector {
+ public:
+  Status add(const Json& line) {
+    const double number = sampled_number(get_or_null(line, "doc_id")).value_or(-1);
+    if (number < 0 || number > INT32_MAX || number != std::floor(number))
+      return bad_sample("'doc_id' must be a whole number of at least 0");
+    const auto id = static_cast<int64_t>(number);
+    const std::string filter = get_string(line, "filter").value_or("none");
+    if (!documents_by_filter_[filter].insert(id).second) {
+      return bad_sample("document " + std::to_string(id) + " occurs twice under the filter " +
+                        printable(filter, 100));
+    }
+    const auto [entry, is_new] = documents_.try_emplace(id);
+    SampledDocument& document = entry->second;
+    if (is_new) MUSTER_TRY_STATUS(add_document(line, id, document));
+    MUSTER_TRY_STATUS(add_values(line, filter, document));
+    if (task_.output == eval::Output::kGenerate) add_filtered(line, filter, document);
+    return {};
+  }
+
+  Result<SampledTask> finish(size_t last_line) && {
+    if (documents_.empty()) return bad_sample("it has no samples");
+    for (const auto& [filter, ids] : documents_by_filter_) {
+      if (ids.size() == documents_.size()) continue;
+      return bad_sample("line " + std::to_string(last_line) + ": the file ends with only " +
+                        std::to_string(ids.size()) + " of " + std::to_string(documents_.size()) +
+                        " documents under the filter " + printable(filter, 100) +
+                        "; it may be truncated, so write it again");
+    }
+    for (auto& [id, document] : documents_) {
+      add_sampled_choices(document);
+      task_.documents.push_back(std::move(document));
+    }
+    return std::move(task_);
+  }
+
+ private:
+  Status add_document(const Json& line, int64_t id, SampledDocument& document) {
+    eval::Item& item = document.item;
+    item.doc_id = id;
+    item.doc = get_or_null(line, "doc");
+    item.target = sampled_text(get_or_null(line, "target"));
+    if (const Json& columns = get_or_null(line, "columns"); columns.is_object())
+      item.columns = columns;
+    MUSTER_TRY_STATUS(read_sampled_answers(line, document));
+    if (documents_.size() == 1) {
+      task_.output = sampled_output(item);
+      task_.scorer = get_string(get_or_null(line, "muster"), "scorer").value_or("");
+      answers_ = document.answers.size();
+    }
+    if (sampled_output(item) == task_.output && document.answers.size() == answers_) return {};
+    return bad_sample("the kind or the number of its responses differs from the first line's");
+  }
+
+  Status add_values(const Json& line, const std::string& filter, SampledDocument& document) {
+    for (const std::string& name : sampled_metric_names(line)) {
+      const Json& value = get_or_null(line, name);
+      // A perplexity has the log-likelihood and the text's length.
+      const bool is_pair =
+          task_.output == eval::Output::kRolling && value.is_array() && value.size() == 2;
+      if (is_pair && value[1].is_number_unsigned() && value[1] <= INT32_MAX) {
+        (name == "word_perplexity" ? document.item.words : document.item.bytes) =
+            value[1].get<int64_t>();
+      }
+      const std::string key = filter == "none" ? name : name + "," + filter;
+      if (std::ranges::count(task_.metrics, key) == 0) task_.metrics.push_back(key);
+      if (task_.metrics.size() > wire::kMaxMetrics) return bad_sample("it has over 64 metrics");
+      if (const auto number = sampled_number(is_pair ? value[0] : value))
+        document.values[key] = *number;
+    }
+    return {};
+  }
+
+  void add_filtered(const Json& line, const std::string& filter, SampledDocument& document) {
+    const Json& filtered = get_or_null(line, "filtered_resps");
+    if (filter == "none" || !filtered.is_array() || filtered.empty()) return;
+    const bool is_known = std::ranges::count(task_.filters, filter) > 0;
+    if (!is_known && task_.filters.size() == wire::kMaxFilters) return;
+    if (!is_known) task_.filters.push_back(filter);
+    const Json& texts = filtered.front();
+    for (size_t i = 0; i < document.answers.size(); ++i) {
+      const Json& text = texts.is_array() && i < texts.size() ? texts[i] : texts;
+      if (text.is_string() && text != eval::kNoFilterMatch)
+        document.answers[i].filtered[filter] = text.get<std::string>();
+    }
+  }
+
+  SampledTask task_;
+  size_t answers_ = 0;  // Of each document.
+  std::map<int64_t, SampledDocument> documents_;
+  std::map<std::string, std::set<int64_t>> documents_by_filter_;
+};
+
+}  // namespace
+
+std::optional<double> sampled_number(const Json& value) {
+  double number = NAN;
+  if (value.is_number()) number = value.get<double>();
+  if (value.is_boolean()) number = value.get<bool>() ? 1 : 0;
+  if (const auto* text = value.get_ptr<const std::string*>()) {
+    const char* end = text->data() + text->size();
+    if (std::from_chars(text->data(), end, number).ptr != end) return std::nullopt;
+  }
+  return std::isfinite(number) ? std::optional(number) : std::nullopt;
+}
+
+bool is_samples_text(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\n"), text.size()));
+  const auto first = parse_sample_line(text.substr(0, text.find('\n')));
+  return first && first->contains("resps") && !first->contains("response");
+}
+
+Result<SampledTask> read_sampled_task(std::string_view text) {
+  SampleCollector collector;
+  size_t number = 0;
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    ++number;
+    if (line.find_first_not_of(" \t") == std::string_view::npos) continue;
+    const Status added =
+        parse_sample_line(line).and_then([&](const Json& json) { return collector.add(json); });
+    if (!added) return fail(added.error().in("line " + std::to_string(number)));
+  }
+  return std::move(collector).finish(number);
+}
+
+}  // namespace muster::host

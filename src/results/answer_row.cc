@@ -1,0 +1,313 @@
+#include "results/answer_row.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "eval/metric.h"
+#include "eval/tasks/evaluate.h"
+#include "eval/text.h"
+#include "eval/thinking.h"
+#include "results/item_scores.h"
+#include "wire/pages/item_requests.h"
+#include "wire/results/document_count.h"
+#include "wire/results/grades.h"
+#include "wire/results/leading_metric.h"
+#include "wire/results/partial_result.h"
+
+namespace muster::results {
+namespace {
+
+std::string_view context_of_request(const eval::Item& item, size_t index) {
+  const std::string& own = item.requests[index].context;
+  return own.empty() ? item.requests.front().context : own;
+}
+
+// In a task such as WinoGrande, each choice fills a gap in the context.
+struct ContextGap {
+  size_t before = 0, after = 0;  // Bytes of whole words that all contexts share.
+};
+
+std::optional<ContextGap> context_gap(const eval::Item& item) {
+  const std::string_view first = context_of_request(item, 0);
+  size_t before = first.size(), after = first.size(), shortest = first.size();
+  bool differ = false;
+  for (size_t i = 1; i < item.requests.size(); ++i) {
+    const std::string_view other = context_of_request(item, i);
+    if (other.data() == first.data() || other == first) continue;
+    differ = true;
+    shortest = std::min(shortest, other.size());
+    before = std::min<size_t>(before, std::ranges::mismatch(first, other).in1 - first.begin());
+    const auto ends = std::mismatch(first.rbegin(), first.rend(), other.rbegin(), other.rend());
+    after = std::min<size_t>(after, ends.first - first.rbegin());
+  }
+  if (!differ) return std::nullopt;
+  before = first.substr(0, before).find_last_of(" \n") + 1;
+  after = std::min(after, shortest - before);
+  const size_t rest = first.find_first_of(" \n<", first.size() - after);  // "<" begins a marker.
+  return ContextGap{before, rest == std::string_view::npos ? 0 : first.size() - rest};
+}
+
+std::string shown_choice(const eval::Item& item, size_t index, std::optional<ContextGap> gap) {
+  const Json& listed = get_or_null(item.doc, "choices");
+  if (listed.is_array() && listed.size() == item.requests.size() && listed[index].is_string())
+    return listed[index].get<std::string>();
+  if (!gap) return item.requests[index].continuation;
+  const Json& option = get_or_null(item.doc, "option" + std::to_string(index + 1));
+  if (option.is_string()) return option.get<std::string>();
+  const std::string_view context = context_of_request(item, index);
+  return eval::strip(context.substr(gap->before, context.size() - gap->before - gap->after));
+}
+
+std::string question_of_document(const eval::Item& item) {
+  // LAMBADA's text ends with the word that the model must predict.
+  const bool predicts_end =
+      item.requests.size() == 1 && item.requests.front().kind == eval::Kind::kLoglikelihood;
+  for (const char* key : {"question", "query", "ctx", "sentence", "goal", "question_stem",
+                          "context", "text", "problem", "Question", "prompt"}) {
+    const auto* text = get_or_null(item.doc, key).get_ptr<const std::string*>();
+    if (text != nullptr && !(predicts_end && key == std::string_view("text"))) return *text;
+  }
+  return "";
+}
+
+std::string last_user_message(const Json& messages) {
+  std::string text;
+  for (const Json& message : messages) {
+    if (get_or_null(message, "role") == "user") text = get_string(message, "content").value_or("");
+  }
+  return text;
+}
+
+std::string prompt_without_examples(const eval::Item& item, std::optional<ContextGap> gap) {
+  const eval::Request& first = item.requests.front();
+  std::string text = first.context;
+  if (gap) {
+    text.replace(gap->before, text.size() - gap->before - gap->after, "_");
+    text += first.continuation;
+  }
+  auto examples = static_cast<size_t>(std::max<int64_t>(item.examples_bytes, 0));
+  if (gap) examples = std::min(examples, gap->before);
+  const bool is_boundary =
+      examples < text.size() && (static_cast<unsigned char>(text[examples]) & 0xC0U) != 0x80U;
+  return is_boundary ? text.substr(examples) : text;
+}
+
+// A reported upload learns its output type only from the report.
+eval::Scoring scoring_after_report(eval::Scoring scoring, const pb::TaskResult& result) {
+  if (result.reported() && !scoring.external && scoring.metrics.empty())
+    scoring.external = eval::to_output(result.output_type());
+  return scoring;
+}
+
+void add_row_choices(const eval::Scoring& scoring, const eval::Item& item, AnswerRow& row) {
+  // An item of lm-eval has lengths only if it has a single right choice.
+  const bool knows_right =
+      scoring.external.value_or(scoring.output) == eval::Output::kMultipleChoice &&
+      item.lengths.size() == item.requests.size();
+  if (!knows_right) return;
+  row.target.clear();
+  for (size_t i = 0; i < row.choices.size(); ++i) {
+    const bool is_right = item.labels.empty() ? std::cmp_equal(item.gold, i)
+                                              : i < item.labels.size() && item.labels[i] != 0;
+    if (!is_right) continue;
+    row.target.append(row.right_choices.empty() ? "" : "; ").append(row.choices[i]);
+    row.right_choices.push_back(i);
+  }
+}
+
+void add_row_response(const eval::Item& item, const pb::ItemResult& answer,
+                      const pb::Metric* metric, AnswerRow& row) {
+  const std::vector<eval::Response> responses = wire::to_responses(answer.responses());
+  if (row.is_generated) {
+    const eval::Generation& generation = item.requests.front().generation;
+    row.response = eval::answer_text(generation, responses.front());
+    if (eval::separates_thinking(generation))
+      row.thinking = eval::split_thinking(generation, responses.front()).thinking;
+    return;
+  }
+  if (row.choices.empty()) return;
+  const bool is_by_length = metric != nullptr && metric->name().starts_with("acc_norm");
+  if (item.lengths.size() == responses.size()) {
+    const eval::Picks picks = eval::picks_of(item, responses);
+    row.pick = is_by_length ? picks.per_length : picks.plain;
+  } else if (!is_by_length) {
+    row.pick = static_cast<size_t>(
+        std::ranges::max_element(responses, {}, &eval::Response::loglikelihood) -
+        responses.begin());
+  }
+  if (!row.pick) return;
+  row.response = row.choices[*row.pick];
+  row.raw_response =
+      context_gap(item) ? row.response : eval::strip(item.requests[*row.pick].continuation);
+}
+
+void add_row_verdict(const eval::Scoring& scoring, const pb::TaskResult& result,
+                     const pb::ItemResult& answer, const pb::Metric* metric, AnswerRow& row) {
+  if (metric != nullptr) row.score = stored_value(*metric, answer);
+  const bool is_leading = metric == wire::leading_metric(result);
+  if (answer.has_grade() && (is_leading || metric->traits().is_of_scorer())) {
+    row.grade = answer.grade();
+    if (row.grade.miss() == pb::MISS_NOT_GRADED) {
+      row.score.reset();
+      return;
+    }
+    row.is_right = wire::is_right(row.grade);
+  } else if (metric == wire::main_metric(result)) {
+    if (has_right_answers(scoring, result))
+      row.is_right = wire::is_right(answer, wire::Lead::kLmEval);
+  } else if (row.score && metric->traits().is_proportion()) {
+    row.is_right = *row.score > 0;
+  }
+  if (row.is_right && !row.score) row.score = *row.is_right ? 1 : 0;
+  if (row.is_right == false && wire::is_right(row.grade)) row.grade.set_miss(pb::MISS_WRONG_ANSWER);
+}
+
+std::string labelled_choice(const std::vector<std::string>& choices, size_t index) {
+  const std::string label = choice_label(index);
+  return choices[index] == label ? label : label + ". " + choices[index];
+}
+
+}  // namespace
+
+ShownQuestion shown_question(const eval::Item& item) {
+  ShownQuestion shown{.text = question_of_document(item), .choices = {}};
+  if (shown.text.empty()) shown.text = last_user_message(item.messages);
+  if (item.requests.empty()) return shown;
+  const std::optional<ContextGap> gap = context_gap(item);
+  const bool is_rolling = item.requests.front().kind == eval::Kind::kRolling;
+  for (size_t i = 0; i < item.requests.size(); ++i)
+    shown.choices.push_back(is_rolling ? "" : shown_choice(item, i, gap));
+  if (!shown.text.empty()) return shown;
+  shown.is_prompt = !is_rolling;
+  shown.text = is_rolling ? item.requests.front().continuation : prompt_without_examples(item, gap);
+  return shown;
+}
+
+std::string choice_label(size_t index) {
+  constexpr size_t kLetters = 26;
+  return index < kLetters ? std::string(1, static_cast<char>('A' + index))
+                          : std::to_string(index + 1);
+}
+
+bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result) {
+  using eval::Output;
+  if (scoring.external) {
+    // The other items of a document with a failed one have no verdict, and would count as wrong.
+    if (result.has_incomplete() && wire::items_per_document(result) != 1) return false;
+    const pb::Metric* stored = wire::main_metric(result);
+    if (stored == nullptr || stored->traits().lower_is_better()) return false;
+    return stored->traits().has_value_index() &&
+           (stored->traits().is_proportion() || result.repeats() > 1);
+  }
+  if (scoring.output == Output::kRolling || scoring.output == Output::kUnscored) return false;
+  const eval::Metric* main = scoring.main();
+  if (main == nullptr && scoring.output == Output::kGenerate)
+    return wire::main_metric(result) != nullptr;  // Without it, the questions have no targets.
+  return main == nullptr || main->measure != eval::Measure::kLoglikelihood;
+}
+
+std::string AnswerRow::labelled_target() const {
+  std::string text;
+  for (const size_t index : right_choices)
+    text.append(text.empty() ? "" : "; ").append(labelled_choice(choices, index));
+  return right_choices.empty() ? target : text;
+}
+
+std::string AnswerRow::labelled_response() const {
+  return pick ? labelled_choice(choices, *pick) : response;
+}
+
+AnswerRow answer_row(const eval::Scoring& scoring, const pb::TaskResult& result,
+                     const eval::Item& item, const pb::ItemResult& answer,
+                     const std::string& metric) {
+  const eval::Scoring applied = scoring_after_report(scoring, result);
+  const eval::Kind kind = item.requests.front().kind;
+  ShownQuestion question = shown_question(item);
+  AnswerRow row;
+  row.doc_id = item.doc_id;
+  row.question = std::move(question.text);
+  row.columns = item.columns;
+  row.raw_target = item.target;
+  if (kind != eval::Kind::kRolling) row.target = item.target;
+  if (kind == eval::Kind::kLoglikelihood && item.requests.size() > 1) {
+    for (const std::string& choice : question.choices) row.choices.push_back(eval::strip(choice));
+    add_row_choices(applied, item, row);
+  }
+  row.is_generated = kind == eval::Kind::kGenerate;
+  row.is_answered = std::cmp_equal(answer.responses_size(), item.requests.size());
+  if (!row.is_answered) return row;
+  const pb::Metric* followed = wire::find_metric(result.metrics(), metric);
+  if (followed == nullptr) followed = wire::leading_metric(result);
+  add_row_response(item, answer, followed, row);
+  add_row_verdict(applied, result, answer, followed, row);
+  return row;
+}
+
+Json answer_row_json(const AnswerRow& row) {
+  const auto text_or_null = [](const std::string& text) {
+    return text.empty() ? Json() : Json(text);
+  };
+  const bool has_response = row.pick || (row.is_generated && row.is_answered);
+  return {{"doc_id", row.doc_id},
+          {"question", row.question},
+          {"target", text_or_null(row.raw_target)},
+          {"response", has_response ? Json(row.pick ? row.raw_response : row.response) : Json()},
+          {"answer", text_or_null(row.pick ? std::to_string(*row.pick) : row.grade.answer())},
+          {"correct", row.is_right ? Json(*row.is_right) : Json()},
+          {"reason", row.is_generated && (row.is_right || !row.grade.reason().empty())
+                         ? Json(row.grade.reason())
+                         : Json()},
+          {"score", row.score ? Json(*row.score) : Json()},
+          {"choice_texts", row.choices.empty() ? Json() : Json(row.choices)},
+          {"target_text", text_or_null(row.target)},
+          {"response_text", has_response ? Json(row.response) : Json()},
+          {"columns", row.columns.is_null() ? Json::object() : row.columns}};
+}
+
+std::vector<size_t> document_starts(const eval::TaskData& task, const pb::TaskResult& result) {
+  // In an unscored upload, doc_id is only a label.
+  const bool joins_items =
+      result.evaluated_documents() > 0 || result.repeats() > 1 || task.scoring.external;
+  std::vector<size_t> starts;
+  std::optional<int64_t> previous;
+  for (size_t i = 0; i < task.items.size(); ++i) {
+    if (joins_items) {
+      const int64_t doc_id = task.items.read(i, eval::Detail::kScoring).doc_id;
+      if (std::exchange(previous, doc_id) == doc_id) continue;
+    }
+    starts.push_back(i);
+  }
+  starts.push_back(task.items.size());
+  return starts;
+}
+
+Result<AnswerDocument> read_answer_document(AnswerSource& source, const std::string& metric,
+                                            size_t from, size_t to) {
+  AnswerDocument document;
+  DocumentMetrics metrics(source.task.scoring, source.result);
+  for (size_t i = from; i < to; ++i) {
+    const eval::Item item = source.task.items[i];
+    MUSTER_TRY(const pb::ItemResult* answer, source.answers.at(i, item.requests.size()));
+    document.samples.push_back(
+        answer_row(source.task.scoring, source.result, item, *answer, metric));
+    document.samples.back().item = i;
+    metrics.add(item, *answer);
+  }
+  document.metrics = metrics.by_key();
+  return document;
+}
+
+Status read_answer_rows(AnswerSource source, const std::string& metric,
+                        const std::function<void(const AnswerDocument&)>& take) {
+  source.result = wire::with_item_metrics(std::move(source.result));
+  const std::vector<size_t> starts = document_starts(source.task, source.result);
+  for (size_t i = 0; i + 1 < starts.size(); ++i) {
+    MUSTER_TRY(const AnswerDocument document,
+               read_answer_document(source, metric, starts[i], starts[i + 1]));
+    take(document);
+  }
+  return {};
+}
+
+}  // namespace muster::results

@@ -1,0 +1,98 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/task_data.h"
+#include "wire/pb.h"
+#include "wire/results/item_cursor.h"
+
+// One answer as a person reads it. The terminal, the web API, Python and comparisons all show an
+// item through this file, so that they agree.
+namespace muster::results {
+
+// What an item asks.
+struct ShownQuestion {
+  // The document's question, or else the user's last message, or else the prompt without its
+  // examples. A sentence that the choices complete has "_" in their place.
+  std::string text;
+  bool is_prompt = false;  // `text` is a prompt, which has its question at the end.
+  std::vector<std::string>
+      choices;  // One per request, with any leading space. A letter has its text.
+};
+
+// The item may be malformed. A request without a context has that of the first.
+ShownQuestion shown_question(const eval::Item& item);
+
+// "A" to "Z", and then "27".
+std::string choice_label(size_t index);
+
+// Whether the task's main metric calls each item right or wrong.
+bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result);
+
+struct AnswerRow {
+  size_t item = 0;  // Its index in the task.
+  int64_t doc_id = 0;
+  std::string question;
+  Json columns;                       // As in eval::Item.
+  std::vector<std::string> choices;   // Empty unless it is a multiple-choice question.
+  std::vector<size_t> right_choices;  // Empty if they are not known.
+  std::string target;                 // The right choices' texts, or the reference. May be empty.
+  std::string raw_target;             // As in a samples file, where a choice is its index.
+
+  bool is_generated = false, is_answered = false;
+  std::string response;        // The generated text after its thinking, or the picked choice.
+  std::string thinking;        // Empty if there is none.
+  std::optional<size_t> pick;  // An index into `choices`.
+  std::string raw_response;    // The pick as the model was asked for it, such as MMLU's "B".
+
+  // These three follow one metric. Only a generated text has more of a grade than right or wrong.
+  std::optional<bool> is_right;
+  pb::Grade grade;
+  std::optional<double> score;
+
+  // `target` and `response`, but a choice has its label, as in "B. Paris".
+  [[nodiscard]] std::string labelled_target() const;
+  [[nodiscard]] std::string labelled_response() const;
+};
+
+// `item` has all its members, and `answer` is as wire::ItemCursor gives it. `metric` is the name of
+// one of the result's metrics; any other text means the leading one. It leaves AnswerRow::item 0.
+AnswerRow answer_row(const eval::Scoring& scoring, const pb::TaskResult& result,
+                     const eval::Item& item, const pb::ItemResult& answer,
+                     const std::string& metric);
+
+// The keys are listed in docs/reference/answers.md.
+Json answer_row_json(const AnswerRow& row);
+
+// A stored task with its answers.
+struct AnswerSource {
+  eval::TaskData task;
+  pb::TaskResult result;
+  wire::ItemCursor answers;
+};
+
+struct AnswerDocument {
+  std::vector<AnswerRow> samples;  // At least one.
+  Json metrics;                    // As DocumentMetrics::by_key().
+};
+
+// The index of each document's first item, followed by the number of items.
+std::vector<size_t> document_starts(const eval::TaskData& task, const pb::TaskResult& result);
+
+// The document that consists of the items in [from, to). Errors are those of the cursor, which is
+// fastest in ascending order.
+Result<AnswerDocument> read_answer_document(AnswerSource& source, const std::string& metric,
+                                            size_t from, size_t to);
+
+// Passes each document to `take`, and holds only one at a time.
+Status read_answer_rows(AnswerSource source, const std::string& metric,
+                        const std::function<void(const AnswerDocument&)>& take);
+
+}  // namespace muster::results
