@@ -17,7 +17,7 @@
   import { verdict_of } from '../parts/scores/verdict.ts';
   import { run_label } from '../parts/scores/comparison.ts';
   import { GET, type Schemas } from '../lib/api.ts';
-  import { count, score, signed } from '../lib/format.ts';
+  import { count, kNone, score, signed } from '../lib/format.ts';
   import { kNoText } from '../lib/item_words.ts';
   import { with_options } from '../lib/model_options.ts';
   import { resource } from '../lib/resource.svelte.ts';
@@ -37,6 +37,11 @@
   const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, verdict, only, cursor: place.query.get('cursor') ?? undefined });
   const comparison = resource((signal) => GET('/compare', { params: { query }, signal }), { when: () => a !== null && b !== null, identity: () => `${a}|${b}` });
   const data = $derived(a !== null && b !== null ? comparison.data : null);
+  // A link to two runs opens on their scores. The fields stay open for someone who is choosing.
+  let is_picking = $state(false);
+  $effect.pre(() => {
+    if (a === null || b === null || comparison.problem || data?.task === null) is_picking = true;
+  });
   // The one that was chosen stays among them, though these two may have no item of it in common.
   const task = $derived(data?.task ?? query.task);
   const tasks = $derived([...new Set([...(data?.tasks ?? []), ...(task === undefined ? [] : [task])])]);
@@ -59,11 +64,14 @@
   {#if data?.has_muster_acc || data?.gradings?.length}<VerdictChoice gradings={data.gradings} changes={{ task: data.task }} />
   {:else if comparison.problem && verdict !== 'leading'}<a href={with_query({ by: null })}>Compare by the runs’ own scorer</a>{/if}
 </div>
-<div class="pickers no-print">
-  <RunPicker side="a" chosen={a} name={data ? run_label(data.a) : null} other={a === null ? b : null} />
-  <button class="small" onclick={swap} disabled={a === null && b === null}>Swap</button>
-  <RunPicker side="b" chosen={b} name={data ? run_label(data.b) : null} other={a} />
-</div>
+<details class="no-print" bind:open={is_picking}>
+  <summary class="second">Choose the runs</summary>
+  <div class="pickers">
+    <RunPicker side="a" chosen={a} name={data ? run_label(data.a) : null} other={a === null ? b : null} />
+    <button class="small" onclick={swap} disabled={a === null && b === null}>Swap</button>
+    <RunPicker side="b" chosen={b} name={data ? run_label(data.b) : null} other={a} />
+  </div>
+</details>
 {#if a === null || b === null}
   {@const [missing, there] = a === null ? ['A', 'B'] : ['B', 'A']}
   <Empty says={a === b ? 'Select two finished runs to compare them item by item.' : `Select run ${missing}. Only runs that share items with run ${there} are listed.`} />
@@ -79,12 +87,17 @@
         {@render task_picker()}
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
+        <dl class="runs">
+          {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
+            <div><dt><span class="strong">{letter}</span> <a class="cut" dir="auto" href={run_path(one.job, one.run)}>{run_label(one)}</a></dt><dd>{one.score ? score(one.score.value) : kNone}</dd></div>
+          {/each}
+        </dl>
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
         {@render task_picker()}
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
         {:else if data.a.score?.uploaded && !session.is_local}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
-        {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
+        {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share, and leaves out {count(data.items_a - data.common)} of A and {count(data.items_b - data.common)} of B.</p>{/if}
         {#snippet scores()}
           {#if data.a.score ?? data.b.score}<section class="card stack">
             <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
@@ -127,6 +140,11 @@
 
 <style>
   .pickers { display: grid; grid-template-columns: minmax(0, 1fr) auto minmax(0, 1fr); gap: 0.75rem; align-items: end; max-width: 60rem }
+  summary { cursor: pointer; padding-block: 0.25rem; width: fit-content }
+  .runs { display: flex; flex-wrap: wrap; gap: 0.25rem 2.5rem; margin: 0 }
+  .runs div { min-width: 0; max-width: 100% }
+  .runs dt { display: flex; gap: 0.5rem }
+  .runs dd { margin: 0; font-size: var(--size-24); font-weight: 600; font-variant-numeric: tabular-nums }
   .sentence { font-size: var(--size-24); font-weight: 600; line-height: 1.3; letter-spacing: -0.01em; max-width: 90ch }
   .metric { font-weight: 400 }
   .line { display: grid; grid-template-columns: 1rem minmax(4rem, 20rem) 5rem minmax(0, 1fr); gap: 0.75rem; align-items: center }
