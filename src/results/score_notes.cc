@@ -5,6 +5,8 @@
 
 #include "base/printable.h"
 #include "wire/model/hidden_paths.h"
+#include "wire/results/grades.h"
+#include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/task_notes.h"
 
@@ -56,6 +58,17 @@ std::vector<std::string> score_notes(const pb::JobRow& run, const pb::TaskResult
   notes.resize(kMaxScoreNotes);
   notes.back() = std::to_string(others) + " more notes are on the job's page";
   return notes;
+}
+
+std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task) {
+  wire::Notes notes = wire::notes_of(task);
+  std::erase_if(notes, [](const pb::Note& note) { return note.is_detail(); });
+  wire::set_notes(std::move(notes), task);
+  task.clear_misses();
+  task.clear_reused();
+  std::vector<std::string> lines = score_notes(run, task);
+  std::erase(lines, wire::kAboutScorerMetric);
+  return lines;
 }
 
 }  // namespace muster::results

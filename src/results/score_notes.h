@@ -15,4 +15,7 @@ std::vector<std::string> run_notes(const pb::JobRow& run);
 // They name no local path. A group may have a line per task, so a long list is cut and says so.
 std::vector<std::string> score_notes(const pb::JobRow& run, const pb::TaskResult& scored);
 
+// Those of score_notes() that change how the score should be read.
+std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task);
+
 }  // namespace muster::results

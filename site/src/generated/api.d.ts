@@ -496,7 +496,7 @@ export interface paths {
         };
         /**
          * Compare two runs on their common items
-         * @description Returns 409 if either run is not done, or if only one of them is an upload and that has no reported scores.
+         * @description Items pair by their questions if the caller may read the texts of both runs, and otherwise only by their position. Returns 409 if either run is not done, or if only one of them is an upload that is neither reported nor imported.
          */
         get: operations["compare"];
         put?: never;
@@ -1744,7 +1744,7 @@ export interface components {
              * @description The kind of problem. mail-undeliverable covers the last 7 days; the email queue lists older ones too.
              * @enum {string}
              */
-            kind: "quarantined" | "mail-undeliverable" | "mail-late" | "copies" | "no-coordinator" | "versions" | "database" | "disk";
+            kind: "quarantined" | "mail-undeliverable" | "mail-late" | "copies" | "no-coordinator" | "versions" | "database" | "disk" | "registrations" | "machines-gone" | "outage";
             /**
              * @description A short description, with the relevant count.
              * @example storage has 1 of 2 copies
@@ -1959,6 +1959,8 @@ export interface components {
             usage?: components["schemas"]["MachineUsage"];
             /** @description The id of the token that it joined with. Visible only to the owner and operators. */
             join_token?: string;
+            /** @description The host name that it reports. Visible only to operators. */
+            host?: string;
         };
         /** @description A machine with a summary of its history. */
         MachineDetail: components["schemas"]["Machine"] & {
@@ -2138,12 +2140,14 @@ export interface components {
              * @description Votes required per item.
              */
             votes_wanted: number;
-            /** @description Whether trusted machines may answer alone (--redundancy auto). */
+            /** @description Whether proven machines may answer alone (--redundancy auto). */
             adaptive: boolean;
-            /** @description Items settled per second, averaged over the last 60 s. Null after the run has ended. */
+            /** @description Present and true if trusted machines answer alone (--redundancy trusted). */
+            trusted_alone?: boolean;
+            /** @description Items settled per second lately. One of two votes counts as half an item. Null after the run has ended. */
             items_per_s: number | null;
             activity?: components["schemas"]["JobActivity"];
-            /** @description The estimated seconds remaining, based on items_per_s. Null unless the run is active and at least 5 % of its items are settled. */
+            /** @description The estimated seconds remaining. Null unless the run is active and its machines have been measured. */
             seconds_left: number | null;
             /**
              * Format: int64
@@ -2186,6 +2190,8 @@ export interface components {
             settings_label?: string;
             /** @description Present if the submitter computed its scores. */
             reported?: boolean;
+            /** @description The run's place among those that wait for machines; 1 gets the next free one. Absent unless it waits for other jobs. */
+            queue_place?: number;
         };
         /** @description The lines that `muster results` prints below its table, as far as they concern this run, task or score. */
         Notes: string[];
@@ -2362,6 +2368,8 @@ export interface components {
                 /** @description The score. */
                 value: number | null;
             };
+            /** @description Present and true if one of `notes` changes how the score should be read. */
+            has_warnings?: boolean;
         };
         /** @description The range of ranks that the intervals allow. best is 1 plus the number of intervals entirely above this one. worst is the number of intervals whose upper bound is at or above this lower bound. */
         Rank: {
@@ -2539,6 +2547,13 @@ export interface components {
             /** @description The groups and tasks with failed items. */
             incomplete: components["schemas"]["IncompleteScore"][];
         };
+        /** @description The latest scores of a running run, including provisional ones. Only operators and the user who began the run get the key. It is null until a task has a provisional score. */
+        UncheckedResult: {
+            /** @description The number of tasks that got a provisional score. */
+            answered_tasks: number;
+            scores: components["schemas"]["Score"][];
+            groups: components["schemas"]["JobGroup"][];
+        };
         /** @description A group of tasks in a run. */
         JobGroup: {
             group: components["schemas"]["TaskName"];
@@ -2584,7 +2599,7 @@ export interface components {
              */
             accepted_at_ms: number;
         };
-        /** @description When each machine worked on a finished run. */
+        /** @description When each machine worked on a finished run, from its acceptance to its end. */
         Timeline: {
             /**
              * Format: int64
@@ -2600,6 +2615,24 @@ export interface components {
             limit: string;
             /** @description The machines, those with the most answers first. */
             rows: components["schemas"]["MachineWork"][];
+            /** @description The times in which the run could not proceed. Absent if there were none. */
+            interruptions?: {
+                /**
+                 * @description What was missing.
+                 * @enum {string}
+                 */
+                kind: "server" | "coordinator";
+                /**
+                 * Format: int64
+                 * @description Milliseconds from the first slot to its start.
+                 */
+                offset_ms: number;
+                /**
+                 * Format: int64
+                 * @description Its length in milliseconds.
+                 */
+                length_ms: number;
+            }[];
         };
         /** @description One machine's row in a timeline. */
         MachineWork: {
@@ -2622,6 +2655,7 @@ export interface components {
             /** @description One entry for each of `tasks`, in the same order. */
             task_details: components["schemas"]["JobTask"][];
             partial?: components["schemas"]["PartialResult"];
+            unchecked?: components["schemas"]["UncheckedResult"] | null;
             /**
              * Format: int64
              * @description The --num_fewshot value, or null for each task's default.
@@ -2685,6 +2719,22 @@ export interface components {
             published?: boolean;
             /** @description Present and true if the caller may set `published`. */
             can_publish?: boolean;
+            /** @description What the run waits behind. Present with `queue_place`. */
+            queue?: {
+                /** @description The number of jobs that have machines. */
+                running: number;
+                /** @description Some of those jobs, as far as the caller may see them. `by` is as in a list of jobs. */
+                ahead: {
+                    job: components["schemas"]["JobId"];
+                    /** @description The model's name. */
+                    model: string;
+                    /** @description Who submitted it. */
+                    by: {
+                        /** @description The user's name. */
+                        name: string;
+                    } | null;
+                }[];
+            };
         };
         /** @description A page of runs, most recently accepted first. */
         JobPage: {
@@ -3431,6 +3481,8 @@ export interface components {
         };
         /** @description One of the two runs. */
         CompareSide: {
+            /** @description The run's own name for the compared task, if that differs. */
+            task?: string;
             /** @description The name that the caller has given the run, if any. */
             name?: string;
             job: components["schemas"]["JobId"];
@@ -3485,6 +3537,8 @@ export interface components {
         };
         /** @description An item that both runs answered. */
         CompareItem: {
+            /** @description The item's number in run B, if that differs. */
+            number_b?: number;
             /** @description The beginning of the correct choice's text. */
             gold_text?: string;
             number: components["schemas"]["ItemNumber"];
@@ -3673,6 +3727,17 @@ export interface components {
             running_texts: number;
             /** @description The texts that those batches can hold. 0 while nothing is generated. */
             max_texts: number;
+            /**
+             * Format: int64
+             * @description The items that have an answer, checked or not.
+             */
+            answered?: number;
+            /** @description The tasks that have a provisional score. */
+            answered_tasks?: number;
+            /** @description The estimated seconds until every item has an answer. Null unless the checks will take much longer. */
+            seconds_to_first_score?: number | null;
+            /** @description What slows the run, with the remedy. Empty unless there is one. */
+            limit?: string;
         };
         /** @description A run's progress or state changed. Sent on topic job:J, and on topic pool at most once per second per run. */
         JobEvent: {
@@ -3708,6 +3773,8 @@ export interface components {
              * @description When the run ended, or null if it has not. Milliseconds since 1970, UTC.
              */
             ended_at_ms: number | null;
+            /** @description The run's place among those that wait for machines; 1 gets the next free one. Absent unless it waits for other jobs. */
+            queue_place?: number;
         };
         /** @description Topic job:J: the marks of some items changed. Sent with a delay of a few seconds. */
         MarksEvent: {
@@ -4173,8 +4240,8 @@ export interface components {
             limit?: number | null;
             /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
-            /** @description Votes required per item. With auto, proven machines may answer alone. The default is the pool's, usually 2. */
-            redundancy?: number | "auto";
+            /** @description Votes required per item. With auto, proven machines may answer alone, and with trusted, trusted ones. The default is the pool's, usually 2. */
+            redundancy?: number | ("auto" | "trusted");
             /**
              * @description Run the job again even if it has already completed.
              * @default false
@@ -4227,8 +4294,8 @@ export interface components {
             limit?: number | null;
             /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
-            /** @description Votes required per item. With auto, proven machines may answer alone. The default is the pool's, usually 2. */
-            redundancy?: number | "auto";
+            /** @description Votes required per item. With auto, proven machines may answer alone, and with trusted, trusted ones. The default is the pool's, usually 2. */
+            redundancy?: number | ("auto" | "trusted");
             /** @description Show the run only to you and the operators. The server may make every run private. */
             private?: boolean;
             /** @description Replaces num_fewshot for some tasks. A key is a task, group, tag or pattern; of several that select a task, the one with the fewest tasks wins. */
@@ -4586,6 +4653,21 @@ export interface components {
              * @description When the oldest queued email became due, or null if none is due. Milliseconds since 1970, UTC.
              */
             oldest_due_ms: number | null;
+            /** @description The time before the server's last start in which no server ran. Absent if it is unknown. */
+            outage?: {
+                /**
+                 * Format: int64
+                 * @description The previous server's last sign of life. Milliseconds since 1970, UTC.
+                 */
+                from_ms: number;
+                /**
+                 * Format: int64
+                 * @description When this server started. Milliseconds since 1970, UTC.
+                 */
+                to_ms: number;
+                /** @description Whether the previous server stopped in an orderly way. */
+                was_stopped: boolean;
+            };
         };
         /** @description The settings of chat, generation, repeats and lm-eval's version that can change a score. Absent for a default run. Only scores with equal settings share a ranking. */
         ScoreSettings: {
@@ -8987,6 +9069,8 @@ export interface operations {
     listUsers: {
         parameters: {
             query?: {
+                /** @description If true, return only accounts that await confirmation and are not disabled. */
+                unconfirmed?: boolean;
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
                 /** @description Maximum number of rows. */

@@ -1,7 +1,7 @@
 // status, jobs, cancel, why, pardon: one question to the pool each.
 #include <algorithm>
 #include <cstdio>
-#include <optional>
+#include <ctime>
 
 #include "base/disk/state_owner.h"
 #include "base/json.h"
@@ -13,27 +13,23 @@
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "cli/local/worker_status.h"
+#include "cli/output/job_list.h"
 #include "cli/output/left_out.h"
 #include "cli/output/machine_cells.h"
 #include "cli/output/machine_json.h"
 #include "cli/output/table.h"
+#include "cli/output/terminal.h"
 #include "cli/output/times.h"
 #include "client/gradings.h"
 #include "client/pool_client.h"
-#include "results/results_file.h"
 #include "wire/bounds.h"
 #include "wire/job_state.h"
-#include "wire/model/model_label.h"
 #include "wire/results/grades.h"
-#include "wire/results/group_scores.h"
-#include "wire/results/job_progress.h"
-#include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 #include "wire/role_flag.h"
-#include "wire/runs/submitters.h"
-#include "wire/runs/unfinished_run.h"
-#include "wire/task_selection.h"
+#include "wire/runs/troubles.h"
+#include "wire/runs/waiting_words.h"
 
 namespace muster::cli {
 namespace {
@@ -47,100 +43,10 @@ struct QuestionOptions {
   std::vector<std::string> jobs;
 };
 
-template <typename Names>
-std::string joined_tasks(const Names& tasks) {
-  std::string text;
-  for (const std::string& task : tasks) text += (text.empty() ? "" : ",") + task;
-  return text;
-}
-
-std::string items_of(const pb::JobRow& row) {
-  return std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items());
-}
-
-struct MainScore {
-  std::string task;
-  pb::Metric metric;
-  std::optional<pb::Metric> by_scorer{};  // muster_acc, if it is not the main metric.
-};
-
-std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
-  std::vector<MainScore> scores;
-  for (const pb::TaskResult& task : wire::outermost_scores(row.result())) {
-    const pb::Metric *main = wire::main_metric(task), *other = wire::scorer_metric(task.metrics());
-    if (main == nullptr) main = other;
-    if (main == nullptr) continue;
-    scores.push_back({task.task(), *main});
-    if (other != nullptr && other != main) scores.back().by_scorer = *other;
-  }
-  return scores;
-}
-
-// A score names its task unless the job has only that one.
-std::string scores_cell(const pb::JobRow& row) {
-  constexpr size_t kMaxShownScores = 3;
-  const std::vector<MainScore> scores = main_scores_of(row);
-  std::string cell;
-  for (size_t i = 0; i < std::min(scores.size(), kMaxShownScores); ++i) {
-    const bool is_whole_job = scores[i].task == joined_tasks(wire::selection_of(row.request()));
-    cell += (i == 0 ? "" : ", ") + (is_whole_job ? "" : scores[i].task + " ") +
-            wire::to_words(scores[i].metric);
-    if (scores[i].by_scorer) cell += " and " + wire::to_words(*scores[i].by_scorer);
-  }
-  return scores.size() > kMaxShownScores ? cell + ", ..." : cell;
-}
-
-Json scores_json(const pb::JobRow& row) {
-  Json scores = Json::array();
-  for (const auto& [task, metric, by_scorer] : main_scores_of(row)) {
-    scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
-    if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
-  }
-  return scores;
-}
-
-Json job_json(const pb::JobRow& row) {
-  Json json{{"job", row.job()},
-            {"run", row.run()},
-            {"state", wire::state_word(row)},
-            {"researcher", row.researcher()},
-            {"model", row.model().name()},
-            {"typed_name", wire::public_model_name(row.model())},
-            {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
-            {"tasks", joined_tasks(row.request().tasks())},
-            {"answered", wire::progress_of(row).answered},
-            {"settled", row.settled_items()},
-            {"total", row.total_items()},
-            {"reason", row.reason()},
-            {"name", wire::own_run_name(row)},
-            {"scores", scores_json(row)}};
-  if (row.request().is_private()) json["private"] = true;
-  return json;
-}
-
-std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& rows) {
-  Table table({{"Job"},
-               {"Name"},
-               {"State"},
-               {"Model"},
-               {"Tasks"},
-               {"Items", Table::Align::kRight},
-               {"Scores"},
-               {"Reason"}});
-  for (const auto& row : rows) {
-    const char* mark = row.request().is_private() ? " (private)" : "";
-    table.add_row({row.job(), wire::own_run_name(row),
-                   std::string(wire::state_word(row)).append(mark), wire::model_label(row.model()),
-                   joined_tasks(wire::selection_of(row.request())), items_of(row), scores_cell(row),
-                   row.reason()});
-  }
-  return table.text();
-}
-
 Json status_json(const pb::PoolStatus& status) {
   Json machines = Json::array(), jobs = Json::array();
   for (const auto& machine : status.machines()) machines.push_back(machine_json(machine));
-  for (const auto& row : status.jobs()) jobs.push_back(job_json(row));
+  for (const auto& row : status.jobs()) jobs.push_back(listed_job_json(row));
   return {{"version", status.version()},
           {"view", status.view().number()},
           {"copies", status.view().members_size()},
@@ -150,16 +56,43 @@ Json status_json(const pb::PoolStatus& status) {
           {"left_out", status.left_out()}};
 }
 
+// Removes the machines that are not connected. Returns a line for each of the first that were lost
+// in the last day, and one for an outage in that time.
+std::string take_troubles(pb::PoolStatus& status) {
+  constexpr size_t kMaxLostLines = 10;
+  const int64_t now_ms = int64_t{1000} * std::time(nullptr);
+  std::string lines;
+  if (wire::is_recent_crash(status.outage(), now_ms)) {
+    lines = "the server ended unexpectedly, and was down for " +
+            wire::time_span_text(status.outage().to_ms() - status.outage().from_ms()) + " until " +
+            local_time(status.outage().to_ms()) + "\n";
+  }
+  size_t lost = 0;
+  for (const pb::Machine& machine : status.machines()) {
+    if (!wire::is_recently_lost(machine, now_ms) || ++lost > kMaxLostLines) continue;
+    lines += printable("machine " + wire::machine_with_host(machine)) + " is gone since " +
+             local_time(machine.last_seen_ms()) + "\n";
+  }
+  if (lost > kMaxLostLines) lines += std::to_string(lost - kMaxLostLines) + " more are gone\n";
+  const auto is_offline = [](const pb::Machine& machine) {
+    return machine.role_flag() == pb::ROLE_FLAG_UNSPECIFIED;
+  };
+  auto& machines = *status.mutable_machines();
+  machines.erase(std::remove_if(machines.begin(), machines.end(), is_offline), machines.end());
+  return lines;
+}
+
 Status show_pool_status(const QuestionOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
-  MUSTER_TRY(const auto status, pool.status());
+  MUSTER_TRY(auto status, pool.status(/*all=*/!options.json));
   if (options.json) {
     std::printf("%s\n", status_json(status).dump(-1, ' ', true).c_str());
     return {};
   }
   std::printf("muster %s, storage copies %d of %u\n\n", printable(status.version()).c_str(),
               status.view().members_size(), status.copies_wanted());
+  const std::string troubles = take_troubles(status);
   Table table({{"Machine"},
                {"Role"},
                {"State"},
@@ -179,7 +112,9 @@ Status show_pool_status(const QuestionOptions& options) {
     if (!notice.empty())
       std::printf("\n%s: %s\n", printable(machine.machine()).c_str(), notice.c_str());
   }
-  if (status.jobs_size() > 0) std::printf("\n%s", jobs_table(status.jobs()).c_str());
+  if (!troubles.empty()) std::printf("\n%s", troubles.c_str());
+  if (status.jobs_size() > 0)
+    std::printf("\n%s", jobs_table(status.jobs(), stdout_columns()).c_str());
   note_left_out(status.left_out());
   return {};
 }
@@ -205,7 +140,7 @@ Json gradings_json(const pb::JobRow& row, const wire::Gradings& gradings) {
     entry["id"] = grading.info().id();
     entry["leads"] = grading.leads();
     entry["rubric"] = grading.rubric();
-    entry["scores"] = scores_json(graded);
+    entry["scores"] = main_scores_json(graded);
   }
   return list;
 }
@@ -222,11 +157,11 @@ Status show_jobs(const QuestionOptions& options) {
             wire::choose_grading(gradings[i], options.grading).value_or(nullptr))
       wire::apply_grading(*chosen, row);
     if (!options.json) continue;
-    Json json = job_json(row);
+    Json json = listed_job_json(row);
     if (!gradings[i].empty()) json["gradings"] = gradings_json(stored[i], gradings[i]);
     std::printf("%s\n", json.dump(-1, ' ', true).c_str());
   }
-  if (!options.json) std::printf("%s", jobs_table(list.rows()).c_str());
+  if (!options.json) std::printf("%s", jobs_table(list.rows(), stdout_columns()).c_str());
   note_left_out(list.left_out());
   return {};
 }
@@ -310,7 +245,7 @@ Status explain(const QuestionOptions& options) {
     MUSTER_TRY_STATUS(check_is_latest_run(pool, name.job, name.run));
     what = name.job;
   }
-  MUSTER_TRY(const auto reply, pool.why(what));
+  MUSTER_TRY(const auto reply, source.with_local_hint(pool.why(what)));
   if (options.json) {
     std::printf("%s\n", why_json(reply).dump(-1, ' ', true).c_str());
     return {};

@@ -222,16 +222,23 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
   std::shared_ptr<Watching> self_;
 };
 
-// Whether the submitter has no account with which to read the run's texts on the website.
+// Whether the run has texts that the website shows only to its owner, who may have no account.
 bool needs_link_key(const pb::Submit& submit, const Result<Peer>& peer) {
   if (!peer || !submit.acting_for().empty()) return false;
   pb::JobRow run;
   *run.mutable_request() = submit.request();
   *run.mutable_model() = submit.request().directory_pin();
   *run.mutable_model()->mutable_options() = submit.request().options();
+  return wire::has_owner_texts(run) && !submit.request().is_private();
+}
+
+// Empty if `secret` is.
+std::string link_key_of(const pb::Holder& holder, const std::string& secret,
+                        const pb::SubmitReply& reply) {
   // "local" owns the researcher token in the server's --token_dir.
-  return (peer->holder.role() == pb::POOL_ROLE_OPERATOR || peer->holder.owner() == "local") &&
-         wire::has_owner_texts(run) && !submit.request().is_private();
+  if (holder.role() == pb::POOL_ROLE_OPERATOR || holder.owner() == "local")
+    return wire::link_key(secret, reply.job());
+  return wire::token_link_key(secret, reply.job(), reply.run(), holder.token());
 }
 
 }  // namespace
@@ -253,18 +260,20 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
     reactor->Finish(grpc::Status::OK);
     return reactor;
   }
-  const bool gets_key = needs_link_key(ask.submit(), Peer::of(*context, secure_));
-  return start(
-      *context, std::move(ask),
-      [reply, site = settings_.website_url, secret = gets_key ? settings_.link_secret : "",
-       release = std::move(*release)](const pb::Envelope& e) {
-        release();
-        *reply = e.submit_reply();
-        if (site.empty() || reply->has_failure()) return;
-        reply->set_page(site + (site.ends_with('/') ? "jobs/" : "/jobs/") + reply->job() + "/" +
-                        std::to_string(reply->run()) +
-                        (secret.empty() ? "" : "#key=" + wire::link_key(secret, reply->job())));
-      });
+  const Result<Peer> peer = Peer::of(*context, secure_);
+  const bool gets_key = needs_link_key(ask.submit(), peer);
+  return start(*context, std::move(ask),
+               [reply, site = settings_.website_url, secret = gets_key ? settings_.link_secret : "",
+                holder = peer ? peer->holder : pb::Holder(),
+                release = std::move(*release)](const pb::Envelope& e) {
+                 release();
+                 *reply = e.submit_reply();
+                 if (site.empty() || reply->has_failure()) return;
+                 const std::string key = link_key_of(holder, secret, *reply);
+                 reply->set_page(site + (site.ends_with('/') ? "jobs/" : "/jobs/") + reply->job() +
+                                 "/" + std::to_string(reply->run()) +
+                                 (key.empty() ? "" : "#key=" + key));
+               });
 }
 
 grpc::ServerUnaryReactor* PoolService::List(grpc::CallbackServerContext* context,

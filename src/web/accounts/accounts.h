@@ -47,6 +47,7 @@ class Accounts {
     std::vector<std::string> trusted_proxies;  // As client_of() reads them.
     std::function<int64_t()> now_ms;           // Unix time.
     AccessPolicy policy;
+    std::function<void(const std::string&)> on_news = [](const std::string&) {};  // For the log.
   };
   explicit Accounts(Options options);
   Accounts(const Accounts&) = delete;
@@ -86,6 +87,7 @@ class Accounts {
   // A line of the audit log, of what the pool's server did for him.
   Status note(const Caller& caller, const std::string& action, const std::string& target,
               const std::string& detail = "");
+  void log(const std::string& news) const { options_.on_news(news); }
   [[nodiscard]] const PoolActs& acts() const { return options_.acts; }
   [[nodiscard]] const AccessPolicy& policy() const { return options_.policy; }
   // Whether a mailer is running. True while the database is unavailable.

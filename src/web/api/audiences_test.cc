@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "io/database/jobs/page_archive.h"
@@ -97,6 +98,16 @@ class AudiencesTest : public PagedRunsStage {
     return packed.pages.front().digest;
   }
 
+  void save_token(const std::string& id, const std::string& owner, int64_t revoked_ms) {
+    pb::TokenRow token;
+    token.set_id(id);
+    token.set_hash(id);
+    token.set_role(pb::POOL_ROLE_RESEARCHER);
+    token.set_owner(owner);
+    token.set_revoked_at_ms(revoked_ms);
+    io::write_row(writer_->session(), token);
+  }
+
   static bool has(const std::string& text, const std::string& part) {
     return text.find(part) != std::string::npos;
   }
@@ -157,6 +168,113 @@ TEST_P(AudiencesTest, EachRouteHasItsReaders) {
     }
   }
 }
+
+// A researcher's key opens what the operator's does, but never gated data.
+TEST_P(AudiencesTest, AResearchersLinkOpensOneRunUntilItsTokenIsRevoked) {
+  const auto holder_of = [](const std::string& key) {
+    return Reader{'T', std::string(kLinkKeysField) + ": " + key + "\r\n", {}};
+  };
+  const std::string adas(16, 'a'), sams(16, 'b'), unknown(16, 'c');
+  save_token(adas, "Ada", 0);
+  save_token(sams, "Sam", 0);
+  int number = 10;
+  for (const RouteAudience& route : route_audiences()) {
+    for (const bool is_gated : {false, true}) {
+      if (is_gated && route.gated_texts.empty()) continue;
+      SCOPED_TRACE(route.name + (is_gated ? ", gated" : ""));
+      const std::string job = std::to_string(++number) + std::string(14, '0');
+      save_route(job, route.row, is_gated);
+      const bool is_adas = has(route.texts, "A");
+      expect_website(job, holder_of(wire::token_link_key("link", job, 1, adas)),
+                     !is_gated && is_adas && has(route.texts, "K"), has(route.system_prompt, "V"));
+    }
+  }
+  save_route(kFirst, "request { manifest: 'm' }", false);
+  const std::string key = wire::token_link_key("link", kFirst, 1, adas);
+  for (const std::string& wrong :
+       {wire::token_link_key("link", kFirst, 2, adas),
+        wire::token_link_key("link", kSecond, 1, adas),
+        wire::token_link_key("link", kFirst, 1, sams),
+        wire::token_link_key("link", kFirst, 1, unknown),
+        wire::token_link_key("other", kFirst, 1, adas), key.substr(adas.size()), adas})
+    expect_website(kFirst, holder_of(wrong), false, false);
+  expect_website(kFirst, holder_of("0," + key), true, false);
+  save_token(adas, "Ada", 1);
+  expect_website(kFirst, holder_of(key), false, false);
+}
+
+// Sam's run, which Eve has submitted too, has a provisional score. It waits for a public and a
+// private job of Ada.
+class QueueAudiencesTest : public AudiencesTest {
+ protected:
+  void SetUp() override {
+    pb::JobRow& waiting = *pool_.add_jobs() = done_run(kFirst);
+    waiting.set_state(pb::JOB_STATE_RUNNING);
+    waiting.set_researcher("Sam");
+    waiting.clear_result();
+    waiting.add_submitters()->set_researcher("Sam");
+    waiting.add_submitters()->set_researcher("Eve");
+    waiting.mutable_request()->add_tasks("tinyMMLU");
+    const pb::JobRow stored = waiting;
+    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+        "tasks { task: 'tinyMMLU' items: 9 provisional: true metrics { name: 'acc' value: 0.4321 } "
+        "}",
+        waiting.mutable_unchecked()));
+    waiting.set_reason("no machine is free to compute");
+    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+        "place: 2 running: 2 ahead { job: '1111111111111111' researcher: 'Ada' model: 'a/open' } "
+        "ahead { job: '2222222222222222' researcher: 'Ada' model: 'a/secret' is_private: true }",
+        waiting.mutable_queue()));
+    AudiencesTest::SetUp();
+    io::write_row(writer_->session(), stored);
+    while (get("/pool").status == 503) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+};
+
+TEST_P(QueueAudiencesTest, AJobAheadIsNamedOnlyToThoseWhoMaySeeIt) {
+  for (const Reader& reader : {Reader{'V', "", {}}, join("Sam"), join("Ada"), join("Olga", true)}) {
+    SCOPED_TRACE(reader.letter);
+    const Said said = ask("GET", std::string("/jobs/") + kFirst, reader.fields);
+    EXPECT_EQ(said.json()["queue_place"], 2);
+    EXPECT_TRUE(has(said.body, "a/open"));
+    EXPECT_EQ(has(said.body, "Ada"), reader.letter != 'V');
+    const bool sees_private = reader.letter == 'A' || reader.letter == 'O';
+    for (const char* part : {"a/secret", "22222222"}) {
+      EXPECT_EQ(has(said.body, part), sees_private);
+      EXPECT_FALSE(has(ask("GET", "/jobs", reader.fields).body, part));
+    }
+  }
+}
+
+TEST_P(QueueAudiencesTest, ProvisionalScoresAreForTheFirstSubmitterAndOperators) {
+  for (const Reader& reader : {Reader{'V', "", {}}, join("Sam"), join("Eve"), join("Olga", true)}) {
+    SCOPED_TRACE(reader.letter);
+    const bool may_see = reader.letter == 'S' || reader.letter == 'O';
+    EXPECT_EQ(has(ask("GET", std::string("/jobs/") + kFirst, reader.fields).body, "0.4321"),
+              may_see);
+    EXPECT_TRUE(may_see || !has(ask("GET", "/jobs", reader.fields).body, "0.4321"));
+    EXPECT_EQ(wire::row_for(wire::job_viewer_of(reader.holder), pool_.jobs(0)).has_unchecked(),
+              may_see);
+  }
+}
+
+TEST_P(QueueAudiencesTest, OnlyTheFirstSubmittersLinkShowsProvisionalScores) {
+  const auto shows_them = [&](const std::string& key) {
+    const std::string fields = std::string(kLinkKeysField) + ": " + key + "\r\n";
+    return has(ask("GET", std::string("/jobs/") + kFirst, fields).body, "0.4321");
+  };
+  const std::string sams(16, 'a'), eves(16, 'b');
+  save_token(sams, "Sam", 0);
+  save_token(eves, "Eve", 0);
+  EXPECT_TRUE(shows_them(wire::token_link_key("link", kFirst, 1, sams)));
+  EXPECT_FALSE(shows_them(wire::token_link_key("link", kFirst, 1, eves)));
+  EXPECT_FALSE(shows_them(wire::link_key("link", kFirst)));
+  save_token(sams, "Sam", 1);
+  EXPECT_FALSE(shows_them(wire::token_link_key("link", kFirst, 1, sams)));
+}
+
+INSTANTIATE_TEST_SUITE_P(Databases, QueueAudiencesTest, testing::Values(io::Kind::kSqlite),
+                         io::name_of_kind);
 
 TEST_P(AudiencesTest, ScoresStayRankedWithoutTheSystemPrompt) {
   const std::string chat =

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "results/run_settings.h"
+#include "results/score_notes.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/sweep_series.h"
@@ -63,7 +64,7 @@ Json checkpoint_cell_json(const pb::JobRow& run, const results::MainScore& score
       {"run", run.run()},
       {"value", score.metric.name().empty() ? Json() : finite(score.metric.value())},
       {"interval", is_whole_score ? interval_json(interval_of(score.task, score.metric)) : Json()},
-      {"notes", score_warnings(run, score.task)}};
+      {"notes", results::score_warnings(run, score.task)}};
 }
 
 class CheckpointTable {

@@ -37,6 +37,20 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
   return problem(ProblemKind::kNotFound, "This pool has no " + which + job + "'.");
 }
 
+// The owners of the tokens that these keys of the run were made for, unless they are revoked.
+Result<std::vector<wire::JobViewer>> researchers_of_links(const ApiSources& sources,
+                                                          std::string_view keys,
+                                                          const pb::PoolRow& pool,
+                                                          const pb::JobRow& run) {
+  std::vector<wire::JobViewer> researchers;
+  for (const std::string& id :
+       wire::tokens_of_link_keys(keys, pool.link_secret(), run.job(), run.run())) {
+    MUSTER_TRY(const auto token, sources.accounts.token_archive.find(id));
+    if (token && token->revoked_at_ms() == 0) researchers.push_back({.name = token->owner()});
+  }
+  return researchers;
+}
+
 }  // namespace
 
 // A run as it is now: of one that goes on the last look says more than its row.
@@ -141,10 +155,24 @@ Result<wire::TextAccess> text_access_of(const ApiSources& sources,
   if (!caller) return wire::text_access({}, run, {});
   MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
   const wire::TextAccess access = wire::text_access(job_viewer(caller), run, pool);
-  const bool needs_key = access == wire::TextAccess::kNone;
-  return needs_key && wire::has_link_key(caller->link_keys, pool.link_secret(), run.job())
-             ? wire::owner_access(run)
-             : access;
+  if (access != wire::TextAccess::kNone) return access;
+  if (wire::has_link_key(caller->link_keys, pool.link_secret(), run.job()))
+    return wire::owner_access(run);
+  MUSTER_TRY(const auto researchers, researchers_of_links(sources, caller->link_keys, pool, run));
+  const auto owns = [&](const wire::JobViewer& viewer) { return wire::is_owner(viewer, run); };
+  // A link may be passed on, so it shows no gated data, even of the researcher's own upload.
+  return std::ranges::any_of(researchers, owns) ? wire::TextAccess::kUngated : access;
+}
+
+Result<bool> is_link_of_first_submitter(const ApiSources& sources, std::string_view keys,
+                                        const pb::JobRow& run) {
+  if (keys.empty()) return false;
+  MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
+  if (run.researcher().empty() || run.researcher() == "local")
+    return wire::has_link_key(keys, pool.link_secret(), run.job());
+  MUSTER_TRY(const auto researchers, researchers_of_links(sources, keys, pool, run));
+  return std::ranges::any_of(
+      researchers, [&](const wire::JobViewer& viewer) { return wire::may_see_paths(viewer, run); });
 }
 
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {

@@ -63,6 +63,10 @@ std::optional<Caller> with_link_keys(std::optional<Caller> caller, std::string_v
 Result<wire::TextAccess> text_access_of(const ApiSources& sources,
                                         const std::optional<Caller>& caller, const pb::JobRow& run);
 
+// Whether one of the keys is from the link that the researcher who began the run was given.
+Result<bool> is_link_of_first_submitter(const ApiSources& sources, std::string_view keys,
+                                        const pb::JobRow& run);
+
 // Tags the reply. For such a run it also forbids caching, because the reply depends on who asks.
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply);
 

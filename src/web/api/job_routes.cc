@@ -18,6 +18,7 @@
 #include "wire/model/model_label.h"
 #include "wire/route.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/waiting_words.h"
 
 namespace muster::web {
 namespace {
@@ -61,6 +62,26 @@ tl::expected<void, Problem> hide_strangers(const ApiSources& sources,
   for (Json* job : jobs) {
     if (!known.contains(key_of_owner(*job))) (*job)["by"] = nullptr;
   }
+  return {};
+}
+
+// The jobs whose machines a queued run waits for. Their owners are named as in a list of jobs.
+tl::expected<void, Problem> add_jobs_ahead(const ApiSources& sources,
+                                           const std::optional<Caller>& caller, pb::JobRow& row,
+                                           Json& job) {
+  if (!row.has_queue()) return {};
+  wire::hide_jobs_ahead(job_viewer(caller), row);
+  Json ahead = Json::array();
+  for (const pb::JobAhead& other : row.queue().ahead()) {
+    const bool names_owner = caller && !other.researcher().empty();
+    ahead.push_back({{"job", other.job()},
+                     {"model", other.model()},
+                     {"by", names_owner ? Json{{"name", other.researcher()}} : Json()}});
+  }
+  std::vector<Json*> each;
+  for (Json& other : ahead) each.push_back(&other);
+  MUSTER_ANSWER_DONE(hide_strangers(sources, caller, each));
+  job["queue"] = {{"running", row.queue().running()}, {"ahead", std::move(ahead)}};
   return {};
 }
 
@@ -287,10 +308,13 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
     if (report) json["report"] = report_json(report->report, report->at_ms);
   }
   add_verdict_to_run(verdict, job.row, gradings, items, json);
-  if (!wire::is_over(job.row.state()) && wire::may_see_paths(job_viewer(caller), job.row))
+  MUSTER_ANSWER(const bool has_own_link, is_link_of_first_submitter(sources, link_keys, job.row));
+  if (!wire::is_over(job.row.state()) &&
+      (has_own_link || wire::may_see_paths(job_viewer(caller), job.row)))
     json["unchecked"] = job.row.has_unchecked() ? unchecked_json(job.row) : Json();
   add_owner(job.row, caller, json);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
+  MUSTER_ANSWER_DONE(add_jobs_ahead(sources, caller, job.row, json));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;
   const bool has_begun_it = caller && io::is_same_name(job.row.researcher(), caller->person.name);
   json["can_cancel"] = (is_operator || has_begun_it) && !wire::is_over(job.row.state());

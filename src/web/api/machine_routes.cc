@@ -157,6 +157,8 @@ tl::expected<Json, Problem> json_for(const ApiSources& sources, const PoolNow& n
   if (!label) return problem(label.error());
   json["mine"] = is_his(machine, *caller);
   json["label"] = *label;
+  if (is_operator(*caller) && !machine.machine.hardware().host().empty())
+    json["host"] = machine.machine.hardware().host();
   const std::string& owner = machine.machine.owner();
   json["owner"] = owner.empty() ? Json() : Json{{"name", owner}};
   json["join_token"] = machine.machine.token();

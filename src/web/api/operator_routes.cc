@@ -1,6 +1,8 @@
 // What operators see of the pool, and the tokens that let others in.
 #include <map>
+#include <vector>
 
+#include "base/printable.h"
 #include "web/accounts/account_json.h"
 #include "web/api/account_routes.h"
 #include "web/http/json_reply.h"
@@ -9,6 +11,8 @@
 #include "wire/full_disk.h"
 #include "wire/most_asked.h"
 #include "wire/pool_role.h"
+#include "wire/runs/troubles.h"
+#include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
 
 namespace muster::web {
@@ -112,7 +116,7 @@ void add_machines(Json& health, const PoolNow& now) {
     if (machine.state == MachineState::kQuarantined) ++quarantined;
     if (machine.state != MachineState::kCoordinating) continue;
     ++coordinators;
-    add_part(health, "coordinator " + wire::short_id(id), true, machine.machine.state(),
+    add_part(health, "coordinator " + wire::short_id(id), true, "connected",
              machine.machine.version(), id);
   }
   for (const auto& [version, machines] : versions) {
@@ -134,6 +138,47 @@ void add_machines(Json& health, const PoolNow& now) {
          std::to_string(versions.size()) + " different versions of muster are connected",
          "/operator/health");
   }
+}
+
+void add_lost_machines(Json& health, const PoolNow& now) {
+  std::vector<const pb::Machine*> lost;
+  for (const auto& [id, machine] : now.machines) {
+    if (wire::is_recently_lost(machine.machine, now.at_ms)) lost.push_back(&machine.machine);
+  }
+  if (lost.empty()) return;
+  need(health, "machines-gone",
+       lost.size() == 1 ? printable("machine " + wire::machine_with_host(*lost[0])) + " is gone"
+                        : std::to_string(lost.size()) + " machines are gone",
+       "/operator/machines?state=away");
+}
+
+void add_outage(Json& health, const PoolNow& now) {
+  const pb::Outage& outage = now.outage;
+  if (outage.to_ms() == 0) return;
+  health["outage"] = {{"from_ms", outage.from_ms()},
+                      {"to_ms", outage.to_ms()},
+                      {"was_stopped", outage.was_stopped()}};
+  if (!wire::is_recent_crash(outage, now.at_ms)) return;
+  need(health, "outage",
+       "the server ended unexpectedly and was down for " +
+           wire::time_span_text(outage.to_ms() - outage.from_ms()),
+       "/operator/health");
+}
+
+// With a mailer, users confirm their own accounts.
+Status add_registrations(Json& health, Accounts& accounts) {
+  constexpr size_t kMaxCounted = 20;
+  if (accounts.has_mailer()) return {};
+  MUSTER_TRY(const auto waiting, accounts.people.list("", "", kMaxCounted + 1, accounts.now_ms(),
+                                                      /*only_unconfirmed=*/true));
+  if (waiting.empty()) return {};
+  const std::string count = waiting.size() > kMaxCounted ? "over " + std::to_string(kMaxCounted)
+                                                         : std::to_string(waiting.size());
+  need(health, "registrations",
+       count + (waiting.size() == 1 ? " registration awaits" : " registrations await") +
+           " your confirmation",
+       "/operator/users?unconfirmed=true");
+  return {};
 }
 
 void add_storage(Json& health, const PoolNow& now) {
@@ -185,8 +230,11 @@ Answer tell_health(const ApiSources& sources, const Request& request, const Call
     add_disk(health, *now);
     add_storage(health, *now);
     add_machines(health, *now);
+    add_lost_machines(health, *now);
+    add_outage(health, *now);
   }
   if (!dead) return json_reply(health);
+  MUSTER_ANSWER_DONE(add_registrations(health, sources.accounts));
   if (*dead > 0) {
     need(health, "mail-undeliverable",
          counted(*dead, "email") + " could not be delivered in the last 7 days",

@@ -25,20 +25,22 @@ std::map<std::string, int64_t> count_machines(const ApiSources& sources) {
 }
 
 Answer list_users(const ApiSources& sources, const Request& request, const Caller&) {
-  Parameters parameters(request, {"q", "limit", "cursor"});
+  Parameters parameters(request, {"q", "unconfirmed", "limit", "cursor"});
   const std::string text = parameters.text("q", kMostText).value_or("");
+  const bool unconfirmed = parameters.flag("unconfirmed");
   const auto size = static_cast<size_t>(page_size(parameters));
   const auto cursor = parameters.text("cursor", kMostCursor);
   MUSTER_ANSWER_CHECK(parameters);
   const Cursors cursors("users");
-  const std::string list = "users " + text;
+  const std::string list = (unconfirmed ? "unconfirmed " : "users ") + text;
   std::string after;
   if (cursor) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *cursor, ""));
     after = place.get<std::string>();
   }
-  MUSTER_ANSWER(const auto users,
-                sources.accounts.people.list(text, after, size + 1, sources.accounts.now_ms()));
+  MUSTER_ANSWER(
+      const auto users,
+      sources.accounts.people.list(text, after, size + 1, sources.accounts.now_ms(), unconfirmed));
   auto machines = count_machines(sources);
   Json page{{"items", Json::array()}, {"next", nullptr}};
   for (const auto& user : users) {

@@ -64,6 +64,10 @@ struct PoolViewer {
   [[nodiscard]] bool sees_all_of(const pb::Machine& machine) const {
     return is_operator(caller) || owns(machine);
   }
+  // Empty unless an operator asks.
+  [[nodiscard]] std::string host_of(const pb::Machine& machine) const {
+    return is_operator(caller) ? machine.hardware().host() : "";
+  }
   // Empty: nothing that he may know.
   [[nodiscard]] std::string label_of(const pb::Machine& machine) const {
     const auto label = labels.find(machine.machine());
@@ -87,7 +91,7 @@ tl::expected<PoolViewer, Problem> find_reader(const ApiSources& sources, const R
 
 struct MachineFilter {
   std::set<std::string, std::less<>> states;  // Empty: all that are here.
-  std::string text;                           // In its id or its label; in lower case.
+  std::string text;                           // In its id, label or host; in lower case.
   std::string owner;                          // Empty: anybody's.
 
   [[nodiscard]] bool takes(const MachineNow& machine, const PoolViewer& viewer) const {
@@ -99,7 +103,8 @@ struct MachineFilter {
   }
   [[nodiscard]] bool has_text(const pb::Machine& machine, const PoolViewer& viewer) const {
     return machine.machine().find(text) != std::string::npos ||
-           lower(viewer.label_of(machine)).find(text) != std::string::npos;
+           lower(viewer.label_of(machine)).find(text) != std::string::npos ||
+           lower(viewer.host_of(machine)).find(text) != std::string::npos;
   }
 };
 
@@ -121,6 +126,7 @@ Json row_for(const PoolNow& now, const MachineNow& machine, const PoolViewer& vi
   if (!viewer.sees_all_of(machine.machine)) return json;
   const std::string& owner = machine.machine.owner();
   json["label"] = viewer.label_of(machine.machine);
+  if (const std::string host = viewer.host_of(machine.machine); !host.empty()) json["host"] = host;
   json["owner"] = owner.empty() ? Json() : Json{{"name", owner}};
   return json;
 }

@@ -113,6 +113,11 @@ Answer register_person(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(newcomer.password, hash_for(accounts, newcomer.name, password));
   MUSTER_ANSWER(const auto came, accounts.people.register_person(newcomer, asker));
   if (came == io::People::Came::kNameTaken) return taken();
+  if (!accounts.has_mailer()) {
+    accounts.log("'" + newcomer.name +
+                 "' has registered and awaits confirmation, because no mailer runs; use 'muster "
+                 "user confirm' or the page /operator/users");
+  }
   return empty_reply(202);
 }
 

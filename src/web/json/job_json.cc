@@ -66,6 +66,7 @@ Json seconds_left(const JobNow& job) {
 }
 
 void add_activity(const pb::JobRow& row, Json& json) {
+  if (row.has_queue()) json["queue_place"] = row.queue().place();
   if (is_over(row) || wire::phase_name(row).empty()) return;
   const wire::Progress progress = wire::progress_of(row);
   json["activity"] = {{"phase", wire::phase_name(row)},
@@ -240,10 +241,17 @@ Json timeline_json(const pb::Timeline& timeline) {
                     {"failures", work.failures()},
                     {"busy", std::move(busy)}});
   }
-  return {{"slot_ms", timeline.slot_ms()},
-          {"machines", timeline.machines()},
-          {"limit", timeline.limit()},
-          {"rows", std::move(rows)}};
+  Json json{{"slot_ms", timeline.slot_ms()},
+            {"machines", timeline.machines()},
+            {"limit", timeline.limit()},
+            {"rows", std::move(rows)}};
+  for (const pb::Interruption& gap : timeline.interruptions()) {
+    json["interruptions"].push_back(
+        {{"kind", gap.kind() == pb::Interruption::SERVER_DOWN ? "server" : "coordinator"},
+         {"offset_ms", std::max<int64_t>(0, gap.from_ms() - timeline.start_ms())},
+         {"length_ms", std::max<int64_t>(0, gap.to_ms() - gap.from_ms())}});
+  }
+  return json;
 }
 
 // 10 and not 10.0.

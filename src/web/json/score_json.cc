@@ -143,7 +143,10 @@ Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const p
                       const std::string& marks, const std::vector<double>& values) {
   Json score = values.empty() ? score_json(run, task, metric)
                               : first_documents_json(run, task, metric, marks, values);
-  if (const auto notes = results::score_notes(run, task); !notes.empty()) score["notes"] = notes;
+  if (const auto notes = results::score_notes(run, task); !notes.empty()) {
+    score["notes"] = notes;
+    if (!results::score_warnings(run, task).empty()) score["has_warnings"] = true;
+  }
   return score;
 }
 

@@ -28,7 +28,7 @@ pb::Machine with_own_words(pb::Machine machine, const pb::Machine& before) {
   machine.set_role_flag(before.role_flag());
   machine.set_version(before.version());
   machine.set_token(before.token());
-  *machine.mutable_hardware() = before.hardware();
+  machine.mutable_hardware()->MergeFrom(before.hardware());  // The server knows only the host.
   if (before.has_usage()) *machine.mutable_usage() = before.usage();
   return machine;
 }
@@ -37,6 +37,11 @@ bool tells_more(const pb::JobRow& now, const pb::JobRow& before) {
   return now.run() != before.run() || now.settled_items() != before.settled_items() ||
          now.total_items() != before.total_items() || now.reason() != before.reason() ||
          now.coordinator() != before.coordinator() ||
+         now.activity().answered() != before.activity().answered() ||
+         now.activity().limit() != before.activity().limit() ||
+         now.activity().seconds_left() != before.activity().seconds_left() ||
+         now.unchecked().tasks_size() != before.unchecked().tasks_size() ||
+         now.queue().SerializeAsString() != before.queue().SerializeAsString() ||
          now.activity().phase() != before.activity().phase() ||
          now.activity().tokens_per_second() != before.activity().tokens_per_second() ||
          now.activity().running_texts() != before.activity().running_texts() ||
@@ -52,6 +57,7 @@ PoolHistory::Changes PoolHistory::note(int64_t now_ms, const pb::PoolStatus& sta
   now_.view = status.view();
   now_.copies_wanted = status.copies_wanted();
   now_.disk_used = status.disk_used();
+  now_.outage = status.outage();
   now_.left_out = status.left_out();
   Changes changes;
   note_machines(status, changes);

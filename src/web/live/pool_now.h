@@ -47,6 +47,7 @@ struct PoolNow {
   pb::View view;
   uint32_t copies_wanted = 0;
   uint32_t disk_used = 0;  // Percent, of the server's; 0: not known.
+  pb::Outage outage;       // As in pb::PoolStatus.
   // Jobs for which the last look had no room, and of an earlier release machines, too. Those that
   // were known are as before.
   int64_t left_out = 0;

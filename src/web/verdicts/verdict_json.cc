@@ -87,17 +87,6 @@ void add_verdict_to_item(const VerdictChoice& choice, const TaskOutline& task, c
   add_user_columns(item, kColumnsOfItem, json);
 }
 
-std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task) {
-  wire::Notes notes = wire::notes_of(task);
-  std::erase_if(notes, [](const pb::Note& note) { return note.is_detail(); });
-  wire::set_notes(std::move(notes), task);
-  task.clear_misses();
-  task.clear_reused();
-  std::vector<std::string> lines = results::score_notes(run, task);
-  std::erase(lines, wire::kAboutScorerMetric);
-  return lines;
-}
-
 void add_verdict_to_run(const VerdictChoice& choice, const pb::JobRow& run,
                         const RunGradings& gradings, const std::vector<TaskItems>& tasks,
                         Json& json) {
@@ -107,7 +96,7 @@ void add_verdict_to_run(const VerdictChoice& choice, const pb::JobRow& run,
   for (size_t i = 0; i < tasks.size(); ++i) {
     count_by_verdict(choice, tasks[i].outline, json["task_details"][i]);
     if (!tasks[i].outline.result.metrics().empty())
-      json["task_details"][i]["warnings"] = score_warnings(run, tasks[i].outline.result);
+      json["task_details"][i]["warnings"] = results::score_warnings(run, tasks[i].outline.result);
     if (tasks[i].outline.result.has_grading()) unrank_graded_scores(json["task_details"][i]);
   }
   if (gradings.shown.empty()) return;

@@ -25,7 +25,4 @@ void add_verdict_to_run(const VerdictChoice& choice, const pb::JobRow& run,
                         const RunGradings& gradings, const std::vector<TaskItems>& tasks,
                         Json& json);
 
-// Those of results::score_notes() that change how the score should be read.
-std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task);
-
 }  // namespace muster::web

@@ -272,7 +272,10 @@ Result<std::set<std::string>> People::with_account(const std::set<std::string>& 
 }
 
 Result<std::vector<People::Listed>> People::list(const std::string& text, const std::string& after,
-                                                 size_t most, int64_t now_ms) {
+                                                 size_t most, int64_t now_ms,
+                                                 bool only_unconfirmed) {
+  const char* unconfirmed =
+      only_unconfirmed ? "AND email_verified_ms = 0 AND disabled_ms = 0 " : "";
   const std::string pattern = pattern_of(key_of(text));
   return connection_.read([&](soci::session& sql) -> Result<std::vector<Listed>> {
     std::vector<std::string> keys;
@@ -280,8 +283,7 @@ Result<std::vector<People::Listed>> People::list(const std::string& text, const 
     soci::statement statement =
         (sql.prepare << "SELECT name_key FROM users WHERE deleted_ms = 0 AND name_key > :after AND "
                         "(name_key LIKE :text ESCAPE '\\' OR email_key LIKE :same ESCAPE '\\') "
-                        "ORDER BY name_key LIMIT "
-                     << most,
+                     << unconfirmed << "ORDER BY name_key LIMIT " << most,
          soci::use(after), soci::use(pattern), soci::use(pattern), soci::into(name_key));
     statement.execute();
     while (statement.fetch()) keys.push_back(name_key);

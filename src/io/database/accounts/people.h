@@ -57,9 +57,10 @@ class People {
     int64_t runs = 0;
   };
   Result<std::optional<Listed>> find_listed(const std::string& id, int64_t now_ms);
-  // In order of their keys, behind `after`; with `text` in the name or the address.
+  // In order of their keys, behind `after`; with `text` in the name or the address. A disabled
+  // account does not count as unconfirmed.
   Result<std::vector<Listed>> list(const std::string& text, const std::string& after, size_t most,
-                                   int64_t now_ms = 0);
+                                   int64_t now_ms = 0, bool only_unconfirmed = false);
 
   // ---- Coming and going.
 
