@@ -426,9 +426,20 @@ await test('how many jobs somebody has leads to just so many', 'user=operator', 
   await page.getByText('Showing jobs submitted by Grace').waitFor();
   assert.equal(await at(page), '/operator/jobs?owner=Grace');
 });
+await test('an operator is led to a waiting registration, and sees host names and the queue', 'user=operator&queued=yes', async (page) => {
+  await shown(page, '/operator');
+  await page.getByText('lab-pc-1', { exact: true }).waitFor();
+  await page.getByRole('link', { name: '1 registration awaits your confirmation' }).click();
+  await page.getByRole('button', { name: 'Confirm account' }).waitFor();
+  assert.equal(await page.getByRole('region', { name: 'Users' }).locator('tbody tr').count(), 1);
+  await shown(page, `/jobs/${kJobs[3]!.job}/1`);
+  await page.getByText('Number 2 in the queue').waitFor();
+  await page.getByText('1 other running job').waitFor();
+});
 await test('a machine that left is found, and a token that is spent can be revoked', 'user=operator', async (page) => {
   await shown(page, '/operator/machines?q=zzzz');
-  await page.getByRole('link', { name: 'Search offline and removed machines' }).click();
+  await page.getByRole('link', { name: 'Search removed machines' }).click();
+  await page.waitForURL(/state=removed/);
   await page.getByText('No machines match these filters.').waitFor();
   await shown(page, '/operator/tokens');
   await page.getByRole('link', { name: 'All', exact: true }).click();

@@ -55,13 +55,13 @@ export const account: Record<string, Ask> = {
   acceptInvitation: (_p, _q, _b, s) => ok(session({ ...s, user: 'lender' })),
   confirmUser: operator((p, _q, _b, s) => ok({ ...session(s).user, id: p['id'] })),
   createResetLink: operator(() => ok({ link: '/reset?token=' + 'r'.repeat(43), expires_at_ms: fx.kNow + 3_600_000 })),
-  listUsers: operator((_p, q) => ok(paged(users, q))), patchUser: operator((p, _q, b) => ok({ ...users.find((user) => user.id === p['id']), role: (b as { role?: string }).role ?? 'researcher' })),
+  listUsers: operator((_p, q) => ok(paged(users.filter((user) => !q.has('unconfirmed') || !user.email_verified), q))), patchUser: operator((p, _q, b) => ok({ ...users.find((user) => user.id === p['id']), role: (b as { role?: string }).role ?? 'researcher' })),
   listAllTokens: operator((_p, q) => ok(paged([join_token(1, 'open'), ...(q.get('all') === 'true' ? [join_token(2, 'used')] : [])], q))),
   createPoolToken: operator(() => ({ status: 201, body: { ...join_token(3, 'open'), secret: 'muster_x7k3Zp3vVwqgJ0s5', commands }, headers: { Location: '/operator/tokens/j3' } })), revokePoolToken: operator(() => done),
   listMail: operator((_p, q) => ok({ ...paged(mails.filter((mail) => !q.get('state') || q.get('state')!.split(',').includes(mail.state)), q), counts: { due: 1, sending: 0, sent: 812, dead: 2 } })),
   getMail: operator((p) => ok({ ...mails.find((mail) => mail.id === p['id'])!, message_id: '<verify.1.abc@pool.example>', subject: 'Confirm your address at lab pool', text: 'Confirm your address:\nhttps://pool.example/verify?token=...\n' })), retryMail: operator((p) => ok({ ...mails.find((mail) => mail.id === p['id'])!, state: 'due' })),
   listAudit: operator((_p, q) => ok(paged(Array.from({ length: 30 }, (_, i) => ({ id: `a${i}`, at_ms: fx.kNow - i * 700_000, actor: i % 5 === 4 ? null : { name: users[i % 2]!.name }, action: ['sign-in', 'pardon', 'token.create', 'cancel'][i % 4]!, target: i % 4 === 1 ? fx.hex(6, 16) : 'Grace', detail: i % 4 === 2 ? 'role worker, 1 use, 24 h' : '', address: '192.0.2.7' })), q))),
   getHealth: operator((_p, _q, _b, s) => ok({
-    needs: fx.needs_of(s), parts: [['server', 'answers'], ['coordinator 4be09a17', 'coordinator'], ['store 91aa02fe', 'not connected'], ['database', 'answers'], ['website', 'answers']].map(([part, says], i) => ({ part, ok: i !== 2, says, version: i < 2 ? '0.6.0' : null, machine: i === 1 ? fx.hex(1, 16) : null })),
+    needs: fx.needs_of(s), outage: { from_ms: fx.kNow - 645_000, to_ms: fx.kNow - 600_000, was_stopped: false }, parts: [['server', 'answers'], ['coordinator 4be09a17', 'coordinator'], ['store 91aa02fe', 'not connected'], ['database', 'answers'], ['website', 'answers']].map(([part, says], i) => ({ part, ok: i !== 2, says, version: i < 2 ? '0.6.0' : null, machine: i === 1 ? fx.hex(1, 16) : null })),
     storage: fx.pool_of(s).storage, versions: fx.pool_of(s).versions, oldest_due_ms: fx.kNow - 40_000 })),
 };

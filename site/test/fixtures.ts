@@ -7,10 +7,10 @@ import { exam_row, kSubjects, type Row, story_row } from './invented_rows.ts';
 export type Schemas = components['schemas'];
 type Machine = Schemas['Machine'];
 
-export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes'; unfinished: '' | 'running' | 'interrupted' }
+export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes'; unfinished: '' | 'running' | 'interrupted'; queued: 'no' | 'yes' }
 // The pictures in docs/ show a small pool that runs only muster's real tasks, without the tests' hostile names and odd items.
 export const kIsShowcase = process.argv.includes('--pictures');
-export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no', unfinished: '' };
+export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no', unfinished: '', queued: 'no' };
 
 const kShots: Record<string, number> = kIsShowcase ? { tinyHellaswag: 10 } : { mmlu: 5 };
 export const shots_of = ({ task }: { task: string }) => kShots[task] ?? 0;
@@ -254,6 +254,7 @@ export function job_of(fixture: JobFixture, scenario: Scenario): Schemas['Job'] 
     accepted_at_ms: fixture.accepted, ended_at_ms: fixture.ended, by: fixture.by === null || scenario.user === 'none' ? null : { name: kPeople[fixture.by]! }, mine: scenario.user !== 'none' && fixture.by === 0,
     scores: fixture.state === 'done' && !is_upload(fixture) ? outermost.flatMap((task) => score_of(fixture, task).filter((value) => value.main)) : [],
     ...(fixture.state === 'cancelled' && scenario.unfinished !== '' && { unfinished: scenario.unfinished, reason: `incomplete, with ${settled} of ${total} answers${scenario.unfinished === 'running' ? ' so far' : '; resume it with: cd ~/training && muster run --local --llm_name runA/checkpoint-500 --tasks tinyMMLU'}` }),
+    ...(fixture.state === 'waiting' && scenario.queued === 'yes' && { reason: 'no machine is free to compute', queue_place: 2 }),
     ...(fixture.state === 'done' && is_upload(fixture) && { upload_scores: outermost.flatMap((task) => score_of(fixture, task)) }),
   };
 }
@@ -263,7 +264,8 @@ function timeline_of(fixture: JobFixture): Schemas['Timeline'] {
     machine: hex(100 + i, 16), answers: 60 - 5 * i, failures: i === 3 ? 2 : 0,
     busy: Array.from({ length: 100 }, (_, slot) => (slot < 10 + 4 * i || slot > 99 - 2 * i ? 0 : (slot + 5 * i) % 17 === 0 ? 40 : 100)),
   }));
-  return { slot_ms: Math.round((fixture.ended! - fixture.accepted) / 100), machines: rows.length, limit: 'Loading the model took a third of the time.', rows };
+  const slot_ms = Math.round((fixture.ended! - fixture.accepted) / 100);
+  return { slot_ms, machines: rows.length, limit: 'Loading the model took a third of the time.', rows, interruptions: [{ kind: 'server', offset_ms: 2 * slot_ms, length_ms: 6 * slot_ms }] };
 }
 
 export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['JobDetail'] {
@@ -277,6 +279,7 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
       { task: 'tinyMMLU', metric: 'acc_norm', filter: 'none', value: 0.99, stderr: null, higher_is_better: true },
       { task: kHostile.markup, metric: 'ter', filter: 'take_first', value: 81.25, stderr: 2.5, higher_is_better: false }] },
     notes: fixture.tasks.some((task) => task.kind === 'generate') ? [kTemplateNote, 'gsm8k: 1 of 60 items were reused from earlier jobs; --force computes them again'] : [],
+    ...(job.queue_place !== undefined && { queue: { running: 3, ahead: kJobs.slice(0, 2).map((other) => job_of(other, scenario)).map((other) => ({ job: other.job, model: other.model.name, by: other.by })) } }),
     ...(fixture === kJobs[5] ? { timeline: timeline_of(fixture) } : {}),
     command: is_upload(fixture) ? '' : `muster run --llm_name ${job.model.name} --tasks ${job.selection!.join(',')}${fixture.limit ? ` --limit ${fixture.limit}` : ''}`,
     runs: Array.from({ length: fixture.run }, (_, i) => ({ run: fixture.run - i, state: i === 0 ? fixture.state : 'cancelled', accepted_at_ms: fixture.accepted - i * kHour })),
@@ -385,6 +388,7 @@ export function machine(i: number, scenario: Scenario): Machine {
     since_ms: kNow - (i + 1) * 4 * kMinute, job, items_day: state === 'coordinating' ? 0 : 900 + (i % 7) * 200, role: state === 'coordinating' ? 'coordinator' : 'auto', stores: state === 'storing' ? 'yes' : i === 4 ? 'joining' : 'no',
     cores: 4 + (i % 5) * 4, cpu: i % 4 === 0 ? null : 'AMD EPYC 7763 64-Core Processor', memory_bytes: (4 + (i % 8) * 4) * 2 ** 30, version: i % 50 === 7 ? '0.0.9' : '0.1.0', agreed: i === 5 ? 41 : 61_022 - i, strikes: i === 5 ? 3 : 0, refused: i === 5 ? 2 : 0,
     class: state === 'coordinating' || i % 11 === 6 ? null : kClass, items_per_s: state === 'computing' ? votes_per_s(i) : null, first_seen_ms: kNow - (i + 2) * kDay, last_seen_ms: kNow - 1000, mine: is_mine,
+    ...(scenario.user === 'operator' && { host: i === 3 ? 'h'.repeat(64) : `lab-pc-${i}` }),
     ...(shows_owner ? { label: i === 2 ? 'desk' : i === 3 ? kHostile.arabic : i === 5 ? kHostile.markup : '', owner: { name: is_mine ? user_of(scenario)!.name : kPeople[i % 6]! } } : {}),
   };
 }
@@ -437,6 +441,8 @@ export function pool_of(scenario: Scenario): Schemas['Pool'] {
 export function needs_of(scenario: Scenario): Schemas['Need'][] {
   return scenario.machines < 5 ? [] : [
     { kind: 'mail-undeliverable', text: '3 mails undeliverable in the last 7 days', link: '/operator/mail?state=dead' }, { kind: 'mail-late', text: "2 mails over an hour late: does 'muster mailer' run?", link: '/operator/mail?state=due' }, { kind: 'quarantined', text: '1 machine quarantined', link: '/operator/machines?state=quarantined' },
+    { kind: 'registrations', text: '1 registration awaits your confirmation', link: '/operator/users?unconfirmed=true' },
+    { kind: 'outage', text: 'the server ended unexpectedly and was down for 45 s', link: '/operator/health' },
     { kind: 'copies', text: 'storage has 1 of 2 copies', link: '/operator/health' }];
 }
 export function map_of(scenario: Scenario): Schemas['PoolMap'] {

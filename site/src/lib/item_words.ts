@@ -5,7 +5,7 @@ import { nats, score } from './format.ts';
 // Why the text of an item is missing.
 export const kNoText: Record<Schemas['TextStatus'], string> = {
   shown: '',
-  private: 'This task is not public. The text of an upload is for its submitter and operators, as is that of a run with its own chat template. For gated data, ask an operator.',
+  private: 'This task is not public. The text of an upload is for its submitter and operators, as is that of a run with its own chat template. If the run is yours, sign in, or open the link that “muster run” printed. For gated data, ask an operator.',
   dropped: 'The prompts of this run are no longer stored. Its answers and votes are kept.',
   not_built: 'The prompts of this run have not been built yet.',
   other_release: 'The prompts are not available because another muster release created these items.',

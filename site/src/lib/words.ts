@@ -153,9 +153,9 @@ export function hardware(machine: Pick<Schemas['Machine'], 'cores' | 'memory_byt
   return parts.filter((part) => part !== '').join(', ');
 }
 
-// The label of a machine's state. The API's "away" is shown as "offline".
+// The label of a machine's state. The API's "away" is shown as "offline". A machine that is "storing" has no job.
 export function machine_state(state: Schemas['MachineState']): string {
-  return state === 'away' ? 'offline' : state;
+  return state === 'away' ? 'offline' : state === 'storing' ? 'idle, storing' : state;
 }
 
 // The label of a join token's state. The API's "open" is shown as "active".

@@ -57,7 +57,7 @@
       // Of the job before, while this page is new, or of another run.
       if (event.job !== job || (detail.data && event.run !== detail.data.run)) return;
       const is_other = event.ended_at_ms !== null || event.state !== detail.data?.state;
-      if (is_other) detail.again();
+      if (is_other || event.queue_place !== undefined) detail.again();  // An event does not name the jobs ahead.
       else detail.change((data) => with_event(data, event));
       scored_tasks = event.scored_tasks ?? 0;
     },

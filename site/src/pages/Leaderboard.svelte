@@ -141,8 +141,6 @@
         {#each data.columns as column, c (column.task)}
           {#if column.settings}<p class={['small-text', c > 0 && 'other']}><strong>{column.task}</strong> with <bdi>{column.settings.label}</bdi></p>{/if}
         {/each}
-        <LmEvalNote />
-        <IntervalKey chance={first.chance !== null} best={first.best !== null && first.best.low < (first.axis?.high ?? 0) && first.best.high > (first.axis?.low ?? 0)} partial={has_partial} unknown={has_unknown} />
         <table class="table board">
           <thead>
             <tr>
@@ -189,6 +187,10 @@
             {/each}
           </tbody>
         </table>
+        <div class="legend">
+          <IntervalKey chance={first.chance !== null} best={first.best !== null && first.best.low < (first.axis?.high ?? 0) && first.best.high > (first.axis?.low ?? 0)} partial={has_partial} unknown={has_unknown} />
+          <LmEvalNote />
+        </div>
       {/if}
     {/snippet}
   </Shown>
@@ -199,7 +201,7 @@
 {/if}
 
 <style>
-  .board { margin-top: 0.5rem }
+  .legend { margin-top: 0.75rem }
   .files { column-gap: 0.35rem }
   .rank { width: 4.5rem; white-space: nowrap }
   .model { max-width: 17rem; min-width: 11rem }

@@ -44,7 +44,7 @@
   {#snippet children(data)}
     <header class="stack tight">
       <div class="row apart">
-        <h1 class="row"><Shape of={data.state} size={18} /> Machine <span class="id">{short(machine)}</span>{#if data.label}<span class="second label" dir="auto">{data.label}</span>{/if}</h1>
+        <h1 class="row"><Shape of={data.state} size={18} /> Machine <span class="id">{short(machine)}</span>{#if data.host}<bdi class="label">{data.host}</bdi>{/if}{#if data.label}<span class="second label" dir="auto">{data.label}</span>{/if}</h1>
         {#if may_act}<MachineActs machine={data} taken={(changed) => detail.change(() => changed)} />{/if}
       </div>
       <p class="big">{capital(machine_state(data.state))}{data.leaving ? ', leaving' : data.paused ? ', paused' : ''}{#if data.job}: evaluating <a href={run_path(data.job.job, data.job.run)}><bdi>{data.job.label ?? data.job.model}</bdi></a> on {task_names(data.job)}{:else}: {without_job(data)}{/if}{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}</p>

@@ -6,18 +6,18 @@
   import Pager from '../parts/controls/Pager.svelte';
   import Search from '../parts/controls/Search.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import { chosen_states, kListedStates, state_choices } from '../parts/machines/state_filter.ts';
   import { GET, type Schemas } from '../lib/api.ts';
   import { lacks_machine, with_machine_event } from '../lib/events.ts';
   import { counted } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
-  import { capital, machine_state } from '../lib/words.ts';
+  import { machine_state } from '../lib/words.ts';
   import { place, with_query } from '../lib/router.svelte.ts';
 
-  const kStates: Schemas['MachineState'][] = ['computing', 'storing', 'idle', 'coordinating', 'quarantined', 'away', 'removed'];
-  const chosen = $derived(kStates.filter((one) => (place.query.get('state') ?? '').split(',').includes(one)));
+  const chosen = $derived(chosen_states(place.query));
   const q = $derived(place.query.get('q') ?? undefined);
-  const page = resource((signal) => GET('/machines', { params: { query: { state: chosen.length > 0 ? chosen : undefined, q, cursor: place.query.get('cursor') ?? undefined, limit: 100 } }, signal }));
+  const page = resource((signal) => GET('/machines', { params: { query: { state: chosen.length > 0 ? chosen : kListedStates, q, cursor: place.query.get('cursor') ?? undefined, limit: 100 } }, signal }));
   const pool = resource((signal) => GET('/pool', { signal }));
   const counts = $derived(pool.data?.machines);
 
@@ -30,10 +30,8 @@
     machine: (event) => (is_missing(event) ? page.again() : page.change((data) => with_machine_event(data, event))),
     resync: () => (page.again(), pool.again()),
   });
-  const choices = $derived([
-    { value: '', text: 'All', count: counts?.connected ?? null },
-    ...kStates.filter((one) => chosen.includes(one) || one !== 'removed').map((one) => ({ value: one as string, text: capital(machine_state(one)), count: one === 'removed' ? undefined : (counts?.[one as keyof typeof counts] ?? null) })),
-  ]);
+  const choices = $derived(state_choices(counts ?? null));
+  const states_text = $derived(chosen.filter((one) => one !== 'storing' || chosen.length === 1).map(machine_state).join(' or '));
 </script>
 
 <svelte:head><title>{counts ? counted(counts.connected, 'machine') : 'Machines'} · muster</title></svelte:head>
@@ -44,8 +42,8 @@
   <Shown of={page} what="The list of machines" bars={8}>
     {#snippet children(data)}
       {#if data.items.length === 0}
-        {#if q}<Empty says="No {chosen.length > 0 ? chosen.map(machine_state).join(' or ') : 'online'} machines match “{q}”.">{#if chosen.length === 0}<a class="button" href={with_query({ state: 'away,removed' })}>Search offline and removed machines</a>{/if}<a class="button" href="/machines">All machines</a></Empty>
-        {:else if chosen.length > 0}<Empty says="No machines are {chosen.map(machine_state).join(' or ')}."><a class="button" href="/machines">All machines</a></Empty>
+        {#if q}<Empty says="No {states_text && `${states_text} `}machines match “{q}”.">{#if chosen.length === 0}<a class="button" href={with_query({ state: 'removed' })}>Search removed machines</a>{/if}<a class="button" href="/machines">All machines</a></Empty>
+        {:else if chosen.length > 0}<Empty says="No machines are {states_text}."><a class="button" href="/machines">All machines</a></Empty>
         {:else}<Empty says="No machines have joined yet."><a class="button" href="/join">Lend a machine</a></Empty>{/if}
       {:else}<MachineRows machines={data.items} />{/if}
     {/snippet}

@@ -23,7 +23,7 @@
   let counts = '';
   listen(() => (session.is_operator ? ['pool'] : []), {
     pool: ({ machines, storage }) => {
-      const told = [machines.quarantined, machines.coordinating, storage.copies].join();
+      const told = [machines.quarantined, machines.coordinating, machines.away, storage.copies].join();
       if (counts !== '' && counts !== told) health.again();
       counts = told;
     },
@@ -36,7 +36,7 @@
   });
   const needs = $derived(health.data?.needs ?? []);
   const parts = $derived([
-    { key: 'machines', text: 'Machines', part: OperatorMachines }, { key: 'jobs', text: 'Jobs', part: OperatorJobs }, { key: 'users', text: 'Users', part: OperatorUsers }, { key: 'tokens', text: 'Tokens', part: OperatorTokens },
+    { key: 'machines', text: 'Machines', part: OperatorMachines }, { key: 'jobs', text: 'Jobs', part: OperatorJobs }, { key: 'users', text: 'Users', part: null }, { key: 'tokens', text: 'Tokens', part: OperatorTokens },
     { key: 'mail', text: 'Email', part: null }, { key: 'audit', text: 'Audit log', part: OperatorAudit }, { key: 'health', text: 'Health', part: null },
   ].filter((part) => !session.lacks('operator') || ['users', 'audit'].includes(part.key)).map((part) => ({ ...part, to: `/operator/${part.key}` })));
   const at = $derived(parts.find((part) => part.key === params['tab']) ?? parts[0]!);
@@ -52,19 +52,26 @@
   <p><a class="button" href="/">Pool overview</a></p>
 {:else}
   <h1>Operator</h1>
-  <p class={['needs', health.problem && 'dimmed']} aria-live="polite">
+  <div class={['needs', needs.length > 0 && 'card', health.problem && 'dimmed']} aria-live="polite">
     {#if health.data === null}&nbsp;
-    {:else if needs.length === 0}<span><Shape of="done" /> Nothing needs attention.</span>
-    {:else}<strong>Needs attention:</strong> {#each needs as need (need.kind + need.text)}<a href={need.link}>{need.text}</a>{/each}{/if}
-  </p>
+    {:else if needs.length === 0}<p><Shape of="done" /> Nothing needs attention.</p>
+    {:else}
+      <strong>Needs attention:</strong>
+      <ul>{#each needs as need (need.kind + need.text)}<li><a href={need.link}>{need.text}</a></li>{/each}</ul>
+    {/if}
+  </div>
   {#if health.problem && at.key !== 'health'}<ProblemBox problem={health.problem} what="The pool’s health" again={() => void health.load()} />{/if}
   <Tabs label="Operator" tabs={parts} at={at.key} />
   {#if !session.is_operator}<WhoAsks />
+  {:else if at.key === 'users'}<OperatorUsers changed_user={() => health.again()} />
   {:else if at.part}<at.part />
   {:else if at.key === 'mail'}<OperatorMail tried={() => health.again()} />
   {:else}<OperatorHealth {health} />{/if}
 {/if}
 
 <style>
-  .needs { display: flex; flex-wrap: wrap; gap: 0.25rem 1.25rem; align-items: center; font-size: var(--size-17) }
+  .needs.card { border-left: 3px solid var(--waiting) }
+  ul { margin: 0; padding-left: 1.1rem }
+  li { margin-top: 0.35rem; overflow-wrap: anywhere }
+  li a { display: inline-block; min-height: 1.5rem; vertical-align: top }
 </style>

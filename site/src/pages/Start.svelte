@@ -110,6 +110,19 @@
 
 <div class="grid">
   <div class="stack">
+    <section class={['card', !going.data && !going.problem && 'running-room']}>
+      <h2>Active jobs</h2>
+      <Shown of={going} what="The list of jobs" bars={2}>
+        {#snippet children(page)}
+          {#if page.items.length > 0}<JobRows jobs={page.items} brief />
+          {:else}<p class="second">No jobs are running. <a href="/submit">Run an evaluation</a></p>{/if}
+        {/snippet}
+      </Shown>
+      {#if pool.data && pool.data.jobs.running + pool.data.jobs.waiting > kMostGoing}
+        <p class="more small-text"><a href="/jobs?state=running,waiting">All {count(pool.data.jobs.running + pool.data.jobs.waiting)} active jobs</a></p>
+      {/if}
+      {#if pool.data && pool.data.left_out > 0}<p class="more small-text second">{left_out_sentence(pool.data.left_out)}</p>{/if}
+    </section>
     {#if here !== 0}
       <section class={['card', !pool.data && !pool.problem && 'machines-room']}>
         <h2>Machines</h2>
@@ -135,19 +148,6 @@
         </Shown>
       </section>
     {/if}
-    <section class={['card', !going.data && !going.problem && 'running-room']}>
-      <h2>Active jobs</h2>
-      <Shown of={going} what="The list of jobs" bars={2}>
-        {#snippet children(page)}
-          {#if page.items.length > 0}<JobRows jobs={page.items} brief />
-          {:else}<p class="second">No jobs are running. <a href="/submit">Run an evaluation</a></p>{/if}
-        {/snippet}
-      </Shown>
-      {#if pool.data && pool.data.jobs.running + pool.data.jobs.waiting > kMostGoing}
-        <p class="more small-text"><a href="/jobs?state=running,waiting">All {count(pool.data.jobs.running + pool.data.jobs.waiting)} active jobs</a></p>
-      {/if}
-      {#if pool.data && pool.data.left_out > 0}<p class="more small-text second">{left_out_sentence(pool.data.left_out)}</p>{/if}
-    </section>
   </div>
   <div class="stack">
     {#if pool.data?.settled}<SettledCard item={pool.data.settled} />{:else if !pool.data && !pool.problem}<div class="card settled-room"></div>{/if}

@@ -12,6 +12,8 @@ test('a key is sent only with requests about its job', () => {
   expect(with_link_keys(`/api/v1/jobs/${kA}?whole=true`)).toBe(`/api/v1/jobs/${kA}?whole=true&link_keys=${kOne}`);
   take_link_key({ pathname: `/jobs/${kB}`, hash: `#key=${kTwo}` });
   expect(link_keys_for(`/api/v1/compare?a=${kA}.1&b=${kB}.1`)).toBe(`${kOne},${kTwo}`);
+  expect(take_link_key({ pathname: `/jobs/${kB}/2`, hash: `#key=${kA}${kOne}` })).toBe(true);
+  expect(link_keys_for(`/api/v1/jobs/${kB}`), 'a researcher’s key for another run').toBe(`${kTwo},${kA}${kOne}`);
 });
 
 test('without storage a key lasts as long as the page', () => {

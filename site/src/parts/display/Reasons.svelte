@@ -6,6 +6,7 @@
   import { session } from '../../lib/session.svelte.ts';
   import Linked from './Linked.svelte';
   import When from './When.svelte';
+  import MachineName from './MachineName.svelte';
   let { reasons, of_job = false, parts = (text: string) => [{ text }] }: { reasons: Schemas['Reason'][]; of_job?: boolean; parts?: (text: string) => Part[] } = $props();
 </script>
 
@@ -15,7 +16,7 @@
       <span class="second"><When ms={reason.at_ms} how="local" /></span>
       <span>
         {#if !of_job && reason.job}<a href="/jobs/{reason.job}/{reason.run ?? ''}">job {short(reason.job)}</a>: {/if}
-        {#if of_job && reason.machine && !session.is_local}<a href="/machines/{reason.machine}">machine {short(reason.machine)}</a>: {/if}
+        {#if of_job && reason.machine && !session.is_local}<a href="/machines/{reason.machine}">machine <MachineName machine={reason.machine} /></a>: {/if}
         <Linked parts={parts(reason.text)} />{reason.times > 1 ? ` (${reason.times} times)` : ''}
       </span>
     </li>

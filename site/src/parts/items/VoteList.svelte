@@ -1,10 +1,11 @@
 <script lang="ts">
   // Who said what: machines that agree, and those that do not, with by how much and how much is allowed.
   import type { Schemas } from '../../lib/api.ts';
-  import { nats, short, tiny } from '../../lib/format.ts';
+  import { nats, tiny } from '../../lib/format.ts';
   import { agreement } from '../../lib/words.ts';
   import Pips from './Pips.svelte';
   import Shape from '../display/Shape.svelte';
+  import MachineName from '../display/MachineName.svelte';
   let { item }: { item: Schemas['Item'] } = $props();
 
   function says(vote: Schemas['Vote']): string {
@@ -34,7 +35,7 @@
     {#each item.votes as vote (vote.machine + vote.verdict)}
       <li>
         <Shape of={vote.verdict === 'disagrees' ? 'disagreed' : vote.verdict === 'late' ? 'idle' : 'agrees'} />
-        <span><a class="mono" href="/machines/{vote.machine}">{short(vote.machine)}</a> {says(vote)}{worst(vote)}.</span>
+        <span><a href="/machines/{vote.machine}"><MachineName machine={vote.machine} /></a> {says(vote)}{worst(vote)}.</span>
         <span class="third class">{vote.class}</span>
       </li>
     {/each}

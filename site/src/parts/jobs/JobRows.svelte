@@ -13,6 +13,7 @@
   import Shape from '../display/Shape.svelte';
   import When from '../display/When.svelte';
   import NotesButton from '../scores/NotesButton.svelte';
+  import { place_words } from './queue.ts';
   import { listed_scores } from './listed_scores.ts';
   // `of_one`: all are of the same model, and are told apart by their tasks and its commits.
   let { jobs, brief = false, of_one = false }: { jobs: Schemas['Job'][]; brief?: boolean; of_one?: boolean } = $props();
@@ -52,6 +53,7 @@
         {#if job.name !== undefined}<span class="second cut tasks" dir="auto">{subject(job)}</span>{/if}
         {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}{checkpoint_label(job.model).endsWith(`@${job.model.revision}`) ? ` (${job.model.revision})` : ''} {gguf_file(job.model)}</span>
         {:else}<span class="second cut tasks" title={task_names(job, 20)}>{asked(job)}</span>{/if}
+        {#if job.by}<span class="second cut tasks submitter">by <bdi>{job.by.name}</bdi></span>{/if}
         {#if job.private}<span class="second small-text">private</span>{/if}
       </div>
       <div class="how">
@@ -75,11 +77,11 @@
           <span class="scores small-text">
             {#if labels.size === 1 && !labels.has('')}<span class="second strong">{shown[0]?.label}</span>{/if}
             {#if more > 0}<a href={run_path(job.job, job.run)}>{counted(more, 'more score')}</a>{/if}
-            <NotesButton notes={[...new Set(shown.flatMap((one) => one.notes))]} about={checkpoint_label(job.model)} />
+            <NotesButton warns={[...job.scores, ...(job.upload_scores ?? [])].some((one) => one.has_warnings)} notes={[...new Set(shown.flatMap((one) => one.notes))]} about={checkpoint_label(job.model)} />
             <span class="second">done in {took(job)}{@render ended(job, ', ')}</span>
           </span>
         {:else}
-          <span class="small-text sentence"><span class="strong">{job.unfinished ?? kJobWords[job.state]}</span><span class="second">{@render ended(job, ' ')}{because(job)}</span></span>
+          <span class="small-text sentence"><span class="strong">{job.unfinished ?? kJobWords[job.state]}</span><span class="second">{@render ended(job, ' ')}{job.state !== 'waiting' || job.queue_place === undefined ? because(job) : `: ${place_words(job.queue_place)}`}</span></span>
         {/if}
       </div>
       {#if !brief}
@@ -106,12 +108,14 @@
   .by { text-align: left }
   .name { max-width: 100%; justify-self: start }
   .name:focus-visible { white-space: normal }
-  .ended { display: none }
+  .ended, .submitter { display: none }
+  .brief .submitter { display: block }
   .brief .ended { display: inline }
   @media (max-width: 1023px) {
     li { grid-template-columns: 0.9rem minmax(0, 1fr) minmax(0, 1fr); }
     .head, .votes, .when, .by { display: none }
     .ended { display: inline }
+    .submitter { display: block }
   }
   @media (max-width: 639px) {
     li, .brief li { grid-template-columns: 0.9rem minmax(0, 1fr); align-items: start }

@@ -2,6 +2,7 @@
   import type { Schemas } from '../../lib/api.ts';
   import { counted, kNone } from '../../lib/format.ts';
   import type { Resource } from '../../lib/resource.svelte.ts';
+  import { span } from '../../lib/time.ts';
   import Shape from '../display/Shape.svelte';
   import Shown from '../display/Shown.svelte';
   import When from '../display/When.svelte';
@@ -20,6 +21,7 @@
           {/each}
         </tbody>
       </table>
+      {#if data.outage}<p class="outage">The server last started <When ms={data.outage.to_ms} />. The previous one {data.outage.was_stopped ? 'was stopped' : 'ended unexpectedly'}, and the pool was down for {span((data.outage.to_ms - data.outage.from_ms) / 1000)}.</p>{/if}
     </section>
     <div class="columns">
       <section class="card stack tight"><h2>Storage and email</h2>
@@ -30,3 +32,7 @@
     </div>
   {/snippet}
 </Shown>
+
+<style>
+  .outage { margin-top: 0.75rem }
+</style>

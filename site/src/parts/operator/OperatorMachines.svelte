@@ -4,20 +4,20 @@
   import { count, kNone, rate, short } from '../../lib/format.ts';
   import { listen } from '../../lib/live.svelte.ts';
   import { resource } from '../../lib/resource.svelte.ts';
-  import { capital, machine_state } from '../../lib/words.ts';
+  import { machine_state } from '../../lib/words.ts';
   import { place, with_query } from '../../lib/router.svelte.ts';
   import Definition from '../display/Definition.svelte';
   import Empty from '../display/Empty.svelte';
   import Filters from '../controls/Filters.svelte';
   import MachineActs from '../machines/MachineActs.svelte';
+  import { chosen_states, kListedStates, state_choices } from '../machines/state_filter.ts';
   import Pager from '../controls/Pager.svelte';
   import Search from '../controls/Search.svelte';
   import Shown from '../display/Shown.svelte';
   import StateWord from '../machines/StateWord.svelte';
   import When from '../display/When.svelte';
-  const kStates: Schemas['MachineState'][] = ['quarantined', 'computing', 'storing', 'idle', 'coordinating', 'away', 'removed'];
-  const chosen = $derived(kStates.filter((one) => (place.query.get('state') ?? '').split(',').includes(one)));
-  const page = resource((signal) => GET('/machines', { params: { query: { state: chosen.length > 0 ? chosen : undefined, owner: place.query.get('owner') ?? undefined, q: place.query.get('q') ?? undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
+  const chosen = $derived(chosen_states(place.query));
+  const page = resource((signal) => GET('/machines', { params: { query: { state: chosen.length > 0 ? chosen : kListedStates, owner: place.query.get('owner') ?? undefined, q: place.query.get('q') ?? undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
   listen(() => ['pool'], {
     machine: (event) => page.change((data) => with_machine_event(data, event)),
     resync: () => page.again(),
@@ -25,13 +25,13 @@
   const taken = (changed: Schemas['MachineDetail']) => page.change((data) => with_machine_event(data, changed));
 </script>
 
-<Filters name="state" label="Filter machines" choices={[{ value: '', text: 'All' }, ...kStates.map((one) => ({ value: one as string, text: capital(machine_state(one)) }))]} />
-<div class="row"><Search label="Search by ID or label" /><Search label="Owner (exact name)" name="owner" /></div>
+<Filters name="state" label="Filter machines" choices={state_choices()} />
+<div class="row"><Search label="Search by ID, host or label" /><Search label="Owner (exact name)" name="owner" /></div>
 <section class="card" aria-label="Machines">
   <Shown of={page} what="The list of machines" bars={8}>
     {#snippet children(data)}
       {#if data.items.length === 0 && chosen.length > 0}<Empty says="No machines match these filters." />
-      {:else if data.items.length === 0}<Empty says="No online machines match these filters."><a class="button" href={with_query({ state: 'away,removed' })}>Search offline and removed machines</a></Empty>
+      {:else if data.items.length === 0}<Empty says="No machines match these filters."><a class="button" href={with_query({ state: 'removed' })}>Search removed machines</a></Empty>
       {:else}
         <table class="table">
           <thead>
@@ -45,7 +45,7 @@
           <tbody>
             {#each data.items as machine (machine.machine)}
               <tr>
-                <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<br /><span class="second" dir="auto">{machine.label}</span>{/if}</td>
+                <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.host}<br /><bdi class="host">{machine.host}</bdi>{/if}{#if machine.label}<br /><span class="second" dir="auto">{machine.label}</span>{/if}</td>
                 <td class="mid"><span class="owner cut" dir="auto" title={machine.owner?.name}>{machine.owner?.name ?? kNone}</span></td>
                 <td><StateWord of={machine.state} word={machine.leaving ? 'leaving' : machine_state(machine.state) + (machine.paused ? ', paused' : '')} />{#if machine.state === 'quarantined'}<br /><span class="second reason">{machine.reason}</span>{/if}</td>
                 <td class="right widest">{machine.items_per_s ? rate(machine.items_per_s) : kNone}</td><td class="right wide">{machine.items_day === undefined ? kNone : count(machine.items_day)}</td><td class="right wide">{count(machine.agreed)}</td><td class="right mid">{machine.strikes}</td>
@@ -64,6 +64,7 @@
 
 <style>
   .owner { display: inline-block; max-width: 9rem; vertical-align: bottom }
+  .host { overflow-wrap: anywhere }
   .class { display: inline-block; max-width: 7rem; vertical-align: bottom }
   .reason { display: block; max-width: 20rem }
   td :global(.row) { gap: 0.35rem }

@@ -64,7 +64,7 @@
           <tbody>
             {#each data.items as token (token.id)}
               <tr>
-                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td class="whole-words">{token.role}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
+                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td class="whole-words">{token.role}{#if token.owner}<bdi class="narrow second cut">{token.owner.name}</bdi>{/if}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
                 <td>{#if token.state === 'open'}<When ms={token.expires_at_ms} how="ahead" />{:else}{token.state}{/if}</td>
                 <td>{#if token.revoked_at_ms === null}<button class="small" onclick={() => ask(token)}>Revoke<span class="visually-hidden"> {token.prefix}</span></button>{/if}</td>
               </tr>
@@ -82,5 +82,6 @@
   .make { display: grid; grid-template-columns: auto minmax(0, 2fr) minmax(0, 1fr) minmax(0, 1fr) auto; gap: 0.75rem; align-items: end }
   .pick { display: flex; flex-direction: column; gap: 0.25rem; min-width: 0 }
   @media (max-width: 1023px) { .make { grid-template-columns: minmax(0, 1fr) } }
-  @media (max-width: 639px) { .wide { display: none } }
+  .narrow { display: none }
+  @media (max-width: 639px) { .wide { display: none } .narrow { display: block; max-width: 4.5rem } }
 </style>

@@ -7,13 +7,16 @@
   import { place } from '../../lib/router.svelte.ts';
   import Confirm from '../controls/Confirm.svelte';
   import Empty from '../display/Empty.svelte';
+  import Filters from '../controls/Filters.svelte';
   import OperatorInvitations from './OperatorInvitations.svelte';
   import Pager from '../controls/Pager.svelte';
   import Search from '../controls/Search.svelte';
   import Secret from '../controls/Secret.svelte';
   import Shown from '../display/Shown.svelte';
   import When from '../display/When.svelte';
-  const page = resource((signal) => GET('/operator/users', { params: { query: { q: place.query.get('q') ?? undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
+  let { changed_user }: { changed_user: () => void } = $props();
+  const unconfirmed = $derived(place.query.get('unconfirmed') === 'true');
+  const page = resource((signal) => GET('/operator/users', { params: { query: { unconfirmed: unconfirmed || undefined, q: place.query.get('q') ?? undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
   const kRoles: { role: Schemas['UserRole']; act: string; says: string }[] = [
     { role: 'lender', act: 'Make lender', says: 'This user will only be able to lend machines. Their API tokens will be revoked.' },
     { role: 'researcher', act: 'Make researcher', says: 'This user will be able to lend machines and evaluate models, but not to manage the pool.' },
@@ -43,16 +46,17 @@
       ? await form.send(null, {}, () => answer(POST('/operator/users/{id}/confirm', { params })))
       : await form.send(null, {}, () => answer(PATCH('/operator/users/{id}', { params, body: change })));
     if (got !== null) void page.load();
+    changed_user();
     return got !== null;
   }
 </script>
 
-<OperatorInvitations />
-<Search label="Search by name or email" />
+{#if !unconfirmed}<OperatorInvitations />{/if}
+<div class="row apart"><Filters name="unconfirmed" label="Filter users" choices={[{ value: '', text: 'All' }, { value: 'true', text: 'Awaiting confirmation' }]} /><Search label="Search by name or email" /></div>
 <section class="card" aria-label="Users">
   <Shown of={page} what="The list of users" bars={6}>
     {#snippet children(data)}
-      {#if data.items.length === 0}<Empty says="No accounts match this search." />
+      {#if data.items.length === 0}<Empty says={unconfirmed && !place.query.has('q') ? 'No registration awaits confirmation.' : 'No accounts match this search.'} />
       {:else}
         <table class="table">
           <thead><tr><th>Name</th><th class="wide">Email</th><th class="wide">Role</th><th class="right wide">Machines</th><th class="right wide">Jobs</th><th class="wide">Last seen</th><th>Actions</th></tr></thead>

@@ -66,7 +66,7 @@
                   <div class="cell">
                     <input class="no-print" type="checkbox" aria-label="Compare {cell.name ?? row_label(row)} on {column.task}" checked={selected.some((other) => is_same(one, other))} onchange={() => toggle(one)} />
                     <a class="cut" href={carrying(`${run_path(cell.job, cell.run)}?task=${encodeURIComponent(column.task)}`, place.query, ['by'])} data-row><strong>{cell.is_scored ? score(cell.value) : 'Answers'}</strong> <bdi>{cell.name ?? ''}</bdi></a>
-                    <span class="no-wrap"><NotesButton notes={cell.notes} about="{row_label(row)} on {column.task}" /></span>
+                    <span class="no-wrap"><NotesButton warns notes={cell.notes} about="{row_label(row)} on {column.task}" /></span>
                   </div>
                   {#if cell.interval}<div class="interval"><span class="caption no-wrap">{range(cell.interval.low, cell.interval.high)}</span><Interval axis={column.axis} value={cell.value} interval={cell.interval} height={16} /></div>{/if}
                 {/if}

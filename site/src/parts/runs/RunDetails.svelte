@@ -1,7 +1,7 @@
 <script lang="ts">
   // How a run was made: its settings, votes, machines, log, command and files.
   import { GET, type Schemas } from '../../lib/api.ts';
-  import { count, counted, short } from '../../lib/format.ts';
+  import { count, counted } from '../../lib/format.ts';
   import { keep_focus } from '../../lib/keep_focus.ts';
   import { linked } from '../../lib/linked.ts';
   import { listen } from '../../lib/live.svelte.ts';
@@ -19,6 +19,7 @@
   import JobFiles from '../jobs/JobFiles.svelte';
   import JobSettings from '../jobs/JobSettings.svelte';
   import Timeline from '../jobs/Timeline.svelte';
+  import MachineName from '../display/MachineName.svelte';
   let { detail: data, is_over }: { detail: Schemas['JobDetail']; is_over: boolean } = $props();
 
   const kMinReload_ms = 5_000, kMaxDisputed = 5;
@@ -71,7 +72,7 @@
               <thead><tr><th>Machine</th><th class="right">Items</th><th class="right">Agreed</th><th class="right">Outvoted</th><th>Status</th></tr></thead>
               <tbody>
                 {#each page.items as share (share.machine)}
-                  <tr><td><a class="mono" href="/machines/{share.machine}">{short(share.machine)}</a></td><td class="right">{count(share.items)}</td><td class="right">{count(share.items_agreed)}</td><td class="right">{count(share.items_charged)}</td><td>{share.is_lent ? 'working' : ''}</td></tr>
+                  <tr><td><a href="/machines/{share.machine}"><MachineName machine={share.machine} /></a></td><td class="right">{count(share.items)}</td><td class="right">{count(share.items_agreed)}</td><td class="right">{count(share.items_charged)}</td><td>{share.is_lent ? 'working' : ''}</td></tr>
                 {/each}
               </tbody>
             </table>

@@ -11,6 +11,7 @@
   import Progress from '../display/Progress.svelte';
   import { activity_words, progress_words, time_words } from '../jobs/activity.ts';
   import IncompleteScores from '../jobs/IncompleteScores.svelte';
+  import QueuePlace from '../jobs/QueuePlace.svelte';
   let { detail: data, is_over, is_scored }: { detail: Schemas['JobDetail']; is_over: boolean; is_scored: boolean } = $props();
 
   // The last items that settled may not have been stored.
@@ -41,7 +42,7 @@
   {:else if data.state === 'waiting'}
     <p class="big">Waiting</p>
     <p>{data.reason === '' ? 'The job was accepted and is being prepared.' : capital(data.reason)}</p>
-    <p class="second small-text">The job starts automatically as soon as it can. <a href="/join">Lend a machine</a></p>
+    {#if data.queue_place === undefined}<p class="second small-text">The job starts automatically as soon as it can. <a href="/join">Lend a machine</a></p>{/if}
   {:else if data.state === 'failed'}
     <p class="big">Failed</p>
     <p><Linked parts={linked(data.reason, data.tasks, (task, number) => item_path(data.job, data.run, task, number))} /></p>
@@ -55,6 +56,7 @@
     <p class="big">Cancelled</p>
     <p class="second">{['', 'cancelled'].includes(data.reason) ? '' : data.reason + '. '}{what_is_left(data)}</p>
   {/if}
+  <QueuePlace detail={data} />
   {#if data.partial?.incomplete.length}<IncompleteScores detail={data} incomplete={data.partial.incomplete} />{/if}
 </section>
 

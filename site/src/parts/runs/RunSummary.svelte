@@ -57,7 +57,7 @@
       </p>
     </div>
   </section>
-  {#if task.warnings?.length}<div class="warning small-text"><span class="cut" dir="auto">{task.warnings[0]}</span><span class="no-wrap"><NotesButton notes={task.warnings} about={task.task} /></span></div>{/if}
+  {#if task.warnings?.length}<div class="warning small-text"><span class="cut" dir="auto">{task.warnings[0]}</span><span class="no-wrap"><NotesButton warns notes={task.warnings} about={task.task} /></span></div>{/if}
 {/if}
 
 <style>

@@ -19,7 +19,7 @@
         {#if value.muster_acc}<span class="score"><span class="cut second">{value.task} {metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong class="no-wrap">{score(value.muster_acc.value)}</strong></span>{/if}
         {#if value.n < value.documents}<span class="caption caveat">partial run: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}
         {#if value.votes < 2}<span class="caption caveat">{value.items_below > 0 && value.items_below < value.n ? 'partly' : 'not'} cross-checked</span>{/if}
-        {#if value.notes}<span class="caveat"><NotesButton notes={value.notes} about={value.task} /></span>{/if}
+        {#if value.notes}<span class="caveat"><NotesButton warns={value.has_warnings} notes={value.notes} about={value.task} /></span>{/if}
       {/each}
       {#if job.ended_at_ms !== null}<span class="caption"><When ms={job.ended_at_ms} /></span>{/if}
     </li>
