@@ -9,10 +9,13 @@
 #include <vector>
 
 #include "eval/statistics/rank_range.h"
-#include "web/board/score_interval.h"
+#include "results/score_interval.h"
 #include "wire/pb.h"
 
 namespace muster::web {
+
+using results::interval_of;
+using results::ScoreInterval;
 
 // What is comparable: values of one metric of a task, with the same shots and settings.
 struct ColumnKey {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "results/text_excerpt.h"
 #include "web/json/generation_json.h"
 #include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
@@ -14,10 +15,12 @@
 namespace muster::web {
 namespace {
 
-// The bytes that are kept of each piece of a marked text.
-struct ExcerptBytes {
-  size_t before = SIZE_MAX, answer = SIZE_MAX, after = SIZE_MAX;
-};
+using results::ExcerptBytes;
+using results::first_bytes_of;
+using results::has_span_in;
+using results::last_bytes_of;
+using results::marked_text_json;
+
 constexpr ExcerptBytes kRowExcerpt{80, 80, 40}, kComparedExcerpt{2000, 500, 1000};
 constexpr size_t kMaxComparedThinkingBytes = 2000;
 
@@ -25,41 +28,6 @@ void add_grading_metric(const pb::TaskResult& task, Json& json) {
   const pb::Metric* metric = wire::scorer_metric(task.metrics());
   if (metric == nullptr) return;
   json["scorer"] = wire::split_metric_name(metric->name()).filter;
-}
-
-bool begins_a_character(std::string_view text, size_t at) {
-  return at == text.size() || (static_cast<unsigned char>(text[at]) & 0xC0U) != 0x80U;
-}
-
-// The offsets are another process's, so they may lie anywhere.
-bool has_span_in(const pb::Grade& grade, std::string_view text) {
-  return grade.begin() < grade.end() && grade.end() <= text.size() &&
-         begins_a_character(text, grade.begin()) && begins_a_character(text, grade.end());
-}
-
-std::string first_bytes_of(std::string_view text, size_t most) {
-  if (text.size() <= most) return std::string(text);
-  while (most > 0 && !begins_a_character(text, most)) --most;
-  return std::string(text.substr(0, most)) + "…";
-}
-
-std::string last_bytes_of(std::string_view text, size_t most) {
-  if (text.size() <= most) return std::string(text);
-  size_t from = text.size() - most;
-  while (!begins_a_character(text, from)) ++from;
-  return "…" + std::string(text.substr(from));
-}
-
-// Three pieces spare a client from converting offsets to its own encoding.
-Json marked_text_json(const pb::Grade& grade, std::string_view text, const ExcerptBytes& most) {
-  const bool has_span = has_span_in(grade, text);
-  const size_t begin = has_span ? grade.begin() : text.size(),
-               end = has_span ? grade.end() : text.size();
-  const std::string_view before = text.substr(0, begin), answer = text.substr(begin, end - begin),
-                         after = text.substr(end);
-  return {{"before", last_bytes_of(before, most.before)},
-          {"answer", first_bytes_of(answer, most.answer)},
-          {"after", first_bytes_of(after, most.after)}};
 }
 
 }  // namespace

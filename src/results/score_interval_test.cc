@@ -1,8 +1,8 @@
-#include "web/board/score_interval.h"
+#include "results/score_interval.h"
 
 #include <gtest/gtest.h>
 
-namespace muster::web {
+namespace muster::results {
 namespace {
 
 // Of 4 documents with 4 samples each.
@@ -41,4 +41,4 @@ TEST(ScoreIntervalTest, OfAnotherMetricIsNotClamped) {
 }
 
 }  // namespace
-}  // namespace muster::web
+}  // namespace muster::results

@@ -1,4 +1,4 @@
-#include "web/board/score_interval.h"
+#include "results/score_interval.h"
 
 #include <algorithm>
 #include <array>
@@ -15,7 +15,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
 
-namespace muster::web {
+namespace muster::results {
 namespace {
 
 // A coordinator says how many items there were; of more a double has not all digits.
@@ -62,4 +62,4 @@ std::optional<ScoreInterval> interval_of(const pb::TaskResult& task, const pb::M
                        eval::normal_interval(score, error, eval::kCoverage50.z), false};
 }
 
-}  // namespace muster::web
+}  // namespace muster::results

@@ -5,7 +5,7 @@
 #include "eval/statistics/interval.h"
 #include "wire/pb.h"
 
-namespace muster::web {
+namespace muster::results {
 
 // Two-sided intervals of a value, and where they come from.
 struct ScoreInterval {
@@ -21,4 +21,4 @@ struct ScoreInterval {
 [[nodiscard]] std::optional<ScoreInterval> interval_of(const pb::TaskResult& task,
                                                        const pb::Metric& metric);
 
-}  // namespace muster::web
+}  // namespace muster::results
