@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/printable.h"
-#include "eval/metric.h"
 #include "results/run_settings.h"
 #include "results/setup_differences.h"
 #include "wire/runs/submitters.h"
@@ -108,25 +107,17 @@ std::vector<Ranking::Task> unpaired_tasks(std::span<const RankedRun> runs, wire:
   return tasks;
 }
 
-// Converts a difference of the documents' mean value into one of the score. Bits per byte, and the
-// logarithm of a perplexity, are proportional to the mean log-likelihood.
-double in_unit_of_score(double difference, const TaskComparison& comparison, double baseline) {
-  if (!comparison.by_loglikelihood) return difference;
-  const double ratio = 1 + difference / eval::mean(comparison.values_a);
-  const bool is_perplexity = comparison.metric.find("perplexity") != std::string::npos;
-  return (is_perplexity ? std::pow(baseline, ratio) : baseline * ratio) - baseline;
-}
-
 Status add_paired_difference(const MainScore& baseline,
                              const std::vector<TaskComparison>& comparisons, Ranking::Row& row) {
   const Error no_mean{Code::kUnsupported, "the score is not a mean of stored per-document values"};
   const auto found = std::ranges::find(comparisons, baseline.task.task(), &TaskComparison::task);
   if (found == comparisons.end()) return fail(no_mean);
-  if (!found->same_items) return fail(Code::kFailed, "the items differ");
+  if (!found->same_items)
+    return fail(Code::kFailed, "the items differ; 'muster compare' pairs the common ones");
   if (!found->result) return fail(Code::kFailed, found->obstacle);
   const double base = baseline.metric.value(), score = row.score.metric.value();
   const double difference = score - base;
-  const auto convert = [&](double value) { return in_unit_of_score(value, *found, base); };
+  const auto convert = [&](double value) { return in_score_units(value, *found, base); };
   // The interval must be about the two scores that it is shown with.
   const double error = std::abs(convert(found->result->difference) - difference);
   if (!std::isfinite(error) || error > 1e-6 * std::max(1.0, std::abs(score))) return fail(no_mean);

@@ -223,7 +223,7 @@ std::string Summary::template_note() const {
       return one.kind() == pb::Note::CHAT_TEMPLATE;
     });
     if (note == notes.end() || count++ > 0) continue;
-    first = row.label();
+    first = row.model;
     text = note->text();
   }
   if (count > 1) first += " and " + std::to_string(count - 1) + " more";

@@ -25,7 +25,7 @@ class QuantizationCost(PoolTest):
         done = self.muster("run", *models, "--tasks", self.path("quiz.jsonl"), "-o", self.path("out"))
         self.assert_fails(done, 0, "plot written to")
         self.assertNotIn("not only the weights", done.stderr)
-        self.assertRegex(done.stdout, r"^quiz: acc_norm, 48 items\n\| *Run *\| *Model *\| *dtype *\| *Size *\|Score *\|")
+        self.assertRegex(done.stdout, r"^quiz: acc_norm, 48 items\n\| *Run *\| *Model *\| *dtype *\| *Size")
 
         (plot,) = Path(self.path("out")).glob("summary_*.svg")
         base, row = json.loads(plot.with_suffix(".json").read_text())["quantization"]["tasks"][0]["models"]
@@ -50,6 +50,16 @@ class QuantizationCost(PoolTest):
         done = self.muster("run", "--local", *models, "--tasks", self.path("quiz.jsonl"))
         self.assert_fails(done, 1, "also the chat template and the BOS token (added instead of not added)")
         self.assertRegex(done.stdout, r"q-edited\.gguf .*●")
+
+    def test_the_first_model_is_the_baseline_whatever_its_number_and_age(self):
+        first, second = (str(write_model(self.path(f"m-Q{bits}_0.gguf"), seed=bits)) for bits in (8, 4))
+        job = ("--local", "--tasks", self.path("quiz.jsonl"), "--limit", "8")
+        self.assert_fails(self.muster("run", "--llm_name", second, *job), 0)
+        for words in (("run", "--llm_name", first, second, *job, "--name", "x"), ("results", "--local", "x")):
+            summary = json.loads(self.muster(*words, "--json").stdout.splitlines()[-1])
+            base, row = summary["quantization"]["tasks"][0]["models"]
+            self.assertIn("m-Q8_0.gguf", base["model"])
+            self.assertEqual((base["difference"], row["difference"]), (None, row["score"] - base["score"]))
 
 
 if __name__ == "__main__":

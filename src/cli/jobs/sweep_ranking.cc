@@ -7,13 +7,40 @@
 #include "cli/jobs/pool_comparison.h"
 #include "cli/output/results.h"
 #include "client/outage.h"
+#include "results/answer_pairs.h"
 
 namespace muster::cli {
 namespace {
 
-std::vector<results::RankedRun> ranked_runs(std::span<const SweepJob> jobs) {
+// Sets `changed_texts` of the tasks that generate text and have a row in the ranking.
+Result<std::vector<results::TaskComparison>> with_changed_texts(
+    SweepReader& reader, const std::vector<results::RankedRun>& runs, size_t a, size_t b,
+    wire::Lead lead) {
+  MUSTER_TRY(auto tasks, reader.compare(a, b, lead));
+  for (const results::MainScore& score : results::leading_scores(runs[a].row, lead)) {
+    const auto one = std::ranges::find(tasks, score.task.task(), &results::TaskComparison::task);
+    if (one == tasks.end() || one->is_group || !one->result ||
+        eval::to_output(score.task.output_type()) != eval::Output::kGenerate)
+      continue;
+    auto of_a = reader.answers(a, one->task), of_b = reader.answers(b, one->task);
+    if (!of_a || !of_b) continue;  // Not everyone who sees the scores may read the texts.
+    one->changed_texts = 0;
+    MUSTER_TRY_STATUS(results::read_answer_pairs(
+        *one, *std::move(of_a), *std::move(of_b), results::PairFilter::kAll,
+        [&](const results::AnswerPair& pair) {
+          const auto text = &results::AnswerRow::response;
+          if (!std::ranges::equal(pair.a.samples, pair.b.samples, {}, text, text))
+            ++*one->changed_texts;
+        }));
+  }
+  return tasks;
+}
+
+}  // namespace
+
+std::vector<results::RankedRun> SweepReader::runs() const {
   std::vector<results::RankedRun> runs;
-  for (const SweepJob& job : jobs) {
+  for (const SweepJob& job : jobs_) {
     runs.push_back({job.model, with_shown_notes(job.row)});
     if (job.variant.is_null()) continue;
     // This user has typed the settings, even if the server is too old to record or mark them.
@@ -23,38 +50,46 @@ std::vector<results::RankedRun> ranked_runs(std::span<const SweepJob> jobs) {
   return runs;
 }
 
-// The job's row, unlike the stored one, has the grading that the sweep shows.
-Result<results::RunItems> with_stored_marks(client::PoolClient& pool, const SweepJob& job) {
-  const auto read = [&] { return pool.items(job.row.job(), job.row.run()); };
-  MUSTER_TRY(const pb::ItemsReply reply, client::through_outage(pool, read));
-  results::RunItems run{job.row, {reply.tasks().begin(), reply.tasks().end()}};
-  if (!job.prompt.empty()) run.row.mutable_request()->set_prompt_template(job.prompt);
-  return run;
+// The job's row, unlike the stored one, has the grading that the sweep shows. If this command has
+// computed it, only the job has its verdicts.
+Result<std::span<const results::RunItems>> SweepReader::items_of(size_t job) {
+  if (!items_.contains(job)) {
+    const SweepJob& own = jobs_[job];
+    const auto read = [&] { return pool_.items(own.row.job(), own.row.run()); };
+    MUSTER_TRY(const pb::ItemsReply reply, client::through_outage(pool_, read));
+    results::RunItems run{own.row, {reply.tasks().begin(), reply.tasks().end()}, own.item_scores};
+    if (!own.prompt.empty()) run.row.mutable_request()->set_prompt_template(own.prompt);
+    items_.emplace(job, readable_in_pool(pool_, std::move(run)));
+  }
+  return std::span<const results::RunItems>(&items_.at(job), 1);
 }
 
-}  // namespace
+Result<std::vector<results::TaskComparison>> SweepReader::compare(size_t a, size_t b,
+                                                                  wire::Lead lead) {
+  MUSTER_TRY(const auto of_a, items_of(a));
+  MUSTER_TRY(const auto of_b, items_of(b));
+  return compare_readable(of_a, of_b, "", lead);
+}
 
-results::Ranking rank_sweep_jobs(client::PoolClient& pool, std::span<const SweepJob> jobs,
-                                 wire::Lead lead) {
-  const auto pair = [&](size_t baseline,
-                        size_t other) -> Result<std::vector<results::TaskComparison>> {
-    MUSTER_TRY(const auto a, with_stored_marks(pool, jobs[baseline]));
-    MUSTER_TRY(const auto b, with_stored_marks(pool, jobs[other]));
-    return compare_in_pool(pool, a, b, "", lead);
-  };
-  return results::rank_runs(ranked_runs(jobs), pair, lead);
+Result<results::AnswerSource> SweepReader::answers(size_t job, const std::string& task) {
+  MUSTER_TRY(const auto items, items_of(job));
+  return open_answers(items, task);
 }
 
 std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
                                                    std::span<const SweepJob> jobs,
                                                    wire::Lead lead) {
-  const std::vector<results::RankedRun> runs = ranked_runs(jobs);
+  SweepReader reader(pool, jobs);
+  const std::vector<results::RankedRun> runs = reader.runs();
   const bool is_quantized = results::has_quantized_model(runs);
   if (!is_quantized && jobs.front().variant.is_null() && !results::has_variants(runs))
     return std::nullopt;
   const auto is_done = [](const SweepJob& job) { return job.row.state() == pb::JOB_STATE_DONE; };
-  if (std::ranges::all_of(jobs.first(jobs.back().part + 1), is_done))
-    return rank_sweep_jobs(pool, jobs, lead);
+  if (std::ranges::all_of(jobs.first(jobs.back().part + 1), is_done)) {
+    return results::rank_runs(
+        runs, [&](size_t a, size_t b) { return with_changed_texts(reader, runs, a, b, lead); },
+        lead);
+  }
   return results::Ranking{
       .tasks = {},
       .is_quantized = is_quantized,

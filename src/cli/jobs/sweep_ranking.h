@@ -1,21 +1,42 @@
 #pragma once
 
+#include <cstddef>
+#include <map>
 #include <optional>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "cli/jobs/sweep.h"
 #include "client/pool_client.h"
+#include "results/answer_row.h"
 #include "results/ranking.h"
 
 namespace muster::cli {
 
-// Compares each finished job with the first that has its tasks, by the gradings that the jobs show.
-// A job whose answers cannot be read gets a warning, because its scores are still valid.
-results::Ranking rank_sweep_jobs(client::PoolClient& pool, std::span<const SweepJob> jobs,
-                                 wire::Lead lead);
+// Reads the finished jobs of a sweep, by the gradings that they show. Arguments are indices of
+// jobs.
+class SweepReader {
+ public:
+  // Both must outlive the reader, which must outlive the sources that it opens.
+  SweepReader(client::PoolClient& pool, std::span<const SweepJob> jobs)
+      : pool_(pool), jobs_(jobs) {}
 
-// The same, but none unless the jobs are variants or a later model is quantized. It has no tasks if
-// the first model did not finish.
+  [[nodiscard]] std::vector<results::RankedRun> runs() const;
+  Result<std::vector<results::TaskComparison>> compare(size_t a, size_t b, wire::Lead lead);
+  Result<results::AnswerSource> answers(size_t job, const std::string& task);
+
+ private:
+  Result<std::span<const results::RunItems>> items_of(size_t job);
+
+  client::PoolClient& pool_;
+  std::span<const SweepJob> jobs_;
+  std::map<size_t, results::RunItems> items_;
+};
+
+// Compares each finished job with the first that has its tasks. A job whose answers cannot be read
+// gets a warning, because its scores are still valid. None unless the jobs are variants or a later
+// model is quantized. It has no tasks if the first model did not finish.
 std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
                                                    std::span<const SweepJob> jobs, wire::Lead lead);
 

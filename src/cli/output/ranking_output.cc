@@ -144,18 +144,15 @@ std::string cost_text_plot(const CostTask& task) {
          std::string(kLastCell + 1 - low.size() - high.size(), ' ') + high + "\n";
 }
 
-// Empty unless there are intervals, and each of them includes 0.
+// Empty unless each other run has an interval that includes 0.
 std::string undecided_note(const CostTask& task) {
-  bool has_interval = false;
-  for (const CostRow& row : task.rows) {
-    if (!row.interval) continue;
-    if (row.interval->low > 0 || row.interval->high < 0) return "";
-    has_interval = true;
-  }
-  if (!has_interval) return "";
+  const auto may_be_equal = [](const CostRow& row) {
+    return row.is_baseline || (row.interval && row.interval->low <= 0 && row.interval->high >= 0);
+  };
+  if (task.rows.size() < 2 || !std::ranges::all_of(task.rows, may_be_equal)) return "";
   return "Every interval includes 0, so these " +
          std::to_string(wire::document_count(task.baseline().score.task)) +
-         " items cannot decide which run is better.\n";
+         " items cannot tell any run from the baseline.\n";
 }
 
 // A note that several runs share is given once.

@@ -1,0 +1,34 @@
+"""muster.sweep, with the real programs."""
+
+import pytest
+
+import muster
+from tests.support.programs import NEOX
+
+QUESTIONS = [{"question": f"{n} + 1?", "choices": [str(n + 1), "no"], "answer": str(n + 1)} for n in range(10, 13)]
+OPTIONS = {"questions": QUESTIONS, "gold_format": "text", "redundancy": 1, "quiet": True}
+
+
+def test_a_sweep_ranks_the_runs_that_single_calls_give(loopback):
+    loopback.start_pool([[]])
+    prompts = [None, "Q: {question}\nA:"]
+    ranking = muster.sweep(NEOX, vary={"prompt": prompts, "num_fewshot": range(2)}, **OPTIONS)
+    assert [tuple(run["variant"].values()) for run in ranking.runs] == [
+        (prompt or "", shots) for prompt in prompts for shots in "01"
+    ]
+    last = muster.run(NEOX, prompt=prompts[1], num_fewshot=[0, 1], **OPTIONS)
+    assert any("--vary num_fewshot" in warning for warning in last.warnings)
+    rows = {row["job"]: row for row in ranking.rows}
+    base, row = rows[ranking.runs[0]["job"]], rows[last.job_id]
+    assert base["is_baseline"]
+    assert row["variant"] == {"num_fewshot": 1, "prompt": prompts[1]}
+    assert row["score"] == last["questions"]["acc_norm"].value
+    assert row["difference"] == row["score"] - base["score"]
+    assert r"Q: {question}\nA:" in str(ranking)
+
+
+@pytest.mark.parametrize("vary", [{}, {"prompt": "{question}"}, {"prompt": []}, {"limit": [1, 2]}])
+def test_vary_must_list_the_values_of_a_known_setting(loopback, vary):
+    loopback.start_pool([])
+    with pytest.raises(muster.UsageError, match="vary"):
+        muster.sweep(NEOX, vary=vary, **OPTIONS)
