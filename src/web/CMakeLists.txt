@@ -5,7 +5,8 @@ set(folder "${CMAKE_CURRENT_BINARY_DIR}/site")
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS "${site}/*")
 set(copy_pages "")
 if(pages)
-  set(copy_pages COMMAND ${CMAKE_COMMAND} -E copy_directory "${site}" "${folder}/pages")
+  set(copy_pages COMMAND ${CMAKE_COMMAND} -E copy_directory "${site}" "${folder}/pages"
+    COMMAND ${CMAKE_COMMAND} -E rm -f "${folder}/pages/report.html")  # The commands embed it.
 endif()
 add_custom_command(OUTPUT "${packed}"
   COMMAND ${CMAKE_COMMAND} -E rm -rf "${folder}"

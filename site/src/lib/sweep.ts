@@ -5,6 +5,8 @@ import { type Axis, axis_of, place, tick_text, ticks } from './scale.ts';
 import { is_of_scorer, metric_and_shots } from './words.ts';
 
 export type Series = Schemas['SweepSeries'];
+// What a plot needs of it.
+export type PlottedSeries = Pick<Series, 'task' | 'metric' | 'filter' | 'settings_label' | 'unit' | 'higher_is_better' | 'chance'> & { points: Pick<Series['points'][number], 'step' | 'name' | 'value' | 'interval' | 'notes'>[] };
 
 // `at` runs from 0 to 1 along the axis.
 export interface Scale { is_log: boolean; at: (value: number) => number; ticks: { value: number; text: string }[] }
@@ -36,7 +38,7 @@ export function step_scale(steps: number[], most_ticks: number): Scale {
 }
 
 // Logarithmic for a perplexity that falls by more than a factor of 100.
-export function score_scale({ points, chance, higher_is_better }: Series): Scale {
+export function score_scale({ points, chance, higher_is_better }: PlottedSeries): Scale {
   const values = points.flatMap((point) => point.value ?? []);
   const ends = points.flatMap(({ interval }) => (interval ? [interval.low, interval.high] : []));
   const least = Math.min(...values);

@@ -12,6 +12,7 @@
 #include "cli/flags/server_address.h"
 #include "cli/flags/verdict_flags.h"
 #include "cli/jobs/compared_runs.h"
+#include "cli/jobs/html_report.h"
 #include "cli/jobs/pool_comparison.h"
 #include "cli/local/kept_runs.h"
 #include "cli/output/answer_pair_text.h"
@@ -33,14 +34,14 @@ using results::TaskComparison;
 
 struct CompareOptions {
   ServerAddress server;
-  std::string a, b, task, metric, grading, show;
+  std::string a, b, task, metric, grading, show, html;
   std::optional<wire::Lead> verdict;
   std::optional<double> max_drop;
   bool json = false;
 
   // Programs that read plain --json expect lm-eval's metric and the job's own muster_acc.
   [[nodiscard]] bool is_plain_json() const {
-    return json && !verdict && grading.empty() && show.empty() && !max_drop;
+    return json && !verdict && grading.empty() && show.empty() && !max_drop && html.empty();
   }
   [[nodiscard]] wire::Lead lead() const {
     return verdict.value_or(is_plain_json() ? wire::Lead::kLmEval : wire::Lead::kScorer);
@@ -141,6 +142,11 @@ class ComparisonReport {
     }
     MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
     std::fflush(stdout);
+    if (!options_.html.empty() && !leading_.tasks.empty()) {
+      MUSTER_TRY_STATUS(write_comparison_report(options_.html, a_, b_, leading_.tasks,
+                                                options_.lead(),
+                                                gate_ ? gate_paragraph(*gate_) : ""));
+    }
     return outcome();
   }
 
@@ -336,6 +342,7 @@ void add_compare_command(CLI::App& app, Commands& commands) {
           "is unfinished or lacks questions of run A")
       ->type_name("AMOUNT");
   command->add_flag("--json", options->json, "Print JSON instead of text");
+  add_html_flag(*command, options->html);
   add_run_source_flags(*command, options->server);
   command->footer(
       "Examples:\n  muster compare --local first second --show changed\n  muster compare 3fa9c2d1 "

@@ -1,5 +1,6 @@
 #include "cli/commands/results_command.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
 #include "cli/flags/verdict_flags.h"
+#include "cli/jobs/html_report.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
@@ -20,6 +22,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/job_progress.h"
+#include "wire/results/partial_result.h"
 #include "wire/route.h"
 #include "wire/runs/unfinished_run.h"
 #include "wire/runs/waiting_words.h"
@@ -31,6 +34,7 @@ struct ResultsOptions {
   ServerAddress server;
   std::vector<std::string> jobs;
   JobOutput output;
+  std::string html;
   client::LocalLmEval scorer;
   ScorerFlags answer_scorer;
   bool wait = false, score_locally = false;
@@ -71,7 +75,14 @@ Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
     if (job.is_running() && !options.wait) sweep.on_error(job, still_running(job.row));
   }
   MUSTER_TRY_STATUS(sweep.wait());
-  return sweep.conclude();
+  Status status = sweep.conclude();
+  const auto has_score = [](const SweepJob& job) {
+    return !wire::scores_of(job.row).tasks().empty() && wire::is_over(job.row.state());
+  };
+  if (options.html.empty() || std::ranges::none_of(sweep.jobs(), has_score)) return status;
+  Status written = write_results_report(options.html, pool, sweep.jobs(), options.output.lead);
+  if (!status && !written) pool.on_news(written.error().message);
+  return status ? written : status;
 }
 
 Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
@@ -126,6 +137,7 @@ void add_results_command(CLI::App& app, Commands& commands, client::HubDownload 
       ->needs(output_path);
   command->add_flag("--json", options->output.json,
                     "Print JSON lines, as 'muster run --json' does, instead of the table");
+  add_html_flag(*command, options->html);
   add_regrading_flags(*command, options->answer_scorer, std::move(download));
   command
       ->add_flag("--lead", options->output.grading_leads,

@@ -26,13 +26,14 @@ inline constexpr ShortHelp kShortHelps[] = {
      "vllm/Qwen/Qwen3-4B\n"},
     {"muster ask", "--local --llm_name --stream --partial --json --name",
      "  muster ask --local --llm_name EleutherAI/pythia-14m items.jsonl\n"},
-    {"muster results", "--local --wait --output_path --log_samples --group_by --json --verbose",
+    {"muster results",
+     "--local --wait --output_path --log_samples --group_by --html --json --verbose",
      "  muster results --local first --group_by topic\n"
      "  muster results 3fa9c2d1 8ca2d714 --wait --output_path out\n"},
     {"muster score", "--local --show --scorer --task --gold_column --response_column --json",
      "  muster score --local first --show misses\n"
      "  muster score answers.csv --scorer number\n"},
-    {"muster compare", "--local --show --task --metric --grading --json"},
+    {"muster compare", "--local --show --task --metric --grading --html --json"},
     {"muster requests", "--limit --num_fewshot --prompt --llm_name --apply_chat_template"},
     {"muster worker", "--ip --port --token_file --owner --device --threads --memory --hours"},
     {"muster doctor", "--ip --port --token_file --device --benchmark --json"},

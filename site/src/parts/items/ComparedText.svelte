@@ -1,12 +1,11 @@
 <script lang="ts">
   // One run's text in a comparison, with its verdict. Its thinking is folded.
-  import type { Schemas } from '../../lib/api.ts';
   import { counted } from '../../lib/format.ts';
-  import { grade_behind } from './grades.ts';
+  import { grade_behind, type ShownAnswer } from './grades.ts';
   import MarkedAnswer from './MarkedAnswer.svelte';
   import Verdict from './Verdict.svelte';
-  // `verdict` is null if the two runs have none in common.
-  let { letter, name, answer, href, verdict }: { letter: string; name: string; answer: Schemas['CompareAnswer']; href: string; verdict: string | null } = $props();
+  // `verdict` is null if the two runs have none in common. A report has no `href`.
+  let { letter, name, answer, href, verdict }: { letter: string; name: string; answer: ShownAnswer; href?: string; verdict: string | null } = $props();
 
   const text = $derived(answer.text);
   const is_right = $derived(text?.right ?? answer.right);
@@ -22,7 +21,7 @@
     {#if answer.samples && verdict === null}<span>The first of {counted(answer.samples.count, 'sample')}</span>
     {:else if answer.samples}<span>{answer.samples.right} of {counted(answer.samples.count, 'sample')} correct{text ? '. The first:' : ''}</span>{/if}
     {#if verdict !== null && (text !== undefined || !answer.samples)}<Verdict right={is_right} {grade} credit={answer.credit} />{/if}
-    <a {href} data-row={letter === 'A' ? '' : undefined}>{text?.is_shortened ? 'Whole text' : 'Details'}<span class="visually-hidden">&nbsp;of {letter}</span></a>
+    {#if href !== undefined}<a {href} data-row={letter === 'A' ? '' : undefined}>{text?.is_shortened ? 'Whole text' : 'Details'}<span class="visually-hidden">&nbsp;of {letter}</span></a>{/if}
   </p>
   {#if text}
     {#if text.thinking !== undefined}

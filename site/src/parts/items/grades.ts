@@ -3,6 +3,11 @@ import type { Schemas } from '../../lib/api.ts';
 
 export type Miss = Exclude<Schemas['Cause'], 'right' | 'not_graded'>;
 
+// What ComparedText needs of one run's answer.
+export type ShownAnswer = Pick<Schemas['CompareAnswer'], 'right' | 'credit'> & {
+  text?: Omit<Schemas['ComparedText'], 'tokens' | 'is_shortened'> & { is_shortened?: boolean }; samples?: { count: number; right: number };
+};
+
 export const kCauseWords: Record<Schemas['Cause'], string> = {
   right: 'Correct', wrong_answer: 'Wrong answer', no_answer: 'No answer found', cut_at_limit: 'Cut at the limit', unfinished_thinking: 'Unfinished thinking', does_not_compile: 'Does not compile', not_graded: 'Not graded',
 };

@@ -4,6 +4,7 @@
   import { kPromptTexts } from '../../lib/run_settings.ts';
   let { settings }: { settings: Schemas['RunSettings'] } = $props();
 
+  const id = $props.id();
   const pairs = (values: Record<string, unknown> = {}): string => Object.entries(values).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ');
   const rows = $derived(Object.entries({
     'Chat template': settings.apply_chat_template === true ? 'applied' : settings.apply_chat_template,
@@ -23,8 +24,8 @@
 </script>
 
 {#if rows.length > 0}
-  <section class="card" aria-labelledby="settings-title">
-    <h2 id="settings-title">Settings</h2>
+  <section class="card" aria-labelledby={id}>
+    <h2 {id}>Settings</h2>
     <dl class="small-text">{#each rows as [name, value] (name)}<dt class="second">{name}</dt><dd dir="auto">{value}</dd>{/each}</dl>
   </section>
 {/if}

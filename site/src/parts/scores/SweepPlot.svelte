@@ -1,10 +1,10 @@
 <script lang="ts">
   // A score over training steps, with its 95% confidence interval as a band. SweepTable has the same data as text.
   import { count, range, score } from '../../lib/format.ts';
-  import { type Series, score_scale, step_scale } from '../../lib/sweep.ts';
+  import { type PlottedSeries, score_scale, step_scale } from '../../lib/sweep.ts';
   import { capital, metric } from '../../lib/words.ts';
   import Notes from './Notes.svelte';
-  let { series, marked, has_notes = true }: { series: Series; marked: number | null; has_notes?: boolean } = $props();
+  let { series, marked, has_notes = true }: { series: PlottedSeries; marked: number | null; has_notes?: boolean } = $props();
 
   const kLeft = 48, kRight = 8, kTop = 8, kBottom = 44, kTickWidth = 56;  // Pixels.
   let width = $state(0), hovered = $state<number | null>(null);

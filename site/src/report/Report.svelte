@@ -1,0 +1,42 @@
+<script lang="ts">
+  // The page that `--html` writes.
+  import { counted } from '../lib/format.ts';
+  import Logo from '../parts/frame/Logo.svelte';
+  import Notes from '../parts/scores/Notes.svelte';
+  import SweepPlot from '../parts/scores/SweepPlot.svelte';
+  import type { ReportData } from './data.ts';
+  import ReportAnswers from './ReportAnswers.svelte';
+  import ReportComparison from './ReportComparison.svelte';
+  import ReportRun from './ReportRun.svelte';
+  import ReportScores from './ReportScores.svelte';
+  let { data }: { data: ReportData } = $props();
+
+  const labels = $derived([...new Set(data.runs.map((run) => run.label))]);
+  const title = $derived(labels.length <= 2 ? labels.join(' and ') : `${labels[0]} and ${counted(labels.length - 1, 'other run')}`);
+</script>
+
+<svelte:head><title>{title} · muster report</title></svelte:head>
+
+<header class="frame"><Logo />muster report</header>
+<main class="stack wide">
+  <h1 dir="auto">{title}</h1>
+  <Notes notes={data.warnings} title="Warnings" />
+  {#if data.gate !== ''}<pre class="card text-block" dir="auto">{data.gate}</pre>{/if}
+  {#each data.comparisons as comparison, index (index)}<ReportComparison {comparison} />{/each}
+  {#each data.scores as scores, index (index)}<ReportScores {scores} runs={data.runs} />{/each}
+  {#each data.series as series, index (index)}
+    <section class="card stack tight"><h2><bdi>{series.task}</bdi> over training</h2>{#if series.settings_label}<p class="second small-text" dir="auto">{series.settings_label}</p>{/if}<SweepPlot {series} marked={null} has_notes={false} /></section>
+  {/each}
+  <section class="card" aria-labelledby="runs-title">
+    <h2 id="runs-title">Runs and their settings</h2>
+    {#each data.runs as run, index (index)}<ReportRun {run} {index} is_open={data.runs.length === 1} />{/each}
+  </section>
+  <ReportAnswers tasks={data.answers} runs={data.runs} left_out={data.left_out} />
+</main>
+<footer class="caption">Written by muster {data.version}. Intervals are 95% confidence intervals.</footer>
+
+<style>
+  main, footer { max-width: 85rem; margin-inline: auto; padding: 1.5rem }
+  footer { padding-top: 0 }
+  @media (max-width: 639px) { main, footer { padding-inline: 1rem } }
+</style>

@@ -1,0 +1,49 @@
+// The data of a report, as src/results/report_data.cc writes it, and the search in its answers.
+import type { Schemas } from '../lib/api.ts';
+import type { PlottedSeries } from '../lib/sweep.ts';
+import type { ShownAnswer } from '../parts/items/grades.ts';
+
+type Bounds = Pick<Schemas['Interval'], 'low' | 'high'>;
+
+export interface Run {
+  label: string; model: string; commit: string; dtype: string; job: string; run: number; state: string;
+  settings: Schemas['RunSettings']; notes: string[];
+  metrics: { task: string; metric: string; shots: number; n: number; value: number | null; stderr: number | null }[];
+}
+// `run` is an index into `ReportData.runs`.
+export interface ScoreRow {
+  run: number; variant: string; value: number | null; n: number; interval: Bounds | null; is_baseline: boolean;
+  difference: number | null; difference_interval: Bounds | null; flipped: number | null;
+}
+export interface TaskScores { task: string; metric: string; higher_is_better: boolean; rows: ScoreRow[] }
+export interface Comparison {
+  task: string; sentence: string; metric: string; settings_difference: string; by_loglikelihood: boolean;
+  difference: number | null; interval: Bounds | null; counts: Schemas['Comparison']['counts'] | null;
+}
+export type Answer = ShownAnswer & Required<Pick<ShownAnswer, 'text'>> & { has_verdict: boolean };
+// `answers` has one for each of its task's `runs`, or null if that run lacks the question.
+export interface Question { id: number; question: string; choices: string[]; target: string; columns: [string, string][]; has_changed: boolean; answers: (Answer | null)[] }
+export interface TaskAnswers { task: string; runs: number[]; total: number; questions: Question[] }
+export interface ReportData {
+  version: string; gate: string; runs: Run[]; scores: TaskScores[]; comparisons: Comparison[]; series: PlottedSeries[];
+  answers: TaskAnswers[]; warnings: string[]; left_out: string[];
+}
+
+export const kFilters = {
+  All: () => true,
+  Changed: (question: Question) => question.has_changed,
+  Wrong: (question: Question) => question.answers.some((answer) => answer?.has_verdict && !answer.right),
+  Correct: (question: Question) => question.answers.every((answer) => answer === null || (answer.has_verdict && answer.right)),
+};
+
+export function has_phrase(question: Question, phrase: string): boolean {
+  const of_answers = question.answers.flatMap((answer) => (answer ? [answer.text.marked.before + answer.text.marked.answer + answer.text.marked.after, answer.text.thinking ?? ''] : []));
+  const texts = [question.question, question.target, ...question.choices, ...question.columns.map(([, value]) => value), ...of_answers];
+  const wanted = phrase.trim().toLowerCase();
+  return texts.some((text) => text.toLowerCase().includes(wanted));
+}
+
+// A, B and so on, as `muster compare` calls its runs.
+export function letter_of(run: number): string {
+  return run < 26 ? String.fromCharCode(65 + run) : String(run + 1);
+}

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "results/answer_row.h"
+#include "results/ranking.h"
+#include "results/run_comparison.h"
+
+namespace muster::results {
+
+// What a report is made from. It reads with its writer's rights, and so holds nothing else.
+struct ReportSources {
+  std::vector<RankedRun> runs;  // At least one.
+  PairRuns pair;
+  // A task in the result of one of `runs`.
+  std::function<Result<AnswerSource>(size_t run, const std::string& task)> answers;
+  wire::Lead lead = wire::Lead::kScorer;
+  // What `muster compare` has found for two runs. If there are any, they replace the differences of
+  // the ranking, and `pair` returns them.
+  std::vector<TaskComparison> comparisons{};
+  std::string gate{};  // The outcome of --max_drop as the terminal shows it, or empty.
+};
+
+}  // namespace muster::results
