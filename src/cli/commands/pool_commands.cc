@@ -119,15 +119,24 @@ Status show_pool_status(const QuestionOptions& options) {
   return {};
 }
 
+// Whether the user names no pool, or the worker's pool without having a login or a token for it.
+bool is_only_a_lender(const ServerAddress& server, const WorkerStatus& own) {
+  if (!server.names_pool()) return true;
+  const auto access = server.access_of_person();
+  return access && access->address == own.server && !access->insecure && !access->login &&
+         !access->find_token();
+}
+
 // A lender usually has no login, so the worker's own status comes first and may be all.
 Status show_status(const QuestionOptions& options) {
   const auto own = options.json ? std::nullopt : read_worker_status(default_state_dir("worker"));
-  const bool names_pool = options.server.names_pool();
-  if (!own || own->is_supervised || (names_pool && !own->is_running))
-    return show_pool_status(options);
-  std::printf("%s%s", worker_status_text(*own).c_str(), names_pool ? "\n" : "");
-  std::fflush(stdout);
-  if (names_pool) return show_pool_status(options);
+  if (!own || own->is_supervised) return show_pool_status(options);
+  const bool asks_pool = !is_only_a_lender(options.server, *own);
+  if (own->is_running || !asks_pool) {
+    std::printf("%s%s", worker_status_text(*own).c_str(), asks_pool ? "\n" : "");
+    std::fflush(stdout);
+  }
+  if (asks_pool) return show_pool_status(options);
   return own->is_connected ? Status() : fail(Code::kUnavailable, "");
 }
 

@@ -5,6 +5,8 @@
 
 #include <filesystem>
 
+#include "cli/output/times.h"
+
 namespace muster::cli {
 namespace {
 
@@ -36,13 +38,13 @@ class WorkerStatusTest : public testing::Test {
 };
 
 TEST_F(WorkerStatusTest, FitsFiveLines) {
-  EXPECT_THAT(worker_status_text(status),
-              testing::MatchesRegex(
-                  "This machine .8ca2d714. is running lab/model for job 3fa9c2d1.\n"
-                  "Pool:         pool:30000, connected\n"
-                  "Limits:       1 thread, 4.0 GB of memory, no GPU\n"
-                  "Contributed:  200 answers in 2 h 5 min of computing since 2027-01-1.\n"
-                  "Disk:         272.0 MB of models in /hub, 1.2 MB of stored records\n"));
+  const std::string day = local_time(status.since_ms).substr(0, 10);
+  EXPECT_EQ(worker_status_text(status),
+            "This machine (8ca2d714) is running lab/model for job 3fa9c2d1.\n"
+            "Pool:         pool:30000, connected\n"
+            "Limits:       1 thread, 4.0 GB of memory, no GPU\n"
+            "Contributed:  200 answers in 2 h 5 min of computing since " +
+                day + "\nDisk:         272.0 MB of models in /hub, 1.2 MB of stored records\n");
   status.model = "a\n\x1b[2J";
   EXPECT_THAT(worker_status_text(status), testing::Not(testing::HasSubstr("\x1b")));
 }

@@ -100,7 +100,7 @@ void Lines::tell(pb::Envelope envelope) {
   auto line = find(to.machine());
   if (!line) return;
   if (envelope.has_refused()) {
-    return line->dismiss(envelope.refused().reason(), envelope.refused().final());
+    return line->dismiss(envelope.refused());
   }
   line->send(std::move(envelope), "");
 }

@@ -47,13 +47,18 @@ void NodeLine::send(pb::Envelope envelope, const std::string& sender) {
   if (pushed == SendQueue::Pushed::kFull) lines_.left_out(to, "its send queue is full");
 }
 
-void NodeLine::dismiss(const std::string& why, bool for_good) {
+void NodeLine::dismiss(const std::string& why) {
+  pb::Refused refusal;
+  refusal.set_reason(why);
+  dismiss(refusal);
+}
+
+void NodeLine::dismiss(const pb::Refused& refusal) {
   std::lock_guard lock(mutex_);
   if (finished_ || std::exchange(closing_, true)) return;
   dismissed_ = Clock::now();
   pb::Envelope envelope;
-  envelope.mutable_refused()->set_reason(why);
-  envelope.mutable_refused()->set_final(for_good);
+  *envelope.mutable_refused() = refusal;
   queue_.clear();
   queue_.push(std::move(envelope));
   write_next();

@@ -174,7 +174,10 @@ class Limits(ClocksTest, Lender, PoolTest):
         self.assertRegex(self.muster("doctor", "--state_dir", state).stdout, "pause +warning +this machine is paused")
         shown = self.muster("status", env=env)
         self.assert_fails(shown, 0)
-        self.assertRegex(shown.stdout, r"^This machine \(\w{8}\) is paused .*\n.*connected\n.*1 thread, 4.0 GB of memory")
+        self.assert_fails(self.muster("status", env=self.elsewhere()), 0)
+        other_pool = f"127.0.0.1:{free_port()}"
+        self.assertRegex(self.muster("status", env={**env, "MUSTER_SERVER": other_pool}).stderr, "no muster server")
+        self.assertRegex(shown.stdout, r"^This machine \(\w{8}\) is paused .*\n.*connected\n.*1 thread, 4.0 GB")
 
         self.engine.scores.open()
         self.assert_fails(self.muster("machine", "pause", "--for", "1s", env=env), 0)
@@ -251,6 +254,7 @@ class Owners(Lender, PoolTest):
             self.assertIn(words, "\n".join(process.lines))
 
         self.assert_fails(self.muster("machine", "drain", machine, env=ada), 0)
+        assert_sent_away(worker, "this machine has left the pool")
         assert_sent_away(worker, "muster machine resume")
         self.assert_fails(on_the_machine("resume"), 77, "new join command")
         assert_sent_away(start_again(first), "its owner has removed it")
