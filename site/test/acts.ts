@@ -187,7 +187,7 @@ await test('what a machine needs before it can join is offered, with its checksu
   await page.getByText('Correct the limit above').waitFor();
   await page.getByLabel('Memory (GB)').fill('8');
   await page.getByRole('checkbox', { name: /after reboots/ }).check();
-  await page.locator('main code', { hasText: /join\.sh \| MUSTER_TOKEN=.* --service --ip .* --memory 8GB$/ }).waitFor();
+  await page.locator('main code', { hasText: /join\.sh \| MUSTER_TOKEN=.* --service --ip .* --device cpu --memory 8GB$/ }).waitFor();
   await page.getByRole('radio', { name: /^Docker/ }).check();
   await page.locator('main code', { hasText: 'docker load -i muster-worker-image.tar.gz' }).waitFor();
 });
@@ -432,7 +432,7 @@ await test('an operator is led to a waiting registration, and sees host names an
   await page.getByRole('link', { name: '1 registration awaits your confirmation' }).click();
   await page.getByRole('button', { name: 'Confirm account' }).waitFor();
   assert.equal(await page.getByRole('region', { name: 'Users' }).locator('tbody tr').count(), 1);
-  await shown(page, `/jobs/${kJobs[3]!.job}/1`);
+  await shown(page, run(3));
   await page.getByText('Number 2 in the queue').waitFor();
   await page.getByText('1 other running job').waitFor();
 });
@@ -527,7 +527,7 @@ await test('a machine that joins says what it brings, and is not sent away by th
   await shown(page, '/join');
   await page.getByRole('button', { name: 'Create join command' }).click();
   await page.getByText('has joined. Thank you.').waitFor();
-  await page.getByText('12 cores, 12.0 GiB').waitFor();
+  await page.getByText('4 threads, 8.0 GB').waitFor();
   assert.equal(await page.getByRole('button', { name: 'Revoke' }).count(), 0);
 });
 await test('before a token is revoked it is said whom that sends away', 'user=lender', async (page) => {
@@ -546,7 +546,12 @@ await test('a machine that is paused or drained says so at once; how fast mine a
   await shown(page, '/machines/mine');
   const card = page.locator('li.card').first();
   await card.getByRole('button', { name: 'Pause' }).click();
-  await card.getByText(', paused').waitFor();
+  await card.getByRole('button', { name: '1 hour' }).click();
+  await card.getByText(/Paused until \d{4}-/).waitFor();
+  await card.getByRole('button', { name: 'Resume' }).click();
+  await card.getByRole('button', { name: 'Pause' }).click();
+  await card.getByRole('button', { name: 'Until I resume it' }).click();
+  await card.getByText('Paused until it is resumed').waitFor();
   await card.getByRole('button', { name: 'Resume' }).click();
   await card.getByRole('button', { name: 'Pause' }).waitFor();
   await card.getByRole('button', { name: 'Drain', exact: true }).click();
@@ -749,10 +754,14 @@ await test('own work: a job leads to the answers that changed', '', async (page)
 await test('own work: a lender of the binary can lend GPUs', 'user=lender', async (page) => {
   await shown(page, '/join');
   await page.getByRole('radio', { name: /^Linux binary/ }).check();
-  await page.getByLabel('Use this machine’s NVIDIA GPUs').check();
   await page.getByRole('button', { name: 'Create join command' }).click();
-  await page.getByText('python3 -m venv').waitFor();
+  await page.getByText('--device cpu').waitFor();
+  await page.getByLabel('Use this machine’s GPUs').check();
+  await page.getByLabel('Make of the GPUs').selectOption('Intel');
+  await page.locator('main code', { hasText: /python3 -m venv .*GGML_VULKAN.* llama-cpp-python/ }).waitFor();
   await page.getByText('PATH="$PATH:').waitFor();
+  assert.equal(await page.getByText('--device cpu').count(), 0);
+  assert.equal(await page.getByRole('radio', { name: /^Also GGUF files/ }).isChecked(), true);
 });
 await test('grades: the form warns of an unused template, and sends the scorer', 'user=lender', async (page) => {
   await shown(page, '/submit?model=org/small-instruct&tasks=gsm8k');

@@ -72,7 +72,10 @@ const kAnswers: Record<string, Ask> = {
   listMachineReasons: (p, q, _b, s) => a_machine(p, s, () => ok(paged(fx.reasons_of(null, null, p['machine']!), q))),
   listMachineDays: (p, q, _b, s) => a_machine(p, s, (i) => ok(fx.days_of(i, Number(q.get('days') ?? 30)))),
   patchMachine: (p, _q, b, s) => a_machine(p, s, (i) => ok({ ...fx.machine_detail(i, s), label: (b as { label: string }).label })),
-  pauseMachine: (p, _q, _b, s) => a_machine(p, s, (i) => ok({ ...fx.machine_detail(i, s), paused: true })),
+  pauseMachine: (p, _q, b, s) => a_machine(p, s, (i) => {
+    const seconds = (b as { seconds?: number } | undefined)?.seconds;
+    return ok({ ...fx.machine_detail(i, s), paused: true, ...(seconds === undefined ? {} : { paused_until_ms: fx.kNow + 1000 * seconds }) });
+  }),
   resumeMachine: (p, _q, _b, s) => a_machine(p, s, (i) => ok({ ...fx.machine_detail(i, s), paused: false, removed_by_owner: false })),
   drainMachine: (p, _q, _b, s) => a_machine(p, s, (i) => ok({ ...fx.machine_detail(i, s), leaving: true, removed_by_owner: fx.machine_detail(i, s).mine })),
   removeMachine: (p, _q, _b, s) => a_machine(p, s, (i) => ok({ ...fx.machine_detail(i, s), state: 'removed' })),

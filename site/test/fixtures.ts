@@ -389,6 +389,8 @@ export function machine(i: number, scenario: Scenario): Machine {
     cores: 4 + (i % 5) * 4, cpu: i % 4 === 0 ? null : 'AMD EPYC 7763 64-Core Processor', memory_bytes: (4 + (i % 8) * 4) * 2 ** 30, version: i % 50 === 7 ? '0.0.9' : '0.1.0', agreed: i === 5 ? 41 : 61_022 - i, strikes: i === 5 ? 3 : 0, refused: i === 5 ? 2 : 0,
     class: state === 'coordinating' || i % 11 === 6 ? null : kClass, items_per_s: state === 'computing' ? votes_per_s(i) : null, first_seen_ms: kNow - (i + 2) * kDay, last_seen_ms: kNow - 1000, mine: is_mine,
     ...(scenario.user === 'operator' && { host: i === 3 ? 'h'.repeat(64) : `lab-pc-${i}` }),
+    ...(i === 2 ? { lent_threads: 4, lent_memory_bytes: 8e9 } : {}),
+    ...(shows_owner && state !== 'coordinating' ? { usage: { computed_s: 45_300 + 60 * i, model_bytes: 12_400_000_000, record_bytes: state === 'storing' ? 38_000_000 : 0, disk_limit_bytes: i === 2 ? 50e9 : 0, hours: i === 2 ? '18:00-08:00' : '' } } : {}),
     ...(shows_owner ? { label: i === 2 ? 'desk' : i === 3 ? kHostile.arabic : i === 5 ? kHostile.markup : '', owner: { name: is_mine ? user_of(scenario)!.name : kPeople[i % 6]! } } : {}),
   };
 }

@@ -47,5 +47,7 @@ cmd_package() {  # [debian]
   offer "$tarball" without_rows "dist/$tarball"
   if docker image inspect "$image" > /dev/null 2>&1; then offer muster-worker-image.tar.gz docker save "$image"
   else say "the image $image is not built, so it is not offered for download; docker-compose build makes it"; fi
+  image=muster-worker-llama:${image#*:}
+  if docker image inspect "$image" > /dev/null 2>&1; then offer muster-worker-llama-image.tar.gz docker save "$image"; fi
   run ls -lh dist downloads
 }

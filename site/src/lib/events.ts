@@ -4,13 +4,13 @@ import type { Schemas } from './api.ts';
 import { with_changes } from './marks.ts';
 import { run_word } from './words.ts';
 
-type Shared = Pick<Schemas['Job'], 'job' | 'run' | 'state' | 'reason' | 'settled' | 'total' | 'items_per_s' | 'seconds_left' | 'ended_at_ms' | 'activity'>;
+type Shared = Pick<Schemas['Job'], 'job' | 'run' | 'state' | 'reason' | 'settled' | 'total' | 'items_per_s' | 'seconds_left' | 'ended_at_ms' | 'activity' | 'queue_place'>;
 
 export function with_event<T extends Shared>(job: T, event: Schemas['JobEvent']): T {
   if (job.job !== event.job || job.run !== event.run) return job;
-  const { state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, activity, machines_at_work } = event;
+  const { state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, activity, queue_place, machines_at_work } = event;
   const rest = 'machines_at_work' in job ? { machines_at_work } : {};
-  return { ...job, state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, activity, ...rest };
+  return { ...job, state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, activity, queue_place, ...rest };
 }
 
 export function with_job_event<T extends { items: Schemas['Job'][] }>(page: T, event: Schemas['JobEvent']): T {
@@ -51,7 +51,10 @@ export function with_marks_event<T extends Schemas['Marks']>(marks: T, event: Sc
 
 // An event does not say how fast the machine is: what was known is of what it did before.
 export function with_own_event<T extends Schemas['Machine']>(machine: T, event: Schemas['MachineEvent'] | Schemas['Machine']): T {
-  return machine.machine === event.machine ? { ...machine, items_per_s: null, ...event } : machine;
+  if (machine.machine !== event.machine) return machine;
+  const changed = { ...machine, items_per_s: null, ...event };
+  if (event.paused_until_ms === undefined) delete changed.paused_until_ms;
+  return changed;
 }
 export function with_machine_event<T extends { items: Schemas['Machine'][] }>(page: T, event: Schemas['MachineEvent'] | Schemas['Machine']): T {
   return { ...page, items: page.items.map((one) => with_own_event(one, event)) };

@@ -77,6 +77,12 @@ export function bytes(value: number): string {
   return `${unit === 0 || value >= 100 ? value.toFixed(0) : value.toFixed(1)} ${units[unit]}`;
 }
 
+// In the units of a lender's limits and of `muster status`: "4.0 GB".
+export function decimal_bytes(value: number): string {
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, value)) / 3));
+  return power === 0 ? `${value} B` : `${(value / 1000 ** power).toFixed(1)} ${' kMGT'[power]}B`;
+}
+
 // Weights: "14 M", "1.4 B".
 export function parameters(value: number | null): string {
   if (value === null) return kNone;

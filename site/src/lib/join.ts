@@ -1,17 +1,13 @@
 // The ways to run a worker that /join offers, and the command for each.
 import type { Schemas } from './api.ts';
+import { docker_gpu_flags, engine_folder, engine_image, type Engine, type Make } from './engines/lent_engines.ts';
 
 type Method = Schemas['JoinCommand']['kind'];
 type Files = { name: string }[];
 
 // The downloads, named as by ./dev package.
-export const kImageFile = 'muster-worker-image.tar.gz';
+const kImageFile = 'muster-worker-image.tar.gz';
 const kArchives = { 'x86-64': 'muster-linux-x86_64.tar.gz', aarch64: 'muster-linux-aarch64.tar.gz' };
-
-// Only the transformers engine computes on GPUs, and neither the archive nor the plain image has it.
-export const kGpuImage = 'muster-worker-transformers';
-const kEngineFolder = '$HOME/.local/share/muster/transformers';
-export const kEngineInstall = `python3 -m venv "${kEngineFolder}" && "${kEngineFolder}/bin/pip" install "$(ls muster-*.whl)[transformers]"`;
 
 const has_file = (downloads: Files, file: string) => downloads.some(({ name }) => name === file);
 
@@ -33,7 +29,9 @@ export type Limits = Record<'threads' | 'memory' | 'disk' | 'hours', string>;
 export interface JoinChoices {
   limits: Limits;
   service: boolean;
+  engine: Engine;
   gpus: boolean;
+  make: Make;  // Of the GPUs.
 }
 
 const kDay = '(sun|mon|tue|wed|thu|fri|sat)[a-z]*', kTime = '(([01]?\\d|2[0-3])(:[0-5]\\d)?|24(:00)?)';
@@ -71,14 +69,15 @@ function limit_flags(limits: Limits): string {
 // The server's command for a method, with the lender's choices. `site` is this website's origin if it offers an
 // archive, and `zone` the lender's time zone, which a container does not know.
 export function join_line(kind: Method, command: string, choices: JoinChoices, site: string | null, zone: string): string {
-  const flags = limit_flags(choices.limits);
+  // Without --device, a worker takes every GPU that an installed engine can use.
+  const flags = (choices.gpus ? '' : ' --device cpu') + limit_flags(choices.limits);
   if (kind === 'docker') {
     // The server's command detects GPUs with a POSIX shell, which Windows lacks.
-    const options = (choices.gpus ? '--gpus=all ' : '') + (flags.includes('--hours') ? `-e TZ=${shell_word(zone)} ` : '');
+    const options = (choices.gpus ? `${docker_gpu_flags(choices.make)} ` : '') + (flags.includes('--hours') ? `-e TZ=${shell_word(zone)} ` : '');
     const line = command.replace(/\$\(.*?\) /, () => options);
-    return (choices.gpus ? line.replace(' muster-worker:', ` ${kGpuImage}:`) : line) + flags;
+    return line.replace(' muster-worker:', ` ${engine_image(choices.engine)}:`) + flags;
   }
-  const with_engine = (choices.gpus ? `PATH="$PATH:${kEngineFolder}/bin" ` : '') + command;
+  const with_engine = (choices.engine === 'native' ? '' : `PATH="$PATH:${engine_folder(choices.engine)}/bin" `) + command;
   const [token, where] = with_engine.split(' muster worker');
   if (where === undefined) return with_engine + flags;
   if (site === null) return `${token} muster ${choices.service ? 'service install worker --' : 'worker'}${where}${flags}`;

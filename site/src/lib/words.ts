@@ -1,6 +1,6 @@
 // Sentences and labels that several pages say. The command line's words.
 import type { components } from '../generated/api.d.ts';
-import { bytes, count, counted, in_words, kNone, rate } from './format.ts';
+import { bytes, count, counted, decimal_bytes, in_words, kNone, rate } from './format.ts';
 
 type Schemas = components['schemas'];
 
@@ -138,7 +138,7 @@ export function same_run_sentence({ state }: Pick<Schemas['Job'], 'state'>, day:
 
 const kWithoutJob: Record<Schemas['MachineState'], string> = {
   computing: 'working on a job', storing: 'holding job records', idle: 'waiting for work', coordinating: 'scheduling jobs',
-  quarantined: 'excluded from jobs', away: 'not connected', removed: 'blocked from joining',
+  quarantined: 'excluded from jobs', away: 'not connected', removed: 'no longer in the pool',
 };
 // What a machine does that answers no job, or why it does not.
 export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason'>): string {
@@ -147,9 +147,15 @@ export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason'
   return machine.state === 'storing' ? `${does}; ${machine.reason}` : machine.reason;
 }
 
-// "8 cores, 15.6 GiB"; empty: it has not said.
-export function hardware(machine: Pick<Schemas['Machine'], 'cores' | 'memory_bytes'>): string {
-  const parts = [machine.cores == null ? '' : counted(machine.cores, 'core'), machine.memory_bytes == null ? '' : bytes(machine.memory_bytes)];
+// What a machine lends: "8 cores, 15.6 GiB", or with its owner's limits "1 thread, 4.0 GB". Empty if it is unknown.
+export function hardware(machine: Pick<Schemas['Machine'], 'cores' | 'memory_bytes' | 'lent_threads' | 'lent_memory_bytes' | 'gpu_memory_bytes'>): string {
+  const { cores, memory_bytes, lent_threads, lent_memory_bytes, gpu_memory_bytes } = machine;
+  const is_limited = lent_memory_bytes !== undefined && lent_memory_bytes < (memory_bytes ?? Infinity);
+  const parts = [
+    lent_threads !== undefined ? counted(lent_threads, 'thread') : cores == null ? '' : counted(cores, 'core'),
+    is_limited ? decimal_bytes(lent_memory_bytes) : memory_bytes == null ? '' : bytes(memory_bytes),
+    gpu_memory_bytes === undefined ? '' : `GPU ${bytes(gpu_memory_bytes)}`,
+  ];
   return parts.filter((part) => part !== '').join(', ');
 }
 

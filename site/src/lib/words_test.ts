@@ -54,6 +54,12 @@ test('a score leads to its own column of the leaderboard', () => {
   expect([column, { ...column, shots: 0 }].map(words.metric_and_shots)).toEqual(['acc_norm (raw), 5-shot', 'acc_norm (raw)']);
 });
 
+test('hardware shows what is lent, in the units that the lender typed', () => {
+  const machine = { cores: 2, memory_bytes: 23.5 * 2 ** 30 };
+  expect(words.hardware({ ...machine, lent_threads: 1, lent_memory_bytes: 4e9 })).toBe('1 thread, 4.0 GB');
+  expect(words.hardware({ ...machine, lent_memory_bytes: 64e9, gpu_memory_bytes: 2 ** 33 })).toBe('2 cores, 23.5 GiB, GPU 8.0 GiB');
+});
+
 const votes = { agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false };
 test.each([[votes, '2 of 2'], [{ ...votes, agree: 1 }, '1 of 2'], [{ ...votes, agree: 3 }, '3'], [{ ...votes, agree: 1, trusted_alone: true }, '1, trusted']])('votes %#', (of, text) => expect(words.votes(of)).toBe(text));
 

@@ -4,8 +4,9 @@
   import BeforeJoining from '../parts/join/BeforeJoining.svelte';
   import Command from '../parts/controls/Command.svelte';
   import Downloads from '../parts/join/Downloads.svelte';
-  import GpuSetup from '../parts/join/GpuSetup.svelte';
+  import EngineSetup from '../parts/join/EngineSetup.svelte';
   import JoinedMachine from '../parts/join/JoinedMachine.svelte';
+  import JoinEngine from '../parts/join/JoinEngine.svelte';
   import JoinLimits from '../parts/join/JoinLimits.svelte';
   import ProblemBox from '../parts/display/ProblemBox.svelte';
   import Shape from '../parts/display/Shape.svelte';
@@ -13,6 +14,7 @@
   import WhoAsks from '../parts/account/WhoAsks.svelte';
   import { DELETE, GET, POST, answer, type Problem, type Schemas } from '../lib/api.ts';
   import { join_line, join_method, limit_problem, offered_processors, type JoinChoices, type Limits } from '../lib/join.ts';
+  import { engine_obstacle, offered_wheel, type Engine } from '../lib/engines/lent_engines.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
@@ -23,7 +25,7 @@
   ];
   const downloads = resource((signal) => GET('/downloads', { signal }));
   let picked = $state<Schemas['JoinCommand']['kind'] | null>(null);
-  let choices = $state<JoinChoices>({ limits: { threads: '', memory: '', disk: '', hours: '' }, service: false, gpus: false });
+  let choices = $state<JoinChoices>({ limits: { threads: '', memory: '', disk: '', hours: '' }, service: false, engine: 'native', gpus: false, make: 'NVIDIA' });
   let token = $state.raw<Schemas['NewJoinToken'] | null>(null);
   let standing = $state.raw<Schemas['JoinToken'] | null>(null);
   let problem = $state.raw<Problem | null>(null);
@@ -32,7 +34,11 @@
   const offered = $derived(token === null ? ways : ways.filter((way) => token!.commands.some((command) => command.kind === way.kind)));
   const kind = $derived(join_method(picked, offered.map((way) => way.kind), downloads.data?.items ?? []));
   const site = $derived(offered_processors(downloads.data?.items ?? []).length > 0 ? location.origin : null);
-  const line_for = (plain: string) => join_line(kind, plain, choices, site, Intl.DateTimeFormat().resolvedOptions().timeZone);
+  const gpus = $derived(choices.gpus ? choices.make : null);
+  const wheel = $derived(offered_wheel(downloads.data?.items ?? []));
+  const obstacle = (one: Engine) => engine_obstacle(one, kind, gpus, wheel);
+  const engine = $derived([choices.engine, 'native' as const].find((one) => obstacle(one) === '') ?? 'llama');
+  const line_for = (plain: string) => join_line(kind, plain, { ...choices, engine }, site, Intl.DateTimeFormat().resolvedOptions().timeZone);
   const command = $derived(line_for(token?.commands.find((one) => one.kind === kind)?.command ?? token?.commands[0]?.command ?? ''));
   const has_bad_limit = $derived(Object.entries(choices.limits).some(([name, text]) => limit_problem(name as keyof Limits, text) !== ''));
 
@@ -79,14 +85,14 @@
 <div class="grid">
   <ol class="plain-list steps">
     <li class="card stack">
-      <h2><span class="number">1</span> Choose how to run the worker</h2>
+      <h2><span class="number">1</span> Choose what to lend</h2>
       <fieldset class="stack tight">
-        <legend class="visually-hidden">Choose how to run the worker</legend>
+        <legend class="visually-hidden">How to run the worker</legend>
         {#each offered as way (way.kind)}
           <label class="way"><input type="radio" name="way" value={way.kind} checked={way.kind === kind} onclick={() => (picked = way.kind)} /><span><strong>{way.text}</strong><br /><span class="second small-text">{way.about}</span></span></label>
         {/each}
       </fieldset>
-      {#if !session.lacks('accounts')}<JoinLimits bind:choices {kind} />{/if}
+      {#if !session.lacks('accounts')}<JoinLimits bind:choices {kind} /><JoinEngine bind:choices {engine} {obstacle} />{/if}
     </li>
     <li class="card stack">
       <h2><span class="number">2</span> Run the join command</h2>
@@ -100,8 +106,8 @@
       {:else if !token}
         <p><button class="primary" disabled={is_busy} onclick={make}>Create join command</button></p>
       {:else}
-        {#if choices.gpus}<GpuSetup {kind} files={downloads.data?.items ?? []} />{/if}
-        {#if downloads.data && !(choices.gpus && kind === 'docker')}<BeforeJoining {kind} files={downloads.data.items} />{/if}
+        <EngineSetup {kind} {engine} {gpus} {wheel} />
+        {#if downloads.data}<BeforeJoining {kind} {engine} files={downloads.data.items} />{/if}
         {#if has_bad_limit}<p>Correct the limit above to see the command.</p>{:else}<Command {command} label="Copy" />{/if}
         {#if standing?.state === 'open'}<p class="row"><span class="second small-text">This command is shown only once. It admits one machine and expires <When ms={token.expires_at_ms} how="ahead" />.</span><button class="small" onclick={revoke}>Revoke</button></p>
         {:else if standing?.state === 'used'}<p class="row"><span class="second small-text">This command has been used. Each machine needs its own command.</span><button class="small" disabled={is_busy} onclick={make}>Create another</button></p>
@@ -115,7 +121,7 @@
     <li class="card stack">
       <h2><span class="number">3</span> Wait for the machine to join</h2>
       {#if !standing}<p class="second">This page updates when the machine joins.</p>
-      {:else if standing.state === 'open'}<p class="row"><Shape of="waiting" /><span><span role="status">Waiting for the machine.</span> The command was created <When ms={standing.created_at_ms} />.</span></p>
+      {:else if standing.state === 'open'}<p class="row waiting"><Shape of="waiting" /><span><span role="status">Waiting for the machine.</span> The command was created <When ms={standing.created_at_ms} />.</span></p>
         <p class="second small-text">If the worker cannot join, it prints the reason {#if kind === 'docker'}in <code>docker logs</code>{:else}in its terminal. <code>muster doctor</code> checks the setup and names the fix{/if}.</p>
       {:else if standing.state === 'used'}
         {#each standing.machines as machine (machine)}<JoinedMachine {machine} />{/each}
@@ -128,10 +134,10 @@
     <ul>
       <li>The worker receives prompts and downloads model weights. It never runs code that comes with a model.</li>
       <li>It computes at low priority, so your own programs come first. It frees its memory after a minute without work.</li>
-      <li>You can pause, resume or remove the machine at any time under My machines.</li>
-      <li>Some model families and NVIDIA GPUs require the optional transformers engine. The GPU option shows how to add it.</li>
+      <li>Pause gives you the machine back within seconds, under My machines or with <code>muster machine pause --for 2h</code>.</li>
+      <li><code>muster status</code> on the machine shows what it does, what it has contributed and its disk use.</li>
       <li>Ctrl-C or <code>docker stop -t 70</code> stops the worker within a minute without losing work.</li>
-      <li>The machine’s ID and item counts are public. Only you and the operators can see its label.</li>
+      <li>The machine’s ID, hardware and item counts are public. Only you and the operators can see its label, hours and disk use.</li>
       <li>Its answers are compared with those of other machines. A machine that is outvoted repeatedly is quarantined.</li>
     </ul>
     <p><a href="/docs/lending">More about lending</a></p>
@@ -146,6 +152,7 @@
   h2 { margin: 0 !important; display: flex; align-items: center; gap: 0.6rem }
   .number { display: inline-grid; place-items: center; width: 1.6rem; height: 1.6rem; border-radius: 50%; background: var(--selected); font-size: var(--size-13) }
   .way { display: flex; gap: 0.75rem; align-items: flex-start; color: var(--text); font-size: var(--size-15); padding: 0.35rem 0 }
+  .waiting { flex-wrap: nowrap }
   .way input { margin-top: 0.2rem }
   aside ul { margin: 0; padding-left: 1.1rem; display: flex; flex-direction: column; gap: 0.5rem; font-size: var(--size-13); color: var(--text-2) }
   @media (max-width: 1023px) { .grid { grid-template-columns: minmax(0, 1fr) } }

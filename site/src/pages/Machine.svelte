@@ -5,6 +5,8 @@
   import HelpedWith from '../parts/machines/HelpedWith.svelte';
   import Ident from '../parts/controls/Ident.svelte';
   import MachineActs from '../parts/machines/MachineActs.svelte';
+  import MachineSentence from '../parts/machines/MachineSentence.svelte';
+  import MachineUsage from '../parts/machines/MachineUsage.svelte';
   import Missing from '../parts/display/Missing.svelte';
   import Reasons from '../parts/display/Reasons.svelte';
   import Definition from '../parts/display/Definition.svelte';
@@ -17,8 +19,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
-  import { task_names } from '../lib/task_tree.ts';
-  import { capital, machine_state, run_path, without_job } from '../lib/words.ts';
+  import { machine_state } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
 
   // svelte-ignore state_referenced_locally
@@ -47,7 +48,7 @@
         <h1 class="row"><Shape of={data.state} size={18} /> Machine <span class="id">{short(machine)}</span>{#if data.host}<bdi class="label">{data.host}</bdi>{/if}{#if data.label}<span class="second label" dir="auto">{data.label}</span>{/if}</h1>
         {#if may_act}<MachineActs machine={data} taken={(changed) => detail.change(() => changed)} />{/if}
       </div>
-      <p class="big">{capital(machine_state(data.state))}{data.leaving ? ', leaving' : data.paused ? ', paused' : ''}{#if data.job}: evaluating <a href={run_path(data.job.job, data.job.run)}><bdi>{data.job.label ?? data.job.model}</bdi></a> on {task_names(data.job)}{:else}: {without_job(data)}{/if}{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}</p>
+      <p class="big"><MachineSentence machine={data} />{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}</p>
       <p class="facts second small-text">
         <Ident id={machine} what="machine" />
         {#if data.since_ms !== null}<span>{machine_state(data.state)} since <When ms={data.since_ms} how="local" /></span>{/if}
@@ -73,6 +74,7 @@
         <section class="card stack">
           <h2>Contribution</h2>
           <p><strong class="sum">{counted(data.totals.items, 'item')}</strong>{#if data.totals.items > 0}{' '}<span class="second">{share(data.totals.items_agreed, data.totals.items)} <Definition term="agreed" text="agreed" /></span>{/if}</p>
+          <MachineUsage machine={data} />
           <Shown of={days} what="The daily activity" bars={2}>{#snippet children(data)}<Days days={data.days} />{/snippet}</Shown>
         </section>
         <section class="card">

@@ -6,6 +6,8 @@
   import JoinTokens from '../parts/join/JoinTokens.svelte';
   import MachineActs from '../parts/machines/MachineActs.svelte';
   import MachineDaysRow from '../parts/machines/MachineDaysRow.svelte';
+  import MachineSentence from '../parts/machines/MachineSentence.svelte';
+  import MachineUsage from '../parts/machines/MachineUsage.svelte';
   import NeedsSignIn from '../parts/account/NeedsSignIn.svelte';
   import Pager from '../parts/controls/Pager.svelte';
   import Shape from '../parts/display/Shape.svelte';
@@ -17,12 +19,10 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
-  import { task_names } from '../lib/task_tree.ts';
-  import { capital, machine_state, run_path, without_job } from '../lib/words.ts';
   import { place } from '../lib/router.svelte.ts';
 
   const mine = resource((signal) => GET('/me/machines', { params: { query: { cursor: place.query.get('cursor') ?? undefined } }, signal }), { when: () => session.user !== null });
-  const kTrustedAt = 200;  // Items in a row, as coordinators have it.
+  const kProvenAt = 200;  // Items in a row, as coordinators have it.
   const kCalm_ms = 5_000;  // So long what they gave stays as it is, at least, while they work.
   const are_at_work = $derived(mine.data?.items.some((one) => one.state === 'computing') ?? false);
   listen(() => (session.user ? ['pool'] : []), {
@@ -52,14 +52,14 @@
           {#each data.items as machine (machine.machine)}
             <li class="card stack tight">
               <div class="row apart">
-                <p class="row"><Shape of={machine.state} /><a class="mono strong" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<span class="label cut" dir="auto" title={machine.label}>{machine.label}</span>{/if}{#if machine.agreed >= kTrustedAt && machine.state !== 'quarantined'}<span class="second small-text"><Definition term="trusted" /></span>{/if}</p>
+                <p class="row"><Shape of={machine.paused && ['idle', 'storing', 'computing'].includes(machine.state) ? 'waiting' : machine.state} /><a class="mono strong" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<span class="label cut" dir="auto" title={machine.label}>{machine.label}</span>{/if}{#if machine.agreed >= kProvenAt && machine.state !== 'quarantined'}<span class="second small-text"><Definition term="proven" /></span>{/if}</p>
                 <MachineActs {machine} small taken={(changed) => mine.change((data) => with_machine_event(data, changed))} />
               </div>
               <p>
-                {capital(machine_state(machine.state))}{machine.leaving ? ', leaving' : machine.paused ? ', paused' : ''}{#if machine.job}: evaluating <a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.label ?? machine.job.model}</bdi></a> on {task_names(machine.job)}{:else}: {without_job(machine)}{/if}{#if machine.items_per_s}, {rate(machine.items_per_s)} items/s{/if}
+                <MachineSentence {machine} />{#if machine.items_per_s && !machine.paused}, {rate(machine.items_per_s)} items/s{/if}
                 {#if machine.state === 'quarantined'}{#if machine.strikes > 0}<a href="/machines/{machine.machine}">View outvoted answers</a>{' · '}{/if}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}
               </p>
-              {#if machine.class}<p class="caption"><Definition term="class" /> {machine.class}</p>{/if}
+              <MachineUsage {machine} />
               <MachineDaysRow machine={machine.machine} is_at_work={machine.state === 'computing'} />
             </li>
           {/each}

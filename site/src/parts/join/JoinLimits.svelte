@@ -13,20 +13,20 @@
   ];
 </script>
 
+{#if kind === 'program'}
+  <label class="option"><input type="checkbox" bind:checked={choices.service} /> Run in the background and after reboots (systemd)</label>
+{/if}
 <fieldset class="stack tight">
-  <legend class="visually-hidden">Options</legend>
+  <legend><h3>Limits</h3></legend>
   <div class="limits">
     {#each fields as { name, ...field } (name)}
       <Field {...field} bind:value={choices.limits[name]} problem={limit_problem(name, choices.limits[name])} inputmode={name === 'hours' ? 'text' : 'numeric'} autocomplete="off" />
     {/each}
   </div>
-  <label class="option"><input type="checkbox" bind:checked={choices.gpus} /> Use this machine’s NVIDIA GPUs</label>
-  {#if kind === 'program'}
-    <label class="option"><input type="checkbox" bind:checked={choices.service} /> Run in the background and after reboots (systemd)</label>
-  {/if}
 </fieldset>
 
 <style>
+  h3 { margin: 0 0 0.5rem }
   .limits { display: grid; grid-template-columns: repeat(auto-fit, minmax(8rem, 1fr)); gap: 0.75rem }
   .limits :global(input) { width: 100%; min-width: 0 }
   .option { display: flex; gap: 0.75rem; align-items: center; color: var(--text); font-size: var(--size-15); padding: 0.35rem 0 }

@@ -1,6 +1,7 @@
 <script lang="ts">
   // What its owner or an operator may do to a machine. Each asks once and names it.
   import Confirm from '../controls/Confirm.svelte';
+  import PauseDialog from './PauseDialog.svelte';
   import { PATCH, POST, answer, type Schemas } from '../../lib/api.ts';
   import { short } from '../../lib/format.ts';
   import { session } from '../../lib/session.svelte.ts';
@@ -9,6 +10,7 @@
   let button = $state<HTMLElement>(), box = $state<HTMLElement>();
 
   let drain = $state<Confirm>(), remove = $state<Confirm>(), quarantine = $state<Confirm>(), pardon = $state<Confirm>();
+  let pause = $state<PauseDialog>();
   let rename = $state<HTMLDialogElement>();
   let label = $state('');
   let problem = $state('');
@@ -33,10 +35,9 @@
     const asked = what === 'drain' ? POST('/machines/{machine}/drain', params) : what === 'remove' ? POST('/machines/{machine}/remove', params) : what === 'pardon' ? POST('/machines/{machine}/pardon', params) : POST('/machines/{machine}/quarantine', params);
     return took(await answer(asked));
   }
-  // These need no confirmation, because each undoes the other.
-  async function switch_to(what: 'pause' | 'resume') {
+  async function switch_to(what: 'pause' | 'resume', seconds: number | null = null) {
     const params = { params: { path } };
-    took(await answer(what === 'pause' ? POST('/machines/{machine}/pause', params) : POST('/machines/{machine}/resume', params)));
+    took(await answer(what === 'pause' ? POST('/machines/{machine}/pause', { ...params, body: seconds === null ? {} : { seconds } }) : POST('/machines/{machine}/resume', params)));
     switch_problem = problem;
   }
   function took(got: Awaited<ReturnType<typeof answer<Schemas['MachineDetail']>>>): boolean {
@@ -59,10 +60,10 @@
 </script>
 
 {#snippet acts()}
-  {#if machine.mine}<button class={{ small }} onclick={ask_name}>Rename</button>{/if}
   {#if session.is_operator && machine.state !== 'quarantined' && machine.state !== 'removed' && machine.state !== 'coordinating'}<button class={{ small }} onclick={() => ask(quarantine)}>Quarantine</button>{/if}
   {#if is_going ? machine.removed_by_owner : machine.paused}<button class={{ small }} onclick={() => switch_to('resume')}>{machine.state === 'removed' ? 'Add again' : 'Resume'}</button>
-  {:else if !is_going && machine.state !== 'quarantined'}<button class={{ small }} onclick={() => switch_to('pause')}>Pause</button>{/if}
+  {:else if !is_going && machine.state !== 'quarantined'}<button class={{ small }} onclick={() => pause?.ask()}>Pause</button>{/if}
+  {#if machine.mine}<button class={{ small }} onclick={ask_name}>Rename</button>{/if}
   {#if !is_going}<button class={{ small }} onclick={() => ask(drain)}>Drain</button>{/if}
   {#if machine.state !== 'removed'}<button class={{ small }} onclick={() => ask(remove)}>Remove</button>{/if}
 {/snippet}
@@ -76,6 +77,7 @@
   {#if switch_problem !== ''}<span role="alert">{switch_problem}</span>{/if}
 </span>
 
+<PauseDialog bind:this={pause} {name} pause={(seconds) => void switch_to('pause', seconds)} />
 <Confirm bind:this={drain} title="Drain {name}?" act="Drain machine" danger={() => act('drain')} {problem}><p>The machine finishes its current work, hands over its stored records and is then removed. {way_back}</p></Confirm>
 <Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. {session.is_operator ? 'Its earlier votes stop counting; to keep them, drain it instead. ' : ''}{way_back}</p></Confirm>
 <Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine machine" danger={() => act('quarantine')} {problem}><p>The machine stays connected but receives no work until it is pardoned.</p></Confirm>
