@@ -12,6 +12,7 @@
 #: bench website       the website's reads per second, event streams, latency and memory with many results: MODELS STREAMS
 #: bench search        the time to filter 100,000 generated answers on the website: --samples N --prompt_bytes N --answer_bytes N
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
+#: bench pause         the time from 'muster machine pause' until a generating engine has gone: --busy N --repeats N --model NAME
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N --step S
@@ -59,7 +60,7 @@ cmd_bench() {
       done ;;
     pool) setup_models; build release --target programs bench_submits; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
     scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
-    cards | share) setup_models; measure python3 "$name" "$@" ;;
+    cards | pause | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
     pairing | search) measure python3 "$name" "$@" ;;
