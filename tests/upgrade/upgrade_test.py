@@ -144,6 +144,28 @@ class Upgrade(ReleasedTest):
     def test_released_workers_alone_serve_a_released_client(self):
         self.run_with_released("compute-1", "compute-2", "client")
 
+    @unittest.skipIf(IS_FIRST_RELEASE, "this release has no pauses")
+    def test_a_released_servers_pause_has_no_end_and_outlasts_the_upgrade(self) -> None:
+        self.server = self.start("server", program=RELEASED, state=self.path("server"))
+        self.server.wait_for("serving on")
+        worker = self.start("worker")
+        worker.wait_for("connected to")
+        (machine,) = self.machines()
+        self.assert_fails(self.muster("machine", "pause", machine, "--for", "1s"), 78, "ignores --for")
+        self.server.stop()
+        self.server = self.start("server", state=self.path("server"))
+        worker.wait_for("paused until 'muster machine resume'")
+
+    def test_a_timed_pause_of_a_released_worker_ends(self) -> None:
+        self.run_with_released("compute-1", "compute-2", "coordinator")
+        run = self.begin_run("--llm_name", MODEL, *LONG_JOB)
+        self.daemons[-1].wait_for("40 items")
+        for machine in self.command_lines("status", "--json")[0]["machines"]:
+            if machine["role"] == "compute":
+                self.assert_fails(self.muster("machine", "pause", machine["machine"], "--for", "1s"), 0)
+        self.server.wait_for("is resumed", 2)
+        self.assertEqual(run.end()[0], 0)
+
     def generate(self, *flags, task="texts"):
         """A short text and one that gets a row of its own. Returns them, and whether each was reused."""
         request = {"kind": "generate_until", "context": "Once", "suppress_tokens": [0]}
