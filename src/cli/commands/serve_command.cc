@@ -149,8 +149,8 @@ void add_served_model_flags(CLI::App& command, ServedModelFlags& flags) {
   constexpr const char* kGroup = "Models";
   LmEvalFlags& typed = flags.lm_eval;
   add_model_list_flags(command, typed,
-                       "The models: each ORG/NAME[@REVISION] on the Hugging Face Hub, or a "
-                       "directory. Requests choose one by this name");
+                       "The models: each ORG/NAME[:Q4_K_M][@REVISION] on the Hugging Face Hub, "
+                       "a directory or a GGUF file. Requests choose one by this name");
   for (const char* name : {"--llm_name", "--model", "--model_args"}) {
     command.get_option(name)->group(kGroup);
   }

@@ -265,8 +265,9 @@ void add_model_list_flags(CLI::App& command, LmEvalFlags& flags, const std::stri
 void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
   add_model_list_flags(
       command, flags,
-      "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory. Several models, "
-      "or a pattern such as 'run/checkpoint-*', give one job each and a summary");
+      "The model: ORG/NAME[:Q4_K_M][@REVISION] on the Hugging Face Hub, a directory or a GGUF "
+      "file. Several models, or a pattern such as 'run/checkpoint-*', give one job each and a "
+      "summary");
   add_task_flags(command, flags, run);
   add_chat_flags(command, flags.chat);
   add_output_flags(command, flags);

@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <optional>
+#include <sstream>
 #include <utility>
 
 #include "base/printable.h"
+#include "eval/generation_settings.h"
 #include "wire/model/model_needs.h"
+#include "wire/pages/item_requests.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
@@ -150,6 +154,26 @@ std::string gguf_arithmetic_line(const pb::ModelPin& model) {
          ", so llama.cpp's scores can differ.";
 }
 
+// Empty unless a task has generated with other settings than its GGUF file recommends.
+std::string gguf_sampling_line(const pb::JobResult& result) {
+  const eval::Generation stated = from_message(result.model().recommended_sampling());
+  std::ostringstream settings;
+  bool differs = false, samples = false;
+  for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
+    const std::optional<double> value = setting.get(stated);
+    if (!value) continue;
+    settings << (settings.tellp() > 0 ? "," : "") << setting.name << '=' << *value;
+    samples |= setting.is_for_sampling;
+    for (const pb::TaskResult& task : result.tasks()) {
+      const std::optional<double> applied = setting.get(from_message(task.generation()));
+      differs |= task.has_generation() && applied.value_or(setting.neutral) != *value;
+    }
+  }
+  if (!differs) return "";
+  return std::string("The GGUF file recommends settings that apply only with --gen_kwargs ") +
+         (samples ? "do_sample=True," : "") + settings.str();
+}
+
 std::string tolerance_line(const pb::TaskResult& task) {
   char tolerance[32];
   std::snprintf(tolerance, sizeof tolerance, "%.2g", task.tolerance());
@@ -261,6 +285,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
   lines.push_back(reported_line(result));
   lines.push_back(float32_line(result));
   lines.push_back(gguf_arithmetic_line(result.model()));
+  lines.push_back(gguf_sampling_line(result));
   add_scorer_notes(result, lines);
   return printable_lines(std::move(lines));
 }
