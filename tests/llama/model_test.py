@@ -1,12 +1,14 @@
 """A GGUF file is an ordinary model: local, split or on the Hub, with its own template, and without PyTorch."""
 
 import json
+import os
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-from tests.llama.models import write_model
+from tests.llama.engine_test import letters
+from tests.llama.models import quantize, write_model
 from tests.serve.support import ENDPOINT, Served
 from tests.support import stand_in_lm_eval
 from tests.support.fake_hub import COMMIT
@@ -98,6 +100,30 @@ class GgufModels(HubPoolTest):
         run = ("run", "--local", str(model), "--tasks", self.path("long.csv"), "--gen_kwargs=max_gen_toks=2")
         done = self.muster(*run, "--kv_cache=1MB")
         self.assertRegex(done.stdout + done.stderr, r"tokens needs 1.6 MB of KV cache, and the limit is 1.0 MB")
+
+    def test_a_run_names_the_sampling_that_the_file_recommends(self):
+        model = write_model(self.path("hot.gguf"), edit=lambda writer: writer.add_float32("general.sampling.temp", 0.6))
+        Path(self.path("ask.csv")).write_text("question,answer\nHi,1\n")
+        done = self.muster("run", "--local", str(model), "--tasks", self.path("ask.csv"), "--gen_kwargs=max_gen_toks=2")
+        self.assertIn("--gen_kwargs do_sample=True,temperature=0.6", done.stdout + done.stderr)
+
+    def test_a_local_run_repeats_its_values_on_any_number_of_cores(self):
+        model = quantize(write_model(self.path("f32.gguf")), self.path("packed.gguf"))
+        rows = [letters(seed, 20 + seed) for seed in range(100)]
+        Path(self.path("scored.csv")).write_text("\n".join(["text", *rows]))
+        Path(self.path("asked.csv")).write_text("\n".join(["question,answer", *(f"{row},1" for row in rows)]))
+        tasks = ("--tasks", f"{self.path('scored.csv')},{self.path('asked.csv')}", "--gen_kwargs=max_gen_toks=16")
+
+        def responses(output):
+            self.run_job("--local", "--force", *tasks, "--log_samples", "-o", self.path(output), model=str(model))
+            files = sorted(Path(self.path(output)).rglob("samples_*"))
+            return [json.loads(line)["resps"] for file in files for line in file.read_text().splitlines()]
+
+        first = responses("first")
+        self.addCleanup(os.sched_setaffinity, 0, cores := os.sched_getaffinity(0))
+        os.sched_setaffinity(0, [min(cores)])
+        self.assertEqual(len(first), 200)
+        self.assertEqual(sum(one != other for one, other in zip(first, responses("second"), strict=True)), 0)
 
     def test_the_coordinator_and_the_plugin_render_the_files_template(self):
         self.start_pool([[]], env={"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM})

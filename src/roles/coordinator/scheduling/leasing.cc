@@ -5,6 +5,7 @@
 #include "base/probe.h"
 #include "compat/releases.h"
 #include "roles/coordinator/scheduling/allocation.h"
+#include "roles/coordinator/scheduling/fixed_leases.h"
 #include "roles/coordinator/scheduling/grant.h"
 #include "roles/coordinator/scheduling/spot_checks.h"
 #include "roles/coordinator/scheduling/stragglers.h"
@@ -53,6 +54,10 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   draw_voters(now, s, effects);
   const std::vector<std::string> idle = idle_machines(now, effects);
   if (idle.empty()) return;
+  if (takes_fixed_leases(s, idle.front())) {
+    if (auto lease = next_fixed_lease(s, idle.front(), now)) grant(std::move(*lease), effects);
+    return;
+  }
   const VoteDemand& demand = items_.demand();
   if (demand.open_texts() == 0 && demand.check_positions().empty()) {
     grant_scoring(now, s, idle, effects);
@@ -414,7 +419,7 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
   std::vector<LeaseId> over;
   for (const auto& [id, lease] : leases_.all()) {
     // How long it should take may only be known since others were measured.
-    if (!lease.generates())
+    if (!lease.generates() && !(lease.is_fixed && machines_.lent().size() == 1))
       leases_.end_by(id, machines_.speeds.latest_end(lease.granted, lease.machine, lease.bytes));
     const Instant ends = leases_.end_of(lease);
     if (ends <= now) over.push_back(id);

@@ -32,6 +32,7 @@ struct Lease {
   size_t bytes = 0;  // As in Item, but without the tokens that may be generated.
   Instant granted{}, deadline{};
   Instant latest{};            // However much progress there is. Not used for texts.
+  bool is_fixed = false;       // Its size ignores the machine's speed, so `latest` does too.
   bool is_copy = false;        // Other machines hold its items, but are late.
   bool is_spot_check = false;  // The job does not wait for it.
   bool is_measured = true;     // How long it takes tells the machine's speed.
