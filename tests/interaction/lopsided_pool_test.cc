@@ -162,11 +162,11 @@ TEST(TrustedRedundancy, FourTrustedMachinesShareTheItems) {
   EXPECT_LE(pool.seconds_to_end(), seconds_alone("", 100) / 3.5);
 }
 
-// The volunteers are late and of another class, so they generate nothing and are spare.
+// The volunteers are late and of other classes, so they generate nothing and are spare.
 TEST(TrustedRedundancy, ASpotCheckCatchesATrustedLiarAndReopensItsAnswers) {
   LopsidedStage pool({2, 2, 2});
   for (const std::string name : {"w2", "w3", "w4"}) {
-    pool.run("class " + name + " is=other");
+    pool.run("class " + name + " is=" + name);
     pool.run("load " + name + " seconds=5");
   }
   pool.run("lie w1");
@@ -224,6 +224,19 @@ TEST(ReferenceClass, AMachineWorksWhileTheJobWaitsForIt) {
   EXPECT_THAT(pool.stage.row().numeric_classes(), testing::IsEmpty());
   pool.seconds_to_end();
   EXPECT_TRUE(pool.stage.result_equals_alone());
+}
+
+// The laptops are the larger class, so theirs is committed first.
+TEST(ReferenceClass, ATrustedGpuDoesNotWaitForLaptopsOfAnotherClass) {
+  for (const char* kind : {"", sim::kGeneratingModel}) {
+    const double alone = seconds_alone(kind, kItems);
+    for (const std::string redundancy : {"2", "trusted"}) {
+      LopsidedStage pool({100, 100, 100});
+      pool.run("class w1 is=gpu");
+      pool.submit(redundancy, kind);
+      EXPECT_LE(pool.seconds_to_first_score(), 1.1 * alone) << kind << " " << redundancy;
+    }
+  }
 }
 
 TEST(ReferenceClass, TextsOfAnotherClassAreGeneratedAgain) {

@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kClassWait = seconds(2);  // For other machines to be ready too.
 constexpr Duration kStartTogether = milliseconds(100);
 constexpr Duration kClassPatience = seconds(60);  // Without a vote.
+constexpr size_t kSpareClasses = 4;  // Of the list's places, for classes that are lost.
 
 using Speeds = std::map<std::string, double>;  // By class.
 
@@ -142,8 +143,6 @@ std::pair<std::string, double> fastest_established(const Situation& s) {
 // took longer to load. Empty if there is none.
 std::string much_faster_class(const Situation& s) {
   constexpr double kMuchFaster = 3;
-  constexpr size_t kSpareClasses = 4;  // Of the list's places, for classes that are lost.
-  if (s.items.rules().classes.size() + kSpareClasses >= Items::kMostClasses) return "";
   const auto [numeric_class, speed] = fastest_established(s);
   if (numeric_class.empty()) return "";
   double reference_speed = 0;
@@ -155,6 +154,21 @@ std::string much_faster_class(const Situation& s) {
   }
   const bool is_faster = reference_speed > 0 && speed > kMuchFaster * reference_speed;
   return is_faster && some_wanting_lacks_candidate(s) ? numeric_class : "";
+}
+
+// The class of a trusted machine that may neither begin a text nor answer alone, while only
+// untrusted machines may. Its speed would show only after one of theirs had answered.
+std::string held_back_class(const Situation& s) {
+  std::string found;
+  for (const auto& [name, machine] : s.machines.lent()) {
+    if (!machine.ready || !s.machines.has_claim(name) || !s.machines.trust.is_vouched_for(name))
+      continue;
+    if (s.is_reference(name)) return "";
+    found = *s.machines.class_of(name);
+  }
+  const bool is_needed = s.items.demand().open_texts() > 0 ||
+                         (s.lone_voters == LoneVoters::kTrusted && some_wanting_lacks_candidate(s));
+  return is_needed ? found : "";
 }
 
 // The machines that are still loading could not form a larger class.
@@ -186,7 +200,13 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   if (!none && now < next_look_) return effects.wake_by(next_look_);
   must_look_ = false;
   next_look_ = now + time_between_looks(s.items);
-  if (const std::string faster = none ? "" : much_faster_class(s); !faster.empty()) {
+  const bool may_add = !none && rules.classes.size() + kSpareClasses < Items::kMostClasses;
+  if (const std::string trusted = may_add ? held_back_class(s) : ""; !trusted.empty()) {
+    MUSTER_PROBE("the class of a trusted machine becomes a reference class");
+    effects.note("class " + trusted + " has a trusted machine and is now a reference class too");
+    return ask_for(now, trusted, effects);
+  }
+  if (const std::string faster = may_add ? much_faster_class(s) : ""; !faster.empty()) {
     MUSTER_PROBE("a much faster class becomes a reference class");
     effects.note("class " + faster + " is much faster and is now a reference class too");
     return ask_for(now, faster, effects);
