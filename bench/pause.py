@@ -10,6 +10,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from tests.support.processes import Pool, Process
@@ -42,6 +43,14 @@ def write_stories(path: Path) -> None:
     path.write_text("".join(json.dumps(row) + "\n" for row in rows))
 
 
+def seconds_until(is_done: Callable[[], bool], began: float) -> float:
+    while not is_done():
+        if time.monotonic() - began > MAX_WAIT_S:
+            sys.exit(f"the engine still runs {MAX_WAIT_S} s after the pause")
+        time.sleep(0.005)
+    return time.monotonic() - began
+
+
 def measure(pool: Pool, worker: Process, state: str, busy: int) -> tuple[float, float, int]:
     """Returns the seconds until the memory is free and until the process has gone, and the bytes that it held."""
     time.sleep(2)  # The batch is under way, and its cache has grown.
@@ -54,18 +63,13 @@ def measure(pool: Pool, worker: Process, state: str, busy: int) -> tuple[float, 
         paused = pool.muster("machine", "pause", "--state_dir", state)
         if paused.returncode != 0:
             sys.exit(paused.stderr)
-        times = []
-        for is_done in (lambda: private_bytes(engine) < min(FREED_BYTES, held / 10), lambda: not engines_of(worker)):
-            while not is_done():
-                if time.monotonic() - began > MAX_WAIT_S:
-                    sys.exit(f"the engine still runs {MAX_WAIT_S} s after the pause")
-                time.sleep(0.005)
-            times.append(time.monotonic() - began)
+        freed = seconds_until(lambda: private_bytes(engine) < min(FREED_BYTES, held / 10), began)
+        gone = seconds_until(lambda: not engines_of(worker), began)
     finally:
         for spinner in spinners:
             spinner.kill()
             spinner.wait()
-    return times[0], times[1], held
+    return freed, gone, held
 
 
 def main() -> None:
