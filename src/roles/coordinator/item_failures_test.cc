@@ -26,7 +26,8 @@ class ItemFailuresTest : public SituationStage {
   Rng rng{1};
   Journal journal{key, keys};
   Leasing leasing{key, keys, items, leases, machines, rng};
-  Settling settling{key, 1, false, {items, leases, machines, owners, standings, journal, leasing}};
+  Settling settling{
+      key, 1, LoneVoters::kNone, {items, leases, machines, owners, standings, journal, leasing}};
   ItemFailures failures{key, kQuorumWait, situation(), items, settling};
 };
 
@@ -90,7 +91,7 @@ TEST_F(ItemFailuresTest, BadTasksSpareOneThatHasNotBeenTried) {
   job.freeze(std::make_shared<FrozenTasks>(6, items.frozen().tasks().front()), rng);
   Leasing its_leasing{key, keys, job, leases, machines, rng};
   Settling its_settling{
-      key, 1, false, {job, leases, machines, owners, standings, journal, its_leasing}};
+      key, 1, LoneVoters::kNone, {job, leases, machines, owners, standings, journal, its_leasing}};
   ItemFailures its_failures{key, {}, {job, leases, machines, owners, standings}, job, its_settling};
   ready({"a1"});
   for (uint32_t task = 0; task < 5; ++task) {

@@ -54,7 +54,8 @@ class RecordIntakeTest : public SituationStage {
   Rng rng{1};
   Journal journal{key, keys};
   Leasing leasing{key, keys, items, leases, machines, rng};
-  Settling settling{key, 2, false, {items, leases, machines, owners, standings, journal, leasing}};
+  Settling settling{
+      key, 2, LoneVoters::kNone, {items, leases, machines, owners, standings, journal, leasing}};
   Grants grants{keys};
   Report report;
   RecordIntake intake{{row, items, journal, grants, machines.trust, settling, report}};

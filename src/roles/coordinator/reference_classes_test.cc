@@ -131,31 +131,11 @@ TEST_F(ReferenceClassesTest, AMuchFasterClassOfTwoMachinesGivesValuesToo) {
   EXPECT_EQ(keep(), "GPU");
 }
 
-TEST_F(NoClassYetTest, IsTheOneWithTheMostSpeed) {
-  ready({"a1", "a2"}, "A");
-  ready({"b1", "b2"}, "B");
-  measure("a1", 100);
-  measure("b1", 30);
-  measure("b2", 30);
-  EXPECT_EQ(keep(), "A");
-}
-
-TEST_F(NoClassYetTest, AddsUpTheSpeedOfItsMachines) {
-  ready({"a1", "a2"}, "A");
-  ready({"b1", "b2"}, "B");
-  measure("a1", 50);
-  measure("b1", 30);
-  measure("b2", 30);
-  EXPECT_EQ(keep(), "B");
-}
-
-TEST_F(NoClassYetTest, CountsAMachineThatWasNotMeasuredForLittle) {
+TEST_F(NoClassYetTest, IsTheLargestEvenIfAnotherHasAlreadyBeenMeasured) {
   ready({"a1", "a2"}, "A");
   ready({"b1", "b2", "b3"}, "B");
+  measure("a1", 50);
   EXPECT_EQ(keep(), "B");
-  (void)commit({});
-  measure("a1", 3);
-  EXPECT_EQ(keep(), "A");
 }
 
 TEST_F(NoClassYetTest, IsNotOfAMachineThatTakesLeasesAndAnswersNone) {

@@ -14,7 +14,8 @@ class WorkerRequestsTest : public SituationStage {
   Rng rng{1};
   Journal journal{key, keys};
   Leasing leasing{key, keys, items, leases, machines, rng};
-  Settling settling{key, 2, false, {items, leases, machines, owners, standings, journal, leasing}};
+  Settling settling{
+      key, 2, LoneVoters::kNone, {items, leases, machines, owners, standings, journal, leasing}};
   ReferenceClasses classes{key};
   QuorumWaits waits{2, seconds(10), situation(), settling, classes};
   WorkerRequests requests{key, situation(), waits};

@@ -86,7 +86,7 @@ TEST_F(AdaptiveAllocationTest, WhoMayAnswerAloneIsLeftAloneBeItACheck) {
   hold("a1", all);
   ASSERT_TRUE(std::any_of(items.begin(), items.end(), [](auto& item) { return item.is_check; }));
   for (uint32_t i : all) EXPECT_EQ(places("c1", i), 0u) << i;
-  const Situation others{items, leases, machines, owners, standings, false};
+  const Situation others{items, leases, machines, owners, standings};
   EXPECT_EQ(coordinator::places(others, "c1", items[0]), 2u) << "--redundancy 2";
   vote(0, "d1", -3);
   vote(0, "e1", -5);

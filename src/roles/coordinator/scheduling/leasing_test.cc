@@ -101,12 +101,9 @@ TEST_F(LargeLeasingTest, FewGrantsAreInTransitAndSlowOnesHoldUpNoOthers) {
   EXPECT_EQ(grant().size(), 3u);
 }
 
-TEST_F(LeasingTest, NothingIsGivenOutWhileNoClassGivesValues) {
+TEST_F(LeasingTest, MachinesWorkBeforeAClassGivesValues) {
   ready({"a1"});
   set_classes({});
-  EXPECT_TRUE(grant().empty());
-  EXPECT_TRUE(leasing.has_changed()) << "it is looked again when there is one";
-  set_classes({"A"});
   EXPECT_EQ(grant().size(), 1u);
 }
 

@@ -102,7 +102,7 @@ class TextLeasingTest : public SituationStage {
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{key,
                     setting.redundancy,
-                    false,
+                    LoneVoters::kNone,
                     {items, leases, machines, owners, standings, journal, leasing}};
   std::map<std::pair<std::string, uint32_t>, pb::SignedRecord> terms;
 };

@@ -119,7 +119,7 @@ class DraftsTest : public SituationStage {
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{key,
                     setting.redundancy,
-                    false,
+                    LoneVoters::kNone,
                     {items, leases, machines, owners, standings, journal, leasing}};
   std::map<std::string, pb::Grant> grants;  // The latest of each machine.
 };
@@ -492,11 +492,14 @@ TEST_F(OneLongTextTest, ALoneWorkerWaitsOnceUntilAnotherHasVoted) {
   ask_and_reply("a1", full_segment);
   arrive({"b1"});
   wait({});
-  ask_and_reply("b1", full_segment);
+  ready({"b1"});
+  ASSERT_EQ(grant(), (MachineNames{"a1", "b1"})) << "a1 goes on while b1 checks";
+  reply("b1", full_segment);
   ASSERT_EQ(items[2].votes_at_settling, 2u);
   settling.continue_texts(now, effects);
   machines.leave("b1");
-  ask_and_reply("a1", full_segment);
+  reply("a1", full_segment);
+  ASSERT_EQ(items[3].votes.size(), 1u);
   wait(kWait - seconds(1));
   EXPECT_FALSE(items[3].is_settled());
 }

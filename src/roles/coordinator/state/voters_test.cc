@@ -297,7 +297,7 @@ TEST_F(AdaptiveVotersTest, OneTrustedAnswerThatMayBeTheValueIsEnough) {
   EXPECT_EQ(enough(item), 3u) << "of a class that gives no values";
   trust("a1");
   EXPECT_EQ(enough(item), 1u);
-  const Situation others{items, leases, machines, owners, standings, false};
+  const Situation others{items, leases, machines, owners, standings};
   EXPECT_EQ(votes_enough(others, item, 3), 3u) << "--redundancy 3";
   vote(0, "c1", -5);
   EXPECT_EQ(enough(item), 3u) << "another says otherwise";
