@@ -80,6 +80,11 @@ Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
     spdlog::info("migrated the database from schema {} to {}; older servers can no longer open it",
                  schema, io::kSchema);
   }
+  if (schema == 0 && key) {
+    spdlog::info(
+        "this is a new pool; save a copy of --pool_key, because neither the database nor a backup "
+        "restores the pool without it (on Kubernetes: kubectl get secret muster -o yaml)");
+  }
   MUSTER_TRY(auto kept_runs, kept_run_flags.open(folder, address));
   MUSTER_TRY(auto database, io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now(),
                                                      kept_runs.get()));

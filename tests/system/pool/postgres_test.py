@@ -42,7 +42,9 @@ class Elsewhere(PostgresTest):
         self.assertEqual(self.postgres.sql("SELECT pool_epoch FROM pool"), ["1"])
 
     def test_another_key_or_none_is_refused(self):
-        self.serve().stop()
+        first = self.serve()
+        first.stop()
+        self.assertEqual(first.count("save a copy of --pool_key"), 1)
         with open(self.key, "w") as file:
             file.write("fedcba9876543210" * 4)
         other = self.serve(serves=False)
