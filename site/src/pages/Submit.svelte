@@ -37,7 +37,7 @@
   const shots_wrong = $derived(shot_fields(shots) ? '' : 'Enter a whole number. For several tasks, you can enter hellaswag=10,mmlu=5.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), ...(shot_fields(shots) ?? { num_fewshot: null }),
-    default_fewshot: true, redundancy: votes === 'auto' || votes === 'trusted' ? votes : Number(votes) || undefined, private: is_private, ...request_fields(settings),
+    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : votes === 'trusted' ? ('trusted' as const) : Number(votes) || undefined, private: is_private, ...request_fields(settings),
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
   const key = $derived.by(() => (void request, void name, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
