@@ -196,9 +196,16 @@ Result<ComparedRunFinder::Side> ComparedRunFinder::find_side(const std::string& 
   // Files need no pool, as in a CI job that has none.
   if (is_path && !is_local && !server_.names_pool()) return find_in_files(text, request);
   Result<Side> side = find_in_place(text, is_local);
+  if (side && is_path) {
+    print_finder_note("warning: '" + text + "' names a run, which is used instead of the files " +
+                      "at that path; to compare those, write the whole path");
+  }
   if (side) return side;
-  if (is_path && (side.error().code == Code::kNotFound || side.error().code == Code::kUnavailable))
-    return find_in_files(text, request);
+  // A file such as a.csv looks like a mistyped JOB.RUN.
+  const bool names_no_run = side.error().code == Code::kNotFound ||
+                            side.error().code == Code::kUnavailable ||
+                            (may_be_job_id(text) && !parse_run_name(text));
+  if (is_path && names_no_run) return find_in_files(text, request);
   if (side.error().code != Code::kNotFound) return side;
   if (std::error_code error; std::filesystem::is_directory(expanded(text), error)) {
     return fail(Code::kNotFound,

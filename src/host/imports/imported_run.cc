@@ -9,10 +9,13 @@
 #include "base/hex.h"
 #include "base/printable.h"
 #include "eval/documents_digest.h"
+#include "eval/metric.h"
+#include "eval/tasks/task.h"
 #include "host/imports/imported_metrics.h"
 #include "host/scores/group_results.h"
 #include "host/scores/task_grades.h"
 #include "wire/bounds.h"
+#include "wire/pages/item_requests.h"
 #include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
 #include "wire/results/grades.h"
@@ -220,12 +223,29 @@ std::vector<pb::ItemChunk> imported_chunks(SampledTask& samples, const pb::TaskR
   return chunks;
 }
 
+// muster leads tinyMMLU with `acc`, which lm-eval does not report for it.
+void add_leading_accuracy(SampledTask& samples) {
+  const auto known = eval::find_task(samples.name);
+  const eval::Metric* main = known ? (*known)->scoring.main() : nullptr;
+  const auto knows_choice = [](const SampledDocument& one) { return !one.item.lengths.empty(); };
+  if (main == nullptr || main->key() != "acc" || std::ranges::count(samples.metrics, "acc") > 0 ||
+      !std::ranges::all_of(samples.documents, knows_choice))
+    return;
+  samples.metrics.emplace_back("acc");
+  for (SampledDocument& document : samples.documents) {
+    const eval::Picks picks =
+        eval::picks_of(document.item, wire::to_responses(document.answers.front().responses));
+    document.values["acc"] = std::cmp_equal(picks.plain, document.item.gold) ? 1 : 0;
+  }
+}
+
 Status add_imported_task(ImportedTask& task, std::optional<eval::answers::Scorer> scorer,
                          pb::JobResult& graded, ImportedRun& run) {
   SampledTask& samples = task.samples;
   MUSTER_TRY_STATUS(wire::check_task_name(samples.name));
   MUSTER_TRY_STATUS(
       wire::check_item_count(samples.documents.size() * samples.documents.front().answers.size()));
+  add_leading_accuracy(samples);
   MUSTER_TRY(const ImportedMetrics scores, imported_metrics(samples, *task.results));
   eval::TaskData data = imported_task_data(task);
   pb::TaskResult result = imported_task_result(samples, data, scores);

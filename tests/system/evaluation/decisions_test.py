@@ -1,5 +1,6 @@
 """From two runs to a decision: pairing by question, answers from elsewhere, and the gate."""
 
+import contextlib
 import json
 import os
 import re
@@ -131,6 +132,12 @@ class Decisions(PoolTest):
         (task,) = self.compared("--local", self.path("out"), "graded", "--max_drop", "0")["tasks"]
         self.assertEqual((task["metric"], task["score_a"]), ("muster_acc,grade.py:check", 0.5))
         self.assertIn("0.5000", self.out("score", self.path("out"), "--name", "again"))
+
+        self.enterContext(contextlib.chdir(self.folder))
+        shutil.copy(table, "a.jsonl")
+        self.assertIn("A: a.jsonl", self.out("compare", "--local", "a.jsonl", "theirs"))
+        shutil.copytree("out", "theirs")
+        self.assert_fails(self.muster("compare", "--local", "theirs", "theirs"), 0, "warning: 'theirs' names a run")
 
         (samples,) = Path(shutil.copytree(self.path("out"), self.path("cut"))).rglob("samples_*")
         whole = samples.read_text()
