@@ -24,7 +24,7 @@
         <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not shown'}</span></td>
         <td class="cut" dir="auto" title={item.gold_text ?? item.target}>{choice_words(item.gold, item.gold_text) ?? item.target ?? kNone}</td>
         <td>{@render said(item.a, item_path(a.job, a.run, task, item.a.samples?.first ?? item.number), 'A')}</td>
-        <td>{@render said(item.b, item_path(b.job, b.run, task, item.b.samples?.first ?? item.number), 'B')}</td>
+        <td>{@render said(item.b, item_path(b.job, b.run, b.task ?? task, item.b.samples?.first ?? item.number_b ?? item.number), 'B')}</td>
         {#if !has_samples}<td class="right margins">{margin(item.a.margin)} / {margin(item.b.margin)}</td>{/if}
       </tr>
     {/each}

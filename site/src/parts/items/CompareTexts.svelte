@@ -10,7 +10,7 @@
   let { items, a, b, task, verdict, is_filtered }: Props = $props();
 
   const marked_by = $derived(items.flatMap((item) => [item.a.text, item.b.text]).find((text) => text?.marked.answer)?.grade);
-  const path = (side: Schemas['CompareSide'], number: number) => carrying(item_path(side.job, side.run, task, number), place.query, ['by']);
+  const path = (side: Schemas['CompareSide'], number: number) => carrying(item_path(side.job, side.run, side.task ?? task, number), place.query, ['by']);
   const is_right_or_wrong = (answer: Schemas['CompareAnswer']) => verdict === 'lm_eval' || (verdict !== null && answer.credit === undefined && answer.text?.grade?.cause !== 'not_graded');
   const whole_text = ({ text }: Schemas['CompareAnswer']) => (text && !text.is_shortened ? text.marked.before + text.marked.answer + text.marked.after : null);
   function outcome({ a: of_a, b: of_b }: Schemas['CompareItem']): string {
@@ -30,7 +30,7 @@
         {#if item.target}<p class="small-text"><span class="second">Target:</span> <bdi>{item.target}</bdi></p>{/if}
         <div class="pair">
           <ComparedText letter="A" name={run_label(a)} answer={item.a} href={path(a, item.a.samples?.first ?? item.number)} {verdict} />
-          <ComparedText letter="B" name={run_label(b)} answer={item.b} href={path(b, item.b.samples?.first ?? item.number)} {verdict} />
+          <ComparedText letter="B" name={run_label(b)} answer={item.b} href={path(b, item.b.samples?.first ?? item.number_b ?? item.number)} {verdict} />
         </div>
       </details>
     </li>
