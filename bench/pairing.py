@@ -18,7 +18,8 @@ def keep_run(folder: Path, name: str, numbers: list[int], env: dict[str, str]) -
     rows = (
         {"question": f"What is {n} plus 1?", "target": n + 1, "response": n + (right.random() < 0.8)} for n in numbers
     )
-    (folder / "sums.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+    with (folder / "sums.jsonl").open("w") as file:  # A child's peak memory includes this process's.
+        file.writelines(json.dumps(row) + "\n" for row in rows)
     subprocess.run([MUSTER, "score", folder / "sums.jsonl", "--name", name], env=env, check=True, capture_output=True)
 
 
