@@ -45,6 +45,7 @@
     .table td.what { grid-column: 1; grid-row: 2 }
     .table td.day { grid-column: 2; grid-row: 2; color: var(--text-2) }
     .day::after { content: ' in 24 h' }
+    a[data-row] { display: inline-block; min-height: 1.5rem }
     .table td:nth-child(2) { text-align: right }
     .sentence { -webkit-line-clamp: 3; line-clamp: 3 }
   }
