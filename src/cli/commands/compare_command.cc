@@ -279,17 +279,24 @@ class ComparisonReport {
   std::optional<results::Gate> gate_;
 };
 
-Status compare(const CompareOptions& options) {
+Status compare(CompareOptions options) {
   if (options.max_drop && (!std::isfinite(*options.max_drop) || *options.max_drop < 0)) {
     return fail(
         Code::kInvalidArgument,
         "--max_drop must be a number of at least 0, such as 0.02 for two points of accuracy");
   }
   ComparedRunFinder finder(options.server);
-  MUSTER_TRY(
-      const ComparedRuns runs,
-      finder.find({options.a, options.b, options.task,
-                   options.is_plain_json() ? std::nullopt : std::optional(options.grading)}));
+  const auto find = [&] {
+    return finder.find({options.a, options.b, options.task,
+                        options.is_plain_json() ? std::nullopt : std::optional(options.grading)});
+  };
+  auto found = find();
+  if (!found && options.grading == kLmEvalGrading) {
+    options.grading.clear();
+    options.verdict = wire::Lead::kLmEval;
+    found = find();
+  }
+  MUSTER_TRY(const ComparedRuns runs, std::move(found));
   Status compared = check_metric(runs.a, options.metric);
   if (compared) compared = ComparisonReport(options, runs).print();
   std::fflush(stdout);

@@ -19,6 +19,7 @@
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/sweep.h"
 #include "cli/local/kept_runs.h"
+#include "client/gradings.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/job_progress.h"
@@ -110,6 +111,16 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
                    " has no metrics until its owner adds --score_locally");
     }
     rows.push_back(std::move(row));
+  }
+  if (options.output.kept_grading == kLmEvalGrading) {
+    MUSTER_TRY(const auto lists, client::list_gradings(pool, rows));
+    const auto has_it = [](const wire::Gradings& gradings) {
+      return wire::choose_grading(gradings, kLmEvalGrading).has_value();
+    };
+    if (std::ranges::none_of(lists, has_it)) {
+      options.output.kept_grading.clear();
+      options.output.lead = wire::Lead::kLmEval;
+    }
   }
   return report_jobs(pool, std::move(rows), options);
 }

@@ -32,10 +32,8 @@ void rewrite_sbatch_args(std::vector<std::string>& words) {
   words.insert(words.end(), flags.begin(), flags.end());
 }
 
-// lm-eval's metric is no stored grading, so the commands that can lead with it have their own flag.
+// A new run has no kept gradings, so `muster run` has only --verdict.
 void rewrite_lm_eval_grading(std::vector<std::string>& words) {
-  if (words.empty() || (words[0] != "run" && words[0] != "results" && words[0] != "compare"))
-    return;
   for (size_t i = 1; i < words.size() && words[i] != "--"; ++i) {
     if (words[i] == "--grading=lm_eval") words[i] = "--verdict=lm_eval";
     if (words[i] == "lm_eval" && words[i - 1] == "--grading") words[i - 1] = "--verdict";
@@ -94,8 +92,8 @@ std::vector<std::string> canonical_arguments(std::vector<std::string> words) {
   if (!words.empty() && words.front().starts_with('-') && std::ranges::any_of(words, names_model)) {
     words.insert(words.begin(), "run");
   }
-  rewrite_lm_eval_grading(words);
   if (words.empty() || words.front() != "run") return words;
+  rewrite_lm_eval_grading(words);
   for (std::string& word : words) {
     const std::string typed = flag_part(word), flag = find_lm_eval_flag(typed);
     if (!flag.empty()) word.replace(0, typed.size(), flag);

@@ -13,7 +13,7 @@ inline constexpr char kHarnessFlag[] = "--harness";  // Hidden, of `muster serve
 //   help token             becomes token --help
 //   run --task x           becomes run --tasks x: lm-eval's flags may be abbreviated
 //   run gpt2               becomes run --llm_name gpt2
-//   --grading lm_eval      becomes --verdict lm_eval, in run, results and compare
+//   run --grading lm_eval  becomes run --verdict lm_eval
 //   --model hf --tasks x   gets `run` in front, as in lm-eval's form without a command
 //   --slurm 2 -- -p gpu    becomes --slurm 2 --sbatch_arg=-p --sbatch_arg=gpu
 //   serve -- sh -e         becomes serve --harness=["sh","-e"], which the parser leaves as it is

@@ -11,18 +11,15 @@ namespace {
 using Words = std::vector<std::string>;
 
 TEST(Arguments, TheGradingLmEvalSelectsItsVerdict) {
-  for (const char* command : {"run", "results", "compare"}) {
-    EXPECT_EQ(canonical_arguments({command, "--grading", "lm_eval"}),
-              (Words{command, "--verdict", "lm_eval"}));
-    EXPECT_EQ(canonical_arguments({command, "--grading=lm_eval"}),
-              (Words{command, "--verdict=lm_eval"}));
-  }
+  EXPECT_EQ(canonical_arguments({"run", "--grading", "lm_eval"}),
+            (Words{"run", "--verdict", "lm_eval"}));
+  EXPECT_EQ(canonical_arguments({"run", "--grading=lm_eval"}), (Words{"run", "--verdict=lm_eval"}));
 }
 
 TEST(Arguments, OtherGradingsStay) {
   for (const Words& words :
        {Words{"results", "lm_eval", "--grading", "lm_eval.py:check"},
-        Words{"results", "--", "--grading", "lm_eval"}, Words{"jobs", "--grading", "lm_eval"}})
+        Words{"results", "--grading", "lm_eval"}, Words{"jobs", "--grading", "lm_eval"}})
     EXPECT_EQ(canonical_arguments(words), words);
 }
 

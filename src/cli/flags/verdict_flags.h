@@ -9,6 +9,10 @@
 // The flags that choose how a command presents its verdicts.
 namespace muster::cli {
 
+// As the value of --grading it means --verdict lm_eval, unless a kept grading's name begins with
+// it.
+inline constexpr char kLmEvalGrading[] = "lm_eval";
+
 // `lead` is a wire::Lead or an optional one, and must outlive `command`.
 template <typename Lead>
 CLI::Option* add_verdict_flag(CLI::App& command, Lead& lead) {

@@ -57,9 +57,8 @@ class OwnColumns(ChatPoolTest):
         grouped = done["results"]["muster"]["group_by"]["quiz"]["topic"]
         self.assertEqual([(one["n"], one["score"]) for one in grouped["values"]], [(1, 0), (2, 0.5)])
         self.assertRegex(self.out("results", "one", "--group_by", "topic"), r"old *\| *2\| *0.5000\|0.0945 to 0.9055")
-        self.assertRegex(
-            self.out("results", "one", "--group_by", "topic", "--verdict", "lm_eval"), r"old *\| *2\| *0.0000"
-        )
+        for flag in ("--verdict", "--grading"):
+            self.assertRegex(self.out("results", "one", "--group_by", "topic", flag, "lm_eval"), r"old *\| *2\| *0.0000")
         self.assert_fails(self.muster("results", "one", "--group_by", "secret"), 78, "no column 'secret'")
         one, two = self.samples("one")[0], self.samples("two")[0]
         self.assertEqual(one.pop("columns"), {"id": "1", "topic": "old"})
@@ -72,7 +71,8 @@ class OwnColumns(ChatPoolTest):
             self.assertIn(part, text)
         self.assertNotRegex(text, "same correct answers|Turin")
         self.assertNotIn("Lima", self.out("compare", "one", "two", "--show", "worse"))
-        self.assertIn("same correct answers", self.out("compare", "one", "two", "--verdict", "lm_eval"))
+        for flag in ("--verdict", "--grading"):
+            self.assertIn("same correct answers", self.out("compare", "one", "two", flag, "lm_eval"))
         self.assertEqual(self.last_line("compare", "one", "two")["tasks"][0]["metric"], "exact_match")
 
     def check_misses_in_the_terminal(self) -> None:
