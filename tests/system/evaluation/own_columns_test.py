@@ -58,7 +58,8 @@ class OwnColumns(ChatPoolTest):
         self.assertEqual([(one["n"], one["score"]) for one in grouped["values"]], [(1, 0), (2, 0.5)])
         self.assertRegex(self.out("results", "one", "--group_by", "topic"), r"old *\| *2\| *0.5000\|0.0945 to 0.9055")
         for flag in ("--verdict", "--grading"):
-            self.assertRegex(self.out("results", "one", "--group_by", "topic", flag, "lm_eval"), r"old *\| *2\| *0.0000")
+            shown = self.out("results", "one", "--group_by", "topic", flag, "lm_eval")
+            self.assertRegex(shown, r"old *\| *2\| *0.0000")
         self.assert_fails(self.muster("results", "one", "--group_by", "secret"), 78, "no column 'secret'")
         one, two = self.samples("one")[0], self.samples("two")[0]
         self.assertEqual(one.pop("columns"), {"id": "1", "topic": "old"})
