@@ -233,12 +233,16 @@ class ReportAnswerReader {
 
   // Cuts the longest texts until all fit.
   void fit(ReportAnswers& answers) {
-    while (text_bytes_ > kMinTextBytes && script_json(answers.tasks).size() > room_) {
+    size_t bytes = script_json(answers.tasks).size();
+    while (text_bytes_ > kMinTextBytes && bytes > room_) {
       text_bytes_ = text_bytes_ * 3 / 4;
+      bool is_shorter = false;
       for (Json& task : answers.tasks) {
         for (Json& question : task["questions"])
-          is_cut_ |= cut_reported_question(question, text_bytes_);
+          is_shorter |= cut_reported_question(question, text_bytes_);
       }
+      if (is_shorter) bytes = script_json(answers.tasks).size();
+      is_cut_ |= is_shorter;
     }
     if (is_cut_) {
       answers.left_out.push_back("Texts are cut where … stands: each part has at most " +

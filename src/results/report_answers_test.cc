@@ -41,7 +41,7 @@ ReportSources sources_with(size_t count, const std::string& text) {
 
 TEST(ReportAnswers, LongTextsKeepTheirEndsWithinTheRoom) {
   std::string text;
-  while (text.size() < 5000) text += "é</script>";
+  while (text.size() < 2000) text += "é</script>";
   const ReportAnswers answers = report_answers(sources_with(1000, text + "The end.")).value();
   const std::string json = script_json(answers.tasks);
   EXPECT_LE(json.size(), 1000 * kReportBytesPerAnswer);

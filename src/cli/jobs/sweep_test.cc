@@ -10,7 +10,9 @@
 #include "cli/flags/model_list.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
+#include "cli/jobs/variants.h"
 #include "cli/output/plot_link.h"
+#include "cli/output/ranking_labels.h"
 #include "results/step_series.h"
 #include "results/summary.h"
 
@@ -62,6 +64,39 @@ TEST(Sweep, ModelsThatDifferInNumbersAreSortedAndOthersKeepTheirOrder) {
   EXPECT_EQ(list_models({"a/b@main"}, {"step1"}).error().code, Code::kInvalidArgument);
   EXPECT_EQ(list_models({"a/b"}, {"step 1"}).error().code, Code::kInvalidArgument);
   EXPECT_EQ(list_models({"/no/such/checkpoint-*"}, {}).error().code, Code::kNotFound);
+}
+
+TEST(Sweep, TheBaselineOfARankingStaysFirst) {
+  for (const std::vector<std::string>& models : std::vector<std::vector<std::string>>{
+           {"a/b:Q8_0", "a/b:Q4_0"}, {"a/b-8bit", "a/b-4bit"}, {"a/b-GPTQ-Int8", "a/b-GPTQ-Int4"}})
+    EXPECT_EQ(list_models(models, {})->models, models);
+  EXPECT_THAT(list_models({"a/b-70m", "a/b-160m", "a/b-14m"}, {}, true)->models,
+              ElementsAre("a/b-70m", "a/b-14m", "a/b-160m"));
+  EXPECT_THAT(list_models({"a/checkpoint8", "a/checkpoint4"}, {})->models,
+              ElementsAre("a/checkpoint4", "a/checkpoint8"));
+}
+
+TEST(Sweep, VariantsAreAllCombinationsInOrder) {
+  const auto variants = list_variants({"prompt=a=b", "num-fewshot=5", "prompt=", "num_fewshot=0"});
+  EXPECT_EQ(Json(variants.value()), Json::parse(R"([
+      {"prompt": "a=b", "num_fewshot": "5"}, {"prompt": "a=b", "num_fewshot": "0"},
+      {"prompt": "", "num_fewshot": "5"}, {"prompt": "", "num_fewshot": "0"}])"));
+  EXPECT_THAT(list_variants({"limit=1", "limit=2"}).error().message, HasSubstr("KEY is one of"));
+  EXPECT_THAT(list_variants({"prompt"}).error().message, HasSubstr("KEY=VALUE"));
+  EXPECT_THAT(list_variants({"num_fewshot=0,5"}).error().message, HasSubstr("only 1 value"));
+  EXPECT_THAT(list_variants({"prompt=a", "prompt=a"}).error().message, HasSubstr("twice"));
+}
+
+TEST(Sweep, LongPromptsAreCutToWhereTheyDiffer) {
+  results::Ranking::Task task;
+  for (const char* ending : {"brief.", "kind.\nAlways, and at great length."}) {
+    task.rows.emplace_back().variant["prompt"] =
+        std::string("You are an assistant that answers questions. Be ") + ending;
+  }
+  task.rows.emplace_back().variant["prompt"] = nullptr;
+  const std::vector<TextColumn> columns = label_columns_of(task, 21);
+  ASSERT_EQ(columns.size(), 1U);
+  EXPECT_THAT(columns[0].cells, ElementsAre("…brief.", "…kind.\\nAlways, and…", "(default)"));
 }
 
 TEST(Sweep, AStepIsANumberAfterACountersName) {

@@ -75,6 +75,10 @@ class Variants(ChatPoolTest):
         self.assertEqual([(row["score"], row["flipped"]) for row in rows], [(1, None), (1, 0)])
         self.assertEqual(self.ranking("results", "g"), rows)
 
+        Path(self.path("capitals.csv")).write_text("question\nFrance?\nPeru?\n")
+        rows = self.ranking(*self.job, *vary, "--scorer", self.path("grade.py") + ":check")
+        self.assertEqual([row["flipped"] for row in rows], [None, 0], "questions without targets")
+
 
 if __name__ == "__main__":
     unittest.main()
