@@ -15,6 +15,7 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/pool_role.h"
 #include "wire/records/link_key.h"
+#include "wire/runs/audience.h"
 
 namespace muster::web {
 namespace {
@@ -301,6 +302,51 @@ TEST_P(AudiencesTest, ScoresStayRankedWithoutTheSystemPrompt) {
   }
   save_route("dd00000000000000", chat, false);
   EXPECT_EQ(of_run("", "dd00000000000000")["scores"][0]["settings"]["id"], id);
+}
+
+TEST_P(AudiencesTest, LabelsQuotePromptsOnlyForTheOwnerAndOperators) {
+  const std::string row =
+      "request { manifest: 'm' prompt_template: 'recipe' lm_eval { system_instruction: 'password' "
+      "} } ";
+  std::vector<Reader> readers = {{'K', "", {}}, {'V', "", {}}, join("Sam"),
+                                 join("Gil"),   join("Ada"),   join("Olga", true)};
+  readers[0].fields = std::string(kLinkKeysField) + ": " + wire::link_key("link", kFirst) + "\r\n";
+  save_route(kFirst, row, false);
+  save_route(kSecond, "request { manifest: 'n' }", false);
+  const std::string run = std::string("/jobs/") + kFirst + "/runs/1";
+  const Json id =
+      get(run).json().at("task_details").at(0).at("scores").at(0).at("settings").at("id");
+  for (const Reader& reader : readers) {
+    SCOPED_TRACE(reader.letter);
+    const bool reads = has("AO", std::string(1, reader.letter));
+    const std::string fields =
+        reader.fields + "X-Forwarded-For: 192.0.2." + std::to_string(int{reader.letter}) + "\r\n";
+    const Json detail = ask("GET", run, fields).json();
+    EXPECT_EQ(has(detail.at("settings_label").get<std::string>(),
+                  R"(system prompt "password", prompt "recipe")"),
+              reads);
+    EXPECT_EQ(detail.at("run_settings").at("prompt"),
+              reads ? "recipe" : wire::hidden_prompt("recipe"));
+    EXPECT_EQ(detail.at("task_details").at(0).at("scores").at(0).at("settings").at("id"), id);
+    for (const std::string& path : {run, run + "/files/results.json", std::string("/jobs")}) {
+      const std::string text = ask("GET", path, fields).body;
+      EXPECT_EQ(has(text, "recipe"), reads) << path;
+      EXPECT_EQ(has(text, "password"), reads) << path;
+    }
+    for (const std::string& path :
+         {run + "/cite", std::string("/checkpoints"), std::string("/leaderboard"),
+          std::string("/compare?a=") + kFirst + ".1&b=" + kSecond + ".1"}) {
+      const std::string text = ask("GET", path, fields).body;
+      EXPECT_TRUE(reads || !(has(text, "recipe") || has(text, "password"))) << path;
+    }
+    if (reader.holder.owner().empty()) continue;
+    roles::FindJobs find{.named = kFirst};
+    find.viewer = wire::job_viewer_of(reader.holder);
+    const pb::JobRow sent =
+        wire::row_for(find.viewer, io::ServerTables(*writer_).find(find).value().rows.at(0));
+    EXPECT_EQ(has(sent.SerializeAsString(), "recipe"), reads);
+    EXPECT_EQ(sent.shows_private_options(), reads);
+  }
 }
 
 TEST_P(AudiencesTest, TheFailureOfAGgufTemplateOnTheHubQuotesNothing) {
