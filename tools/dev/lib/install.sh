@@ -34,7 +34,8 @@ debian() {
   else
     install_debian_packages "$@"
   fi
-  [ -n "$DRY" ] || { mkdir -p $DEPS && echo "$TOOLCHAIN" > $DEPS/toolchain; }
+  # It is written once, because a command that runs beside this one could read the truncated file.
+  [[ -n $DRY || -s $DEPS/toolchain ]] || { mkdir -p $DEPS && echo "$TOOLCHAIN" > $DEPS/toolchain; }
 }
 
 missing_packages() {
