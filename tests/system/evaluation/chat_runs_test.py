@@ -1,6 +1,7 @@
 """Where lm-eval's child runs and what its failures cost, and --repeats and thinking through a real pool."""
 
 import json
+import re
 import shutil
 import unittest
 from pathlib import Path
@@ -38,7 +39,9 @@ class ChatRuns(PoolTest):
         seen = json.dumps(results["configs"]["quiz"])
         self.assertIn("PATH", seen)
         self.assertIn("NLTK_ALLOW_PROXIED_URLOPEN", seen)
-        for hidden in ("MUSTER_", "DATABASE_PASSWORD", self.model):
+        # The coordinator sets this one itself, so that the child finds the program.
+        self.assertEqual(re.findall(r"MUSTER_\w*", seen), ["MUSTER_BIN"])
+        for hidden in ("DATABASE_PASSWORD", self.model):
             self.assertNotIn(hidden, seen)
 
     def test_each_task_gets_its_own_shots_and_reuses_a_run_of_it_alone(self):
