@@ -175,9 +175,9 @@ std::string contribution_phrase(const WorkerStatus& status) {
 }
 
 std::string disk_phrase(const WorkerStatus& status) {
-  const std::string models = status.model_bytes == 0 ? "no models"
-                                                     : format_bytes(status.model_bytes) +
-                                                           " of models in " + status.model_folder;
+  std::string models = status.model_bytes == 0 ? "no models"
+                                               : format_bytes(status.model_bytes) +
+                                                     " of models in " + status.model_folder;
   if (status.record_bytes == 0) return models;
   return models + ", " + format_bytes(status.record_bytes) + " of stored records";
 }

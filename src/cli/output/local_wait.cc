@@ -15,7 +15,7 @@ std::string detail_after_colon(const std::string& text) {
 }  // namespace
 
 std::string local_wait_words(const pb::JobRow& row) {
-  const std::string detail = detail_after_colon(row.reason());
+  std::string detail = detail_after_colon(row.reason());
   switch (wire::waiting_cause(row)) {
     case Cause::kNoCoordinator:
     case Cause::kNoFreeMachine:
