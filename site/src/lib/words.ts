@@ -14,8 +14,9 @@ export function rank(rank: Schemas['Rank'] | null): string {
 function agreeing({ agree, wanted }: Schemas['VoteCount']): string {
   return agree > wanted ? String(agree) : `${agree} of ${wanted}`;
 }
-// The same, or "1, trusted".
+// The same, or "1, trusted". An item's votes are reported only when it settles, so 0 is no count.
 export function votes(votes: Schemas['VoteCount']): string {
+  if (votes.agree === 0) return 'unchecked';
   if (votes.reused) return `${votes.agree}, reused`;
   return votes.trusted_alone ? '1, trusted' : agreeing(votes);
 }

@@ -61,7 +61,7 @@ test('hardware shows what is lent, in the units that the lender typed', () => {
 });
 
 const votes = { agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false };
-test.each([[votes, '2 of 2'], [{ ...votes, agree: 1 }, '1 of 2'], [{ ...votes, agree: 3 }, '3'], [{ ...votes, agree: 1, trusted_alone: true }, '1, trusted']])('votes %#', (of, text) => expect(words.votes(of)).toBe(text));
+test.each([[votes, '2 of 2'], [{ ...votes, agree: 1 }, '1 of 2'], [{ ...votes, agree: 3 }, '3'], [{ ...votes, agree: 0 }, 'unchecked'], [{ ...votes, agree: 1, trusted_alone: true }, '1, trusted']])('votes %#', (of, text) => expect(words.votes(of)).toBe(text));
 
 test.each([
   [{ name: 'org/model', commit: 'abcdef0123456789', is_directory: false }, '/models/org/model@abcdef012345'],
