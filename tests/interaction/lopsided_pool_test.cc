@@ -2,8 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <memory>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "interaction/commands.h"
@@ -71,9 +72,14 @@ class LopsidedStage {
 };
 
 double seconds_alone(const std::string& kind, int items) {
-  LopsidedStage pool({});
-  pool.submit("1", kind, items);
-  return pool.seconds_to_end();
+  static std::map<std::pair<std::string, int>, double> known;
+  const auto [entry, is_new] = known.try_emplace({kind, items});
+  if (is_new) {
+    LopsidedStage pool({});
+    pool.submit("1", kind, items);
+    entry->second = pool.seconds_to_end();
+  }
+  return entry->second;
 }
 
 struct LopsidedCase {
