@@ -296,6 +296,7 @@ const std::vector<Bound> kListedBounds = {
     name("Submit.acting_for"),
     name("SubmitReply.job"),
     {"SubmitReply.page", kPath},
+    {"SubmitReply.own_page", kPath},
     name("Watch.job"),
     text("JobUpdate.message"),
     list("JobList.rows", kRuns),
