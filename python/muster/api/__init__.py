@@ -3,6 +3,8 @@
 from muster.api.comparison import Comparison, Gate, TaskComparison, TaskGate, compare
 from muster.api.errors import (
     DiskError,
+    JobCancelledError,
+    JobFailedError,
     MusterError,
     PermissionDeniedError,
     TryLaterError,
@@ -13,7 +15,7 @@ from muster.api.errors import (
 )
 from muster.api.jobs import Job, run, submit
 from muster.api.options import RunOptions, SubmitOptions
-from muster.api.results import GroupScore, Incomplete, JobCancelledError, JobFailedError, Metric, Result, TaskResult
+from muster.api.results import GroupScore, Incomplete, Metric, Result, TaskResult
 from muster.api.sweeps import Ranking, sweep
 
 __all__ = [

@@ -1,10 +1,25 @@
 """An exception for each exit code of the program (docs/reference/cli.md)."""
 
+from typing import Any
+
 
 class MusterError(RuntimeError):
     """A failure with a message for the user."""
 
     exit_code = 1
+
+
+class JobFailedError(MusterError):
+    """The pool accepted the job, which then ended without a complete result.
+
+    `partial` is a `muster.Result` with the tasks that were scored, or None if there are none.
+    """
+
+    partial: Any = None  # The module of Result imports this one.
+
+
+class JobCancelledError(JobFailedError):
+    """The job was cancelled."""
 
 
 class UsageError(MusterError, ValueError):

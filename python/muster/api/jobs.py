@@ -7,7 +7,7 @@ import re
 import time
 from typing import Literal, Unpack, cast
 
-from muster.api.errors import MusterError, TryLaterError, UsageError
+from muster.api.errors import JobCancelledError, JobFailedError, MusterError, TryLaterError, UsageError
 from muster.api.options import (
     ConnectionOptions,
     GroupingOptions,
@@ -24,7 +24,7 @@ from muster.api.options import (
 )
 from muster.api.program import Event, call
 from muster.api.questions import Questions, with_questions
-from muster.api.results import JobCancelledError, JobFailedError, Result, check_job, job_id, read_partial, read_result
+from muster.api.results import Result, check_job, job_id, read_partial, read_result
 
 State = Literal["running", "failed", "cancelled", "done"]
 

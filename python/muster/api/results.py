@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from muster.api.answers import Row, read_answers
-from muster.api.errors import MusterError, UnsupportedError, UsageError
+from muster.api.errors import JobCancelledError, JobFailedError, UnsupportedError, UsageError
 from muster.api.html_table import html_table
 from muster.api.program import Output
 
@@ -138,19 +138,6 @@ class Result:
         """Every value, under "TASK/METRIC"."""
         tasks = self.tasks.values()
         return {f"{task.name}/{name}": metric.value for task in tasks for name, metric in task.metrics.items()}
-
-
-class JobFailedError(MusterError):
-    """The pool accepted the job, which then ended without a complete result.
-
-    `partial` has the tasks that were scored, or is None if there are none.
-    """
-
-    partial: Result | None = None
-
-
-class JobCancelledError(JobFailedError):
-    """The job was cancelled."""
 
 
 def check_job(output: Output, earlier: Sequence[dict[str, Any]] = (), location: Sequence[str] = ()) -> Output:
