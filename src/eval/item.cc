@@ -11,6 +11,7 @@ namespace {
 
 // It is not UTF-8, so no context of a plain log-likelihood item can equal it.
 constexpr std::string_view kKindsTag = "\xff request kinds 1";
+constexpr std::string_view kTokenListsTag = "\xff token lists 1";
 
 std::string setting_text(double value) { return std::to_string(std::bit_cast<uint64_t>(value)); }
 std::string setting_text(uint32_t value) { return std::to_string(value); }
@@ -48,6 +49,7 @@ void add_request_text(const Request& request, bool is_plain, Hasher& hasher) {
   if (!is_plain) hasher.add_field(std::to_string(static_cast<int>(request.kind)));
   hasher.add_field(request.context);
   hasher.add_field(request.continuation);
+  if (request.lists_tokens) hasher.add_field(kTokenListsTag);
 }
 
 }  // namespace

@@ -54,7 +54,8 @@ struct Generation {
 struct Request {
   std::string context, continuation;
   Kind kind = Kind::kLoglikelihood;
-  Generation generation;  // With kGenerate.
+  Generation generation;      // With kGenerate.
+  bool lists_tokens = false;  // As in pb::Request.
   bool operator==(const Request&) const = default;
 };
 

@@ -54,6 +54,7 @@ ItemFacts measure_item(const Item& item) {
     facts.text_bytes += request.continuation.size();
     facts.settings_bytes += kRequestFramingBytes;
     facts.kind = std::max(facts.kind, request.kind);
+    facts.lists_tokens |= request.lists_tokens;
     if (request.kind == Kind::kGenerate) measure_generation(request, facts);
   }
   return facts;

@@ -24,6 +24,7 @@ struct ItemFacts {
   bool thinks = false;               // Generation::thinks().
   bool follows_sample = false;       // The item before it has the same document and prompt.
   std::optional<uint32_t> parent{};  // As in Item.
+  bool lists_tokens = false;         // As in Request.
 };
 
 // All but `digest` and `follows_sample`, which ItemList::facts() adds.

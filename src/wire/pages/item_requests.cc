@@ -14,6 +14,7 @@ void pack_requests(const std::vector<eval::Request>& requests, PackedRequests& o
     last = &request.context;
     added.set_continuation(request.continuation);
     added.set_kind(static_cast<pb::RequestKind>(request.kind));
+    added.set_lists_tokens(request.lists_tokens);
     if (request.kind == eval::Kind::kGenerate) {
       *added.mutable_generation() = to_message(request.generation);
     }
@@ -27,7 +28,8 @@ std::vector<eval::Request> unpack_requests(const PackedRequests& packed) {
     if (request.has_context()) context = request.context();
     requests.push_back(
         {context, request.continuation(), static_cast<eval::Kind>(request.kind()),
-         request.has_generation() ? from_message(request.generation()) : eval::Generation()});
+         request.has_generation() ? from_message(request.generation()) : eval::Generation(),
+         request.lists_tokens()});
   }
   return requests;
 }
