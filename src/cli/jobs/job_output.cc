@@ -118,8 +118,9 @@ std::string acceptance_text(const pb::SubmitReply& reply) {
       runs_locally() ? "resumes where it was interrupted" : "is already running; attached to it";
   if (reply.attached() && reply.state() == pb::JOB_STATE_DONE)
     return "job " + reply.job() + " " + finished;
+  const std::string& page = reply.own_page().empty() ? reply.page() : reply.own_page();
   return "job " + reply.job() + " " + (reply.attached() ? running : "accepted") +
-         (reply.page().empty() ? "" : ": " + reply.page());
+         (page.empty() ? "" : ": " + page);
 }
 
 Error job_failure(const pb::JobRow& row) {

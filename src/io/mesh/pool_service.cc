@@ -223,13 +223,12 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
 };
 
 // Whether the run has texts that the website shows only to its owner, who may have no account.
-bool needs_link_key(const pb::Submit& submit, const Result<Peer>& peer) {
-  if (!peer || !submit.acting_for().empty()) return false;
+bool needs_link_key(const pb::JobRequest& request) {
   pb::JobRow run;
-  *run.mutable_request() = submit.request();
-  *run.mutable_model() = submit.request().directory_pin();
-  *run.mutable_model()->mutable_options() = submit.request().options();
-  return wire::has_owner_texts(run) && !submit.request().is_private();
+  *run.mutable_request() = request;
+  *run.mutable_model() = request.directory_pin();
+  *run.mutable_model()->mutable_options() = request.options();
+  return wire::has_owner_texts(run);
 }
 
 // Empty if `secret` is.
@@ -261,18 +260,21 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
     return reactor;
   }
   const Result<Peer> peer = Peer::of(*context, secure_);
-  const bool gets_key = needs_link_key(ask.submit(), peer);
+  const bool gets_key = peer && request->acting_for().empty() && !job.is_private();
+  const bool needs_key = needs_link_key(job);
   return start(*context, std::move(ask),
                [reply, site = settings_.website_url, secret = gets_key ? settings_.link_secret : "",
-                holder = peer ? peer->holder : pb::Holder(),
+                holder = peer ? peer->holder : pb::Holder(), needs_key,
                 release = std::move(*release)](const pb::Envelope& e) {
                  release();
                  *reply = e.submit_reply();
                  if (site.empty() || reply->has_failure()) return;
                  const std::string key = link_key_of(holder, secret, *reply);
                  reply->set_page(site + (site.ends_with('/') ? "jobs/" : "/jobs/") + reply->job() +
-                                 "/" + std::to_string(reply->run()) +
-                                 (key.empty() ? "" : "#key=" + key));
+                                 "/" + std::to_string(reply->run()));
+                 if (key.empty()) return;
+                 reply->set_own_page(reply->page() + "#key=" + key);
+                 if (needs_key) reply->set_page(reply->own_page());
                });
 }
 

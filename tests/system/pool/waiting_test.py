@@ -99,6 +99,37 @@ class Waiting(unittest.TestCase):
         self.api("/auth/register", {"name": "eve", "email": "eve@example.org", "password": "correct Horse 7 staple"})
         website.wait_for("'eve' has registered and awaits confirmation")
 
+    def test_only_the_link_of_the_first_researcher_shows_the_provisional_score_of_a_public_task(self) -> None:
+        pool = self.pool
+        self.open_website()
+        pool.add(QUICK, pool.token("volunteer"))
+        checker = pool.engines[1]
+        checker.say_progress()
+        checker.scores.close()
+
+        def begin(name: str, *flags: str) -> Run:
+            env = {"MUSTER_TOKEN": pool.token(name, "--role", "researcher"), "XDG_STATE_HOME": pool.path(name)}
+            job = ("--llm_name", NEOX, "--tasks", "tinyMMLU", "--limit", "8", "--redundancy", "2")
+            return pool.begin_run(*job, *flags, env=env)
+
+        def link_of(run: Run) -> tuple[str, str]:
+            run.wait_for("#key=")
+            link: tuple[str, str] = re.findall(r"/jobs/(\w+)/1#key=(\w+)", "\n".join(run.lines))[0]
+            return link
+
+        first = begin("ada")
+        job, key = link_of(first)
+        first.wait_for("provisional score of tinyMMLU")
+        second, script = begin("eve"), begin("sam", "--json")
+        eventually(lambda: json.loads(self.api(f"/jobs/{job}", key=key)).get("unchecked"), "the page has no score")
+        for other in ("", link_of(second)[1]):
+            self.assertNotIn("unchecked", json.loads(self.api(f"/jobs/{job}", key=other)))
+        checker.scores.open()
+        self.assertEqual([run.end()[0] for run in (first, second, script)], [0, 0, 0])
+        self.assertFalse(second.count("provisional score of"), second.lines)
+        self.assertEqual(json.loads(script.printed[0])["page"], f"http://{self.listen}/jobs/{job}/1")
+        self.assertTrue(first.lines[-1].endswith(f"/jobs/{job}/1"), first.lines)
+
     def test_a_lost_machine_and_an_outage_are_reported_and_in_the_timeline(self) -> None:
         pool = self.pool
         doomed = pool.add(QUICK, pool.token("bob"))

@@ -1,4 +1,4 @@
-// The link that `muster run` prints for a user's own file ends in #key=KEY, which opens that job's texts. Keys are kept in
+// The link that `muster run` prints ends in #key=KEY, which opens that job's texts and provisional scores. Keys are kept in
 // localStorage, which other ports of the host cannot read. Each is sent only with the requests that name its job.
 
 const kStored = 'muster.link_keys', kMaxKeys = 500;
