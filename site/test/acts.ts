@@ -861,7 +861,7 @@ await test('a pool’s server that is silent: every page says since when, and go
   pool.is_silent = false;
   await until('it is live again', async () => !(await banner(page)).includes('not live'));
   await page.goBack();
-  await page.getByRole('heading', { name: /items per second/ }).first().waitFor();
+  await page.getByRole('heading', { name: /machines are running/ }).first().waitFor();
   assert.equal(await sentence.count(), 0);
 });
 

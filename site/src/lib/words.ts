@@ -1,6 +1,6 @@
 // Sentences and labels that several pages say. The command line's words.
 import type { components } from '../generated/api.d.ts';
-import { bytes, count, counted, decimal_bytes, in_words, kNone, rate } from './format.ts';
+import { bytes, count, counted, decimal_bytes, in_words, kNone } from './format.ts';
 
 type Schemas = components['schemas'];
 
@@ -32,7 +32,7 @@ export function agreement(votes: Schemas['VoteCount'], machines = ' machines'): 
 }
 
 // What the pool does now, in a sentence that is right for none, one and many.
-export function pool_sentence(pool: Pick<Schemas['Pool'], 'machines' | 'jobs' | 'items_per_s'>): string {
+export function pool_sentence(pool: Pick<Schemas['Pool'], 'machines' | 'jobs'>): string {
   const { connected, computing, quarantined, coordinating, away } = pool.machines;
   const { running, waiting } = pool.jobs;
   const machines = connected - coordinating;
@@ -48,9 +48,7 @@ export function pool_sentence(pool: Pick<Schemas['Pool'], 'machines' | 'jobs' | 
   const jobs = in_words(served, 'job');
   const busy = computing === 0 ? machines : computing, one = busy === 1;
   const who = capital(in_words(busy, 'machine'));
-  if (pool.items_per_s === 0) return `${who} ${one ? 'is' : 'are'} preparing ${jobs}.`;
-  const items = pool.items_per_s === 1 ? 'one item' : `${rate(pool.items_per_s)} items`;
-  return `${who} ${one ? 'is' : 'are'} running ${jobs} at ${items} per second.`;
+  return `${who} ${one ? 'is' : 'are'} ${running > 0 ? 'running' : 'preparing'} ${jobs}.`;
 }
 
 // Of very many jobs.

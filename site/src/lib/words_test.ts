@@ -3,23 +3,22 @@ import * as words from './words.ts';
 
 const none = { connected: 0, computing: 0, storing: 0, idle: 0, coordinating: 0, quarantined: 0, away: 0, leaving: 0 };
 const no_jobs = { waiting: 0, running: 0, done: 0, failed: 0, cancelled: 0 };
-const pool = (machines: Partial<typeof none>, running: number, items_per_s: number, waiting = 0) => ({ machines: { ...none, ...machines }, jobs: { ...no_jobs, running, waiting }, items_per_s });
+const pool = (machines: Partial<typeof none>, running: number, waiting = 0) => ({ machines: { ...none, ...machines }, jobs: { ...no_jobs, running, waiting } });
 
 describe('the pool in a sentence agrees in number', () => {
   test.each([
-    [pool({}, 0, 0), 'No machines have joined yet.'],
-    [pool({ connected: 1, coordinating: 1 }, 1, 0), 'No machines have joined yet.'],
-    [pool({ away: 3 }, 0, 0), 'No machines are online.'],
-    [pool({ connected: 1, idle: 1 }, 0, 0), 'One machine is waiting for a job.'],
-    [pool({ connected: 2, idle: 2 }, 0, 0, 1), 'Two machines are online and one job is waiting.'],
-    [pool({ connected: 2, computing: 2 }, 0, 0, 1), 'Two machines are preparing one job.'],
-    [pool({ connected: 2, computing: 2 }, 0, 0.2), 'Two machines are waiting for a job.'],
-    [pool({ connected: 3, idle: 2, coordinating: 1 }, 0, 0), 'Two machines are waiting for a job.'],
-    [pool({ connected: 1, quarantined: 1 }, 0, 0), 'One machine is online but quarantined.'],
-    [pool({ connected: 1, computing: 1 }, 1, 0), 'One machine is preparing one job.'],
-    [pool({ connected: 1, idle: 1 }, 3, 0), 'One machine is preparing three jobs.'],
-    [pool({ connected: 1, computing: 1 }, 1, 1), 'One machine is running one job at one item per second.'],
-    [pool({ connected: 412, computing: 322, idle: 90 }, 3, 431.2), '322 machines are running three jobs at 431 items per second.'],
+    [pool({}, 0), 'No machines have joined yet.'],
+    [pool({ connected: 1, coordinating: 1 }, 1), 'No machines have joined yet.'],
+    [pool({ away: 3 }, 0), 'No machines are online.'],
+    [pool({ connected: 1, idle: 1 }, 0), 'One machine is waiting for a job.'],
+    [pool({ connected: 2, idle: 2 }, 0, 1), 'Two machines are online and one job is waiting.'],
+    [pool({ connected: 2, computing: 2 }, 0, 1), 'Two machines are preparing one job.'],
+    [pool({ connected: 2, computing: 2 }, 0), 'Two machines are waiting for a job.'],
+    [pool({ connected: 3, idle: 2, coordinating: 1 }, 0), 'Two machines are waiting for a job.'],
+    [pool({ connected: 1, quarantined: 1 }, 0), 'One machine is online but quarantined.'],
+    [pool({ connected: 1, idle: 1 }, 3), 'One machine is running three jobs.'],
+    [pool({ connected: 1, computing: 1 }, 1), 'One machine is running one job.'],
+    [pool({ connected: 412, computing: 322, idle: 90 }, 3), '322 machines are running three jobs.'],
   ])('%#', (of, text) => expect(words.pool_sentence(of)).toBe(text));
 });
 

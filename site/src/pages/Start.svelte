@@ -153,7 +153,7 @@
     {#if pool.data?.settled}<SettledCard item={pool.data.settled} />{:else if !pool.data && !pool.problem}<div class="card settled-room"></div>{/if}
     {#if pool.data && pool.data.rates.items_per_s.some((value) => value > 0)}
       <section class="card">
-        <h2 class="row apart">Items per second <span class="now">{rate(pool.data.items_per_s)}</span></h2>
+        <h2 class="row apart">Items settled per second <span class="now">{rate(pool.data.items_per_s)}</span></h2>
         <Rates values={pool.data.rates.items_per_s} until_ms={pool.data.rates.until_ms} every_ms={pool.data.rates.every_ms} />
       </section>
     {:else if !pool.data && !pool.problem}<div class="card rates-room"></div>{/if}

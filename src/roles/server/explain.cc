@@ -131,9 +131,7 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
            (live.size() == 1 ? "the job" : "any of the " + std::to_string(live.size()) + " jobs");
   }
   if (pool_.loans.has_released(id, machine)) {
-    return job +
-           " cannot use it now: it voted or failed on all remaining items, or cannot load the "
-           "model";
+    return "it has done its part of " + job + ", or cannot load the model";
   }
   if (pool_.view.contains(machine) && has_plain_answers(pool_, pool_.jobs.at(id).row)) {
     return "storage nodes are lent last until all workers and coordinators are upgraded";

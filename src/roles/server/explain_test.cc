@@ -39,8 +39,7 @@ TEST(Explain, WhyAMachineHasNoWork) {
               pool.commit("j", nothing);
               pool.want("j", 3, {"m"});
             },
-            "idle; job j cannot use it now: it voted or failed on all remaining items, or cannot "
-            "load the model"},
+            "idle; it has done its part of job j, or cannot load the model"},
            {"unknown", [](auto& pool) { pool.loans.join("m", false); },
             "idle; it has not yet reported which job it is working on"},
            {"quarantined", [](auto& pool) { pool.quarantine("m"); },
@@ -97,8 +96,7 @@ TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
             "idle; its 1 GiB of memory are not enough for any of the 2 jobs");
   needs("j3", 1000);
   EXPECT_EQ(why(pool, reasons, "m"),
-            "idle; job j1 cannot use it now: it voted or failed on all remaining items, or cannot "
-            "load the model");
+            "idle; it has done its part of job j1, or cannot load the model");
 }
 
 TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
@@ -115,7 +113,8 @@ TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
     row.mutable_model()->set_bytes(14'000'000'000);
   });
   pool.want("j1", 3, {"m"});
-  EXPECT_TRUE(why(pool, Reasons(pool.ids), "m").starts_with("idle; job j1 cannot use it now"));
+  EXPECT_TRUE(
+      why(pool, Reasons(pool.ids), "m").starts_with("idle; it has done its part of job j1"));
 }
 
 TEST(Explain, WhatAMachineIsFor) {
