@@ -288,7 +288,8 @@ Status compare(CompareOptions options) {
   ComparedRunFinder finder(options.server);
   const auto find = [&] {
     return finder.find({options.a, options.b, options.task,
-                        options.is_plain_json() ? std::nullopt : std::optional(options.grading)});
+                        options.is_plain_json() ? std::nullopt : std::optional(options.grading),
+                        options.max_drop.has_value()});
   };
   auto found = find();
   if (!found && options.grading == kLmEvalGrading) {

@@ -120,6 +120,19 @@ Result<RunItems> readable_import(client::ImportedRun imported, const std::string
   return run;
 }
 
+// A job has one name, so a later command that shares a job with this name has taken that job.
+bool has_lost_a_part(const std::string& name, const ComparedRun& parts) {
+  const std::string prefix = name + "/part-";
+  std::set<std::string> names;
+  for (const RunItems& part : parts) names.insert(wire::own_run_name(part.row));
+  if (!std::ranges::all_of(names, [&](const std::string& one) { return one.starts_with(prefix); }))
+    return false;
+  for (size_t number = 1; number <= std::max<size_t>(2, parts.size()); ++number) {
+    if (!names.contains(prefix + std::to_string(number))) return true;
+  }
+  return false;
+}
+
 void print_finder_note(const std::string& note) {
   std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
 }
@@ -231,6 +244,14 @@ Result<ComparedRuns> ComparedRunFinder::find(const Request& request) {
                                     : "which of its " + std::to_string(count) +
                                           " finished jobs has most in common with the other run"));
       MUSTER_TRY(side->parts, fetch_compared_jobs(*side->pool, {{row->job(), row->run()}}));
+    }
+    if (has_lost_a_part(side->text, side->parts)) {
+      const std::string loss =
+          "'" + side->text +
+          "' lacks one of its jobs, which was renamed or removed; find it with "
+          "'muster jobs', and give the ids with a comma between them";
+      if (request.requires_all_parts) return fail(Code::kFailed, loss);
+      print_finder_note("warning: " + loss);
     }
     if (side->pool == nullptr || !request.grading) continue;
     // A grading covers only the jobs that generate text, so one part with it suffices.
