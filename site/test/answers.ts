@@ -4,7 +4,7 @@ import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
 import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
-import { checkpoint_table, model_sweeps } from './answers_sweeps.ts';
+import { checkpoint_table, model_sweeps, ranking } from './answers_sweeps.ts';
 import { account } from './answers_account.ts';
 
 export interface Reply { status: number; body?: unknown; type?: string; headers?: Record<string, string> }
@@ -144,6 +144,7 @@ const kAnswers: Record<string, Ask> = {
   getModel: (p, q, _b, s) => model_detail(p, q, s),
   getModelSweeps: (p, q) => model_sweeps(p, q),
   getCheckpoints: (_p, _q, _b, s) => checkpoint_table(s),
+  getRanking: (_p, q) => ranking(q),
   listTasks: () => ok({ ...fx.task_list(), has_lm_eval: true }),
   searchLmEvalTasks: (_p, q) => {
     const word = (q.get('q') ?? '').toLowerCase().replace(/[\s_*-]/g, '');

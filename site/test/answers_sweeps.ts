@@ -39,3 +39,23 @@ export function checkpoint_table(scenario: fx.Scenario): Reply {
   }));
   return ok({ columns, rows, series: all, has_muster_acc: all.length > 0, is_complete: true });
 }
+
+// The runs are those of checkpoint_table(). On its own questions they stand for quantized files with a varied prompt.
+export function ranking(query: URLSearchParams): Reply {
+  const words = query.get('runs')!.split(','), first = query.get('baseline') ?? words[0]!, task = query.get('task')!;
+  const runs = [first, ...words.filter((word) => word !== first)].map((word) => {
+    const name = `checkpoint-${500 * (words.indexOf(word) + 1)}`;
+    return { job: word.split('.')[0]!, run: 1, model: { ...fx.model(13), name, label: `./runA/${name}` } };
+  });
+  const is_own = task === 'own_questions', n = is_own ? 25 : 100;
+  const rows = runs.map((_, index): fx.Schemas['RankedRow'] => {
+    const gain = 0.04 * index, value = 0.28 + gain, { low, high } = fx.interval(value, n), paired = <T>(figure: T) => (index === 0 ? null : figure);
+    return {
+      index, value, n, interval: { low, high }, is_baseline: index === 0,
+      variant: is_own ? `system_instruction="Answer in ${index + 1} words, and do not explain."` : '', bytes: is_own ? 270e6 / (index + 1) : null,
+      difference: paired(gain), difference_interval: paired({ low: gain - 0.21, high: gain + 0.21 }), flipped: paired(gain + 0.08), changed: is_own ? paired(0.4 + gain) : null,
+    };
+  });
+  const notes = [`Every interval includes 0, so these ${n} items cannot tell any run from the baseline.`];
+  return ok({ runs, tasks: [{ task, metric: 'acc', higher_is_better: true, rows, notes }], warnings: is_own ? ['./runA/checkpoint-1000: not only the weights differ, but also the chat template'] : [] });
+}

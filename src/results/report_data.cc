@@ -5,13 +5,12 @@
 #include <optional>
 #include <utility>
 
+#include "results/ranking_view.h"
 #include "results/report_answers.h"
 #include "results/run_settings.h"
-#include "results/score_interval.h"
 #include "results/score_notes.h"
 #include "results/step_series.h"
 #include "wire/results/document_count.h"
-#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
@@ -20,19 +19,6 @@
 
 namespace muster::results {
 namespace {
-
-Json bounds_json(const std::optional<eval::Interval>& interval) {
-  return interval ? Json{{"low", interval->low}, {"high", interval->high}} : Json();
-}
-
-// A score with ungraded answers is only a lower bound.
-Json score_bounds_json(const MainScore& score) {
-  const auto interval = interval_of(score.task, score.metric);
-  if (!interval || wire::count_of(pb::MISS_NOT_GRADED, score.task) > 0) return nullptr;
-  return bounds_json(interval->wide);
-}
-
-Json number_or_null_json(std::optional<double> value) { return value ? Json(*value) : Json(); }
 
 Json reported_metrics_json(const pb::JobResult& scores) {
   Json metrics = Json::array();
@@ -69,25 +55,6 @@ Json reported_run_json(const RankedRun& run) {
           {"settings", std::move(settings)},
           {"notes", run_notes(row)},
           {"metrics", reported_metrics_json(wire::scores_of(row))}};
-}
-
-Json reported_scores_json(const Ranking::Task& task, bool with_differences) {
-  Json rows = Json::array();
-  for (const Ranking::Row& row : task.rows) {
-    rows.push_back({{"run", row.index},
-                    {"variant", describe_variant(row.variant)},
-                    {"value", row.score.metric.value()},
-                    {"n", wire::document_count(row.score.task)},
-                    {"interval", score_bounds_json(row.score)},
-                    {"is_baseline", row.is_baseline},
-                    {"difference", with_differences ? number_or_null_json(row.difference) : Json()},
-                    {"difference_interval", with_differences ? bounds_json(row.interval) : Json()},
-                    {"flipped", with_differences ? number_or_null_json(row.flipped()) : Json()}});
-  }
-  return {{"task", task.name},
-          {"metric", task.metric},
-          {"higher_is_better", !task.lower_is_better},
-          {"rows", std::move(rows)}};
 }
 
 Json reported_comparison_json(const TaskComparison& one) {
@@ -152,9 +119,13 @@ PairRuns remembering_pairs(PairRuns pair) {
 Result<Json> report_data(ReportSources sources) {
   sources.pair = remembering_pairs(std::move(sources.pair));
   const bool is_ranking = sources.comparisons.empty();
-  const Ranking ranking = rank_runs(sources.runs, sources.pair, sources.lead);
+  const Ranking ranking = rank_runs(
+      sources.runs,
+      is_ranking ? with_answer_figures(sources.runs, sources.pair, sources.answers, sources.lead)
+                 : sources.pair,
+      sources.lead);
   MUSTER_TRY(ReportAnswers answers, report_answers(sources));
-  Json runs = Json::array(), scores = Json::array(), comparisons = Json::array();
+  Json runs = Json::array(), comparisons = Json::array();
   std::vector<std::string> warnings = is_ranking ? ranking.warnings : std::vector<std::string>();
   for (const RankedRun& run : sources.runs) {
     runs.push_back(reported_run_json(run));
@@ -162,15 +133,13 @@ Result<Json> report_data(ReportSources sources) {
     warnings.push_back(runs.back()["label"].get<std::string>() + " is incomplete: its state is " +
                        std::string(wire::state_word(run.row)));
   }
-  for (const Ranking::Task& task : ranking.tasks)
-    scores.push_back(reported_scores_json(task, is_ranking));
   for (const TaskComparison& one : sources.comparisons)
     comparisons.push_back(reported_comparison_json(one));
   return Json{
       {"version", MUSTER_VERSION},
       {"gate", sources.gate},
       {"runs", std::move(runs)},
-      {"scores", std::move(scores)},
+      {"scores", ranked_tasks_json(ranking, is_ranking)},
       {"comparisons", std::move(comparisons)},
       {"series", sources.comparisons.empty() ? reported_series_json(sources) : Json::array()},
       {"answers", std::move(answers.tasks)},

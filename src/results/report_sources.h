@@ -1,13 +1,10 @@
 #pragma once
 
-#include <cstddef>
-#include <functional>
 #include <string>
 #include <vector>
 
-#include "base/result.h"
-#include "results/answer_row.h"
 #include "results/ranking.h"
+#include "results/ranking_pairs.h"
 #include "results/run_comparison.h"
 
 namespace muster::results {
@@ -16,8 +13,7 @@ namespace muster::results {
 struct ReportSources {
   std::vector<RankedRun> runs;  // At least one.
   PairRuns pair;
-  // A task in the result of one of `runs`.
-  std::function<Result<AnswerSource>(size_t run, const std::string& task)> answers;
+  OpenAnswers answers;
   wire::Lead lead = wire::Lead::kScorer;
   // What `muster compare` has found for two runs. If there are any, they replace the differences of
   // the ranking, and `pair` returns them.

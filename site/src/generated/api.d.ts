@@ -1435,6 +1435,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/ranking": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Rank several of the caller's runs on one task
+         * @description Each run is paired with the baseline. All pairs share the limits of one comparison, and `warnings` names those that were not compared.
+         */
+        get: operations["getRanking"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/checkpoints": {
         parameters: {
             query?: never;
@@ -2783,6 +2803,8 @@ export interface components {
             subject: string;
             /** @description The beginning of the question, on one line. */
             question: string;
+            /** @description Present if `question` ends with the word to predict. The text before that word, or its end. */
+            question_text?: string;
             /** @description Present if the item failed, and gives the cause. Such an item is not settled. */
             failure?: string;
             /** @description Whether the item is settled. */
@@ -3544,6 +3566,8 @@ export interface components {
             number: components["schemas"]["ItemNumber"];
             /** @description The beginning of the question. */
             question: string;
+            /** @description Present if `question` ends with the word to predict. The text before that word, or its end. */
+            question_text?: string;
             /** @description The label of the correct choice. */
             gold: string | null;
             a: components["schemas"]["CompareAnswer"];
@@ -4801,6 +4825,63 @@ export interface components {
             /** @description Whether higher values are better. */
             higher_is_better: boolean;
         };
+        /** @description Runs on one task, each with its paired difference from a baseline. */
+        Ranking: {
+            /** @description The runs, with the baseline first. */
+            runs: {
+                job: components["schemas"]["JobId"];
+                run: components["schemas"]["RunNumber"];
+                /** @description The run's name. */
+                name?: string;
+                model: components["schemas"]["ModelRef"];
+            }[];
+            /** @description One table for each metric by which a run is scored. */
+            tasks: components["schemas"]["RankedTask"][];
+            /** @description What differs besides the weights, and why a run has no difference. */
+            warnings: string[];
+        };
+        /** @description The runs that have one task and metric. */
+        RankedTask: {
+            task: components["schemas"]["TaskName"];
+            /** @description The metric, with its filter or scorer. */
+            metric: string;
+            /** @description Whether higher values are better. */
+            higher_is_better: boolean;
+            /** @description Variants have the best score first. Other rows begin with the baseline. */
+            rows: components["schemas"]["RankedRow"][];
+            /** @description Sentences on how to read the table. */
+            notes: string[];
+        };
+        /** @description A run's score. The figures that compare it are null for the baseline, and where they are not known. */
+        RankedRow: {
+            /** @description An index into `runs`. */
+            index: number;
+            /** @description The settings in which the rows differ. May be empty. */
+            variant: string;
+            /** @description The size of the weights. Null unless a model is quantized. */
+            bytes: number | null;
+            /** @description The score. */
+            value: number | null;
+            /** @description The number of documents evaluated. */
+            n: number;
+            interval: components["schemas"]["Bounds"];
+            /** @description Whether the others are compared with this run. */
+            is_baseline: boolean;
+            /** @description The score minus that of the baseline. */
+            difference: number | null;
+            difference_interval: components["schemas"]["Bounds"];
+            /** @description The share of documents that went from right to wrong, or from wrong to right. */
+            flipped: number | null;
+            /** @description The share of documents with another generated text. */
+            changed: number | null;
+        };
+        /** @description A 95 % confidence interval, or null if it is not known. */
+        Bounds: {
+            /** @description The lower bound. */
+            low: number;
+            /** @description The upper bound. */
+            high: number;
+        } | null;
         /** @description A checkpoint's latest run in a column. */
         CheckpointCell: {
             /** @description An index into `columns`. */
@@ -9693,6 +9774,44 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ColumnScores"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            410: components["responses"]["Gone"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getRanking: {
+        parameters: {
+            query: {
+                /** @description At most 16 runs as JOB.RUN, separated by commas. */
+                runs: string;
+                /** @description A task or group. */
+                task: components["schemas"]["TaskName"];
+                /** @description One of the runs. Defaults to the earliest, or to the largest model if a model is quantized. */
+                baseline?: string;
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Rank several of the caller's runs on one task */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Ranking"];
                 };
             };
             400: components["responses"]["BadRequest"];

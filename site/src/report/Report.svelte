@@ -3,12 +3,12 @@
   import { counted } from '../lib/format.ts';
   import Logo from '../parts/frame/Logo.svelte';
   import Notes from '../parts/scores/Notes.svelte';
+  import RankingTable from '../parts/scores/RankingTable.svelte';
   import SweepPlot from '../parts/scores/SweepPlot.svelte';
-  import type { ReportData } from './data.ts';
+  import { letter_of, type ReportData } from './data.ts';
   import ReportAnswers from './ReportAnswers.svelte';
   import ReportComparison from './ReportComparison.svelte';
   import ReportRun from './ReportRun.svelte';
-  import ReportScores from './ReportScores.svelte';
   let { data }: { data: ReportData } = $props();
 
   const labels = $derived([...new Set(data.runs.map((run) => run.label))]);
@@ -23,7 +23,18 @@
   <Notes notes={data.warnings} title="Warnings" />
   {#if data.gate !== ''}<pre class="card text-block" dir="auto">{data.gate}</pre>{/if}
   {#each data.comparisons as comparison, index (index)}<ReportComparison {comparison} />{/each}
-  {#each data.scores as scores, index (index)}<ReportScores {scores} runs={data.runs} />{/each}
+  {#each data.scores as ranked, index (index)}
+    <section class="card stack tight">
+      <h2 dir="auto">{ranked.task}</h2>
+      <RankingTable {ranked}>
+        {#snippet name(row)}
+          {@const run = data.runs[row.index]!}
+          <strong>{letter_of(row.index)}</strong> <bdi>{run.label}</bdi>
+          {#if run.label !== run.model}<bdi class="caption">{run.model}</bdi>{/if}
+        {/snippet}
+      </RankingTable>
+    </section>
+  {/each}
   {#each data.series as series, index (index)}
     <section class="card stack tight"><h2><bdi>{series.task}</bdi> over training</h2>{#if series.settings_label}<p class="second small-text" dir="auto">{series.settings_label}</p>{/if}<SweepPlot {series} marked={null} has_notes={false} /></section>
   {/each}

@@ -10,12 +10,6 @@ export interface Run {
   settings: Schemas['RunSettings']; notes: string[];
   metrics: { task: string; metric: string; shots: number; n: number; value: number | null; stderr: number | null }[];
 }
-// `run` is an index into `ReportData.runs`.
-export interface ScoreRow {
-  run: number; variant: string; value: number | null; n: number; interval: Bounds | null; is_baseline: boolean;
-  difference: number | null; difference_interval: Bounds | null; flipped: number | null;
-}
-export interface TaskScores { task: string; metric: string; higher_is_better: boolean; rows: ScoreRow[] }
 export interface Comparison {
   task: string; sentence: string; metric: string; settings_difference: string; by_loglikelihood: boolean;
   difference: number | null; interval: Bounds | null; counts: Schemas['Comparison']['counts'] | null;
@@ -25,7 +19,7 @@ export type Answer = ShownAnswer & Required<Pick<ShownAnswer, 'text'>> & { has_v
 export interface Question { id: number; question: string; choices: string[]; target: string; columns: [string, string][]; has_changed: boolean; answers: (Answer | null)[] }
 export interface TaskAnswers { task: string; runs: number[]; total: number; questions: Question[] }
 export interface ReportData {
-  version: string; gate: string; runs: Run[]; scores: TaskScores[]; comparisons: Comparison[]; series: PlottedSeries[];
+  version: string; gate: string; runs: Run[]; scores: Schemas['RankedTask'][]; comparisons: Comparison[]; series: PlottedSeries[];
   answers: TaskAnswers[]; warnings: string[]; left_out: string[];
 }
 

@@ -13,6 +13,7 @@
 #include "cli/output/report_page.h"
 #include "cli/output/run_note.h"
 #include "results/comparison_json.h"
+#include "results/ranking_view.h"
 #include "results/report_data.h"
 #include "wire/model/model_label.h"
 
@@ -48,18 +49,7 @@ results::RankedRun reported_side(std::span<const results::RunItems> parts,
   }
   row.clear_submitters();
   row.add_submitters()->set_name(results::name_of_parts(parts));
-  pb::JobResult& result = *row.mutable_result();
-  std::set<std::string> kept = names;
-  for (const pb::GroupResult& group : result.groups()) {  // Parents precede their children.
-    if (kept.contains(group.group())) kept.insert(group.children().begin(), group.children().end());
-  }
-  const auto keep = [&](auto& entries, auto name_of) {
-    entries.erase(std::remove_if(entries.begin(), entries.end(),
-                                 [&](const auto& one) { return !kept.contains(name_of(one)); }),
-                  entries.end());
-  };
-  keep(*result.mutable_tasks(), [](const pb::TaskResult& task) { return task.task(); });
-  keep(*result.mutable_groups(), [](const pb::GroupResult& group) { return group.group(); });
+  results::keep_named_tasks(names, *row.mutable_result());
   return {wire::model_label(row.model()), std::move(row)};
 }
 

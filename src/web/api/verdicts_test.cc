@@ -189,6 +189,35 @@ TEST_P(VerdictsTest, CheckpointsAreOrderedByStepAndHaveOneScorePerTask) {
   EXPECT_EQ(get("/checkpoints").status, 401);
 }
 
+TEST_P(VerdictsTest, ARankingPairsTheCallersRunsWithABaseline) {
+  for (const char* name : {"Ada", "Bob"}) add(name);
+  const Browser ada = sign_in("Ada");
+  pb::JobRow later = done_run(kSecond);
+  later.set_accepted_at_ms(1);
+  later.mutable_request()->mutable_lm_eval()->set_system_instruction("Be brief");
+  Answered better = graded_sums({kHit, kHit, kHit, kMiss});
+  better.responses = generated("Café: 18 €, other");
+  save(done_run(kFirst), {graded_sums({kHit, kMiss, kMiss, kHit})});
+  save(later, {better});
+  const std::string path =
+      std::string("/ranking?task=gsm8k&verdict=leading&runs=") + kSecond + ".1," + kFirst + ".1";
+  const auto best = [&](const std::string& rest) {
+    const Json ranking = get(path + rest, ada).json();
+    Json row = ranking.at("tasks").at(0).at("rows").at(0);
+    EXPECT_EQ(ranking["runs"].at(row.at("index").get<size_t>())["job"], kSecond);
+    return row;
+  };
+  const Json row = best("");
+  EXPECT_EQ(row["variant"], R"(system_instruction="Be brief")");
+  EXPECT_EQ(row["difference"], 0.25);
+  EXPECT_EQ(row["flipped"], 0.75);
+  EXPECT_EQ(row["changed"], 1);
+  EXPECT_EQ(best(std::string("&baseline=") + kSecond + ".1")["is_baseline"], true);
+  EXPECT_EQ(get(path + "&baseline=cc00000000000000.1", ada).status, 400);
+  EXPECT_EQ(get(path, sign_in("Bob")).status, 403);
+  EXPECT_EQ(get(path).status, 401);
+}
+
 TEST_P(VerdictsTest, AnswersWithoutTargetsHaveNeitherVerdictsNorAScore) {
   add("Ada");
   const Browser ada = sign_in("Ada");

@@ -138,4 +138,25 @@ results::CompareSources compare_sources(
           }};
 }
 
+StoredAnswers stored_answers(io::Archive& archive,
+                             const std::function<bool(const pb::TaskResult&)>& may_read) {
+  return [&archive, may_read, budget = std::make_shared<ReadBudget>()](
+             const pb::JobRow& run, const std::string& name) -> Result<results::AnswerSource> {
+    const auto task = std::ranges::find(run.result().tasks(), name, &pb::TaskResult::task);
+    if (task == run.result().tasks().end() || !may_read(*task))
+      return fail(Code::kPermission, "you may not read the answers of this task");
+    MUSTER_TRY(eval::TaskData data,
+               read_stored_task(archive, run, name, static_cast<size_t>(task->items()),
+                                budget->question_bytes, task->task_digest()));
+    const auto read = [&archive, &run, name, budget](uint32_t item) -> Result<pb::ItemChunk> {
+      if (budget->result_bytes == 0)
+        return fail(Code::kUnsupported, "the answers are too long for the website");
+      MUSTER_TRY(pb::ItemChunk chunk, read_chunk(archive, run, name, item));
+      budget->result_bytes -= std::min(budget->result_bytes, chunk.ByteSizeLong());
+      return chunk;
+    };
+    return results::AnswerSource{std::move(data), *task, {name, read}};
+  };
+}
+
 }  // namespace muster::web

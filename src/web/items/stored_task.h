@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/database/jobs/archive.h"
+#include "results/answer_row.h"
 #include "results/column_scores.h"
 #include "results/run_comparison.h"
 
@@ -33,5 +34,13 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
 // `may_read` accepts are paired by their questions.
 results::CompareSources compare_sources(io::Archive& archive, const std::string& shown,
                                         const std::function<bool(const pb::TaskResult&)>& may_read);
+
+// Opens a task of a run that is done, with its texts, if `may_read` accepts it. All that one such
+// function opens shares a limit, and then fails with kUnsupported. `archive` and the run outlive
+// the sources.
+using StoredAnswers =
+    std::function<Result<results::AnswerSource>(const pb::JobRow& run, const std::string& task)>;
+StoredAnswers stored_answers(io::Archive& archive,
+                             const std::function<bool(const pb::TaskResult&)>& may_read);
 
 }  // namespace muster::web

@@ -11,24 +11,22 @@
   import ModelLink from '../scores/ModelLink.svelte';
   import NotesButton from '../scores/NotesButton.svelte';
   import { carrying } from '../scores/verdict.ts';
-  import { checkpoint_grid, type GridRow } from './checkpoint_grid.ts';
+  import { checkpoint_grid, type GridRow, matching_rows, rankable_tasks, row_label } from './checkpoint_grid.ts';
+  import RankingCard from './RankingCard.svelte';
   let { table }: { table: Schemas['CheckpointTable'] } = $props();
 
   interface Selected { job: string; run: number; task: string }
   const kRowsPerStep = 30;
   let limit = $state(kRowsPerStep), selected = $state.raw<Selected[]>([]);
 
-  const phrase = $derived(place.query.get('q')?.toLowerCase() ?? '');
   const grid = $derived(checkpoint_grid(table));
-  const matching = $derived(grid.rows.map((row) => ({
-    ...row, cells: row.cells.filter((cell) => [checkpoint_label(row.model), row.variant, cell.name, cell.task].some((text) => text?.toLowerCase().includes(phrase))),
-  })).filter((row) => row.cells.length > 0));
+  const matching = $derived(matching_rows(grid.rows, place.query.get('q') ?? ''));
+  const rankable = $derived(rankable_tasks(grid.tasks, matching));
   const rows = $derived(matching.slice(0, limit));
   const columns = $derived(grid.tasks.flatMap((column) => {
     const cells = rows.flatMap((row) => row.cells.filter((cell) => cell.task === column.task));
     return cells.length === 0 ? [] : [{ ...column, axis: axis_of(cells.flatMap((cell) => [cell.value ?? NaN, cell.interval?.low ?? NaN, cell.interval?.high ?? NaN])) }];
   }));
-  const row_label = (row: GridRow) => checkpoint_label(row.model) + (row.variant === '' ? '' : ` with ${row.variant}`);
   // The same folder can hold different weights over time.
   const needs_facts = ({ model }: GridRow) => further_options(model) !== '' || rows.some((other) => other.model !== model && checkpoint_label(other.model) === checkpoint_label(model));
 
@@ -89,6 +87,7 @@
     {#if !table.is_complete}<a href="/jobs">Older runs and further tasks</a>{/if}
   </div>
 </section>
+{#if rankable.length > 0}<RankingCard tasks={rankable} />{/if}
 
 <style>
   section { padding-block: 0.5rem 0.25rem }

@@ -1,7 +1,8 @@
 // Lays out the table of checkpoints with one column for each task. Runs of a model that differ in a setting get a row each.
 import type { Schemas } from '../../lib/api.ts';
 import { counted } from '../../lib/format.ts';
-import { metric } from '../../lib/words.ts';
+import { checkpoint_label } from '../../lib/model_options.ts';
+import { metric, run_word } from '../../lib/words.ts';
 
 type Table = Pick<Schemas['CheckpointTable'], 'columns' | 'rows'>;
 type Column = Table['columns'][number];
@@ -45,4 +46,27 @@ export function checkpoint_grid(table: Table): { tasks: GridTask[]; rows: GridRo
     return [...by_variant].map(([variant, own]) => ({ model, variant, cells: own }));
   });
   return { tasks, rows };
+}
+
+export function row_label(row: GridRow): string {
+  return checkpoint_label(row.model) + (row.variant === '' ? '' : ` with ${row.variant}`);
+}
+
+// The rows with only the cells that a search finds.
+export function matching_rows(rows: GridRow[], phrase: string): GridRow[] {
+  const has_phrase = (text: string | undefined) => text?.toLowerCase().includes(phrase.toLowerCase());
+  return rows
+    .map((row) => ({ ...row, cells: row.cells.filter((cell) => [checkpoint_label(row.model), row.variant, cell.name, cell.task].some(has_phrase)) }))
+    .filter((row) => row.cells.length > 0);
+}
+
+// `word` is JOB.RUN.
+export interface RankableTask { task: string; runs: { word: string; label: string }[] }
+
+// The tasks that have at least two scores.
+export function rankable_tasks(tasks: GridTask[], rows: GridRow[]): RankableTask[] {
+  return tasks.map(({ task }) => ({
+    task,
+    runs: rows.flatMap((row) => row.cells.filter((cell) => cell.task === task && cell.is_scored).map((cell) => ({ word: run_word(cell.job, cell.run), label: cell.name ?? row_label(row) }))),
+  })).filter(({ runs }) => runs.length > 1);
 }
