@@ -53,7 +53,8 @@ class DocumentQueue {
 Json answer_side_json(const AnswerPair::Side& side) {
   Json json{{"score", side.score ? Json(*side.score) : Json()}};
   for (const AnswerRow& sample : side.samples)
-    json["responses"].push_back(sample.labelled_response());
+    json["responses"].push_back(sample.labelled_raw_response());
+  for (const AnswerRow& sample : side.samples) json["response_texts"].push_back(sample.response);
   json["doc_id"] = side.samples.front().doc_id;
   return json;
 }
@@ -92,10 +93,12 @@ Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, Answe
 
 Json answer_pair_json(const AnswerPair& pair) {
   const AnswerRow& first = pair.a.samples.front();
-  const std::string target = first.labelled_target();
+  const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
   return {{"doc_id", first.doc_id},
-          {"question", first.question},
-          {"target", target.empty() ? Json() : Json(target)},
+          {"question", first.prompt},
+          {"target", or_null(first.labelled_raw_target)},
+          {"question_text", first.question},
+          {"target_text", or_null(first.target)},
           {"columns", first.columns.is_null() ? Json::object() : first.columns},
           {"a", answer_side_json(pair.a)},
           {"b", answer_side_json(pair.b)}};

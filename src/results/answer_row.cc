@@ -59,16 +59,16 @@ std::string shown_choice(const eval::Item& item, size_t index, std::optional<Con
   return eval::strip(context.substr(gap->before, context.size() - gap->before - gap->after));
 }
 
-std::string question_of_document(const eval::Item& item) {
-  // LAMBADA's text ends with the word that the model must predict.
+void add_question_of_document(const eval::Item& item, ShownQuestion& shown) {
   const bool predicts_end =
       item.requests.size() == 1 && item.requests.front().kind == eval::Kind::kLoglikelihood;
   for (const char* key : {"question", "query", "ctx", "sentence", "goal", "question_stem",
                           "context", "text", "problem", "Question", "prompt"}) {
     const auto* text = get_or_null(item.doc, key).get_ptr<const std::string*>();
-    if (text != nullptr && !(predicts_end && key == std::string_view("text"))) return *text;
+    if (text == nullptr) continue;
+    (predicts_end && key == std::string_view("text") ? shown.whole_text : shown.text) = *text;
+    return;
   }
-  return "";
 }
 
 std::string last_user_message(const Json& messages) {
@@ -81,6 +81,7 @@ std::string last_user_message(const Json& messages) {
 
 std::string prompt_without_examples(const eval::Item& item, std::optional<ContextGap> gap) {
   const eval::Request& first = item.requests.front();
+  if (first.kind == eval::Kind::kRolling) return first.continuation;
   std::string text = first.context;
   if (gap) {
     text.replace(gap->before, text.size() - gap->before - gap->after, "_");
@@ -100,7 +101,20 @@ eval::Scoring scoring_after_report(eval::Scoring scoring, const pb::TaskResult& 
   return scoring;
 }
 
-void add_row_choices(const eval::Scoring& scoring, const eval::Item& item, AnswerRow& row) {
+std::string labelled_choice(const std::vector<std::string>& choices, size_t index) {
+  const std::string label = choice_label(index);
+  return choices[index] == label ? label : label + ". " + choices[index];
+}
+
+std::string labelled_choices(const std::vector<std::string>& choices,
+                             const std::vector<size_t>& indices) {
+  std::string text;
+  for (const size_t index : indices)
+    text.append(text.empty() ? "" : "; ").append(labelled_choice(choices, index));
+  return text;
+}
+
+void add_right_choices(const eval::Scoring& scoring, const eval::Item& item, AnswerRow& row) {
   // An item of lm-eval has lengths only if it has a single right choice.
   const bool knows_right =
       scoring.external.value_or(scoring.output) == eval::Output::kMultipleChoice &&
@@ -114,10 +128,36 @@ void add_row_choices(const eval::Scoring& scoring, const eval::Item& item, Answe
     row.target.append(row.right_choices.empty() ? "" : "; ").append(row.choices[i]);
     row.right_choices.push_back(i);
   }
+  if (scoring.output == eval::Output::kMultipleChoice)
+    row.labelled_raw_target = labelled_choices(row.raw_choices, row.right_choices);
 }
 
-void add_row_response(const eval::Item& item, const pb::ItemResult& answer,
-                      const pb::Metric* metric, AnswerRow& row) {
+void add_row_question(const eval::Scoring& scoring, const eval::Item& item, AnswerRow& row) {
+  const eval::Kind kind = item.requests.front().kind;
+  const std::optional<ContextGap> gap = context_gap(item);
+  ShownQuestion question = shown_question(item);
+  row.question = std::move(question.text);
+  row.prompt = last_user_message(item.messages);
+  if (row.prompt.empty()) row.prompt = prompt_without_examples(item, gap);
+  row.raw_target = item.target;
+  if (kind != eval::Kind::kRolling) row.labelled_raw_target = row.target = item.target;
+  const bool is_choice =
+      item.requests.size() > 1 || scoring.output == eval::Output::kMultipleChoice;
+  if (kind != eval::Kind::kLoglikelihood || !is_choice) return;
+  for (size_t i = 0; i < item.requests.size(); ++i) {
+    row.choices.push_back(eval::strip(question.choices[i]));
+    row.raw_choices.push_back(gap ? row.choices[i] : eval::strip(item.requests[i].continuation));
+  }
+  add_right_choices(scoring, item, row);
+}
+
+// A task that is still running has no metrics in its result.
+bool picks_by_length(const eval::Scoring& scoring, const pb::Metric* followed) {
+  if (followed != nullptr) return followed->name().starts_with("acc_norm");
+  return scoring.main() != nullptr && scoring.main()->measure == eval::Measure::kAccuracyPerLength;
+}
+
+void add_row_response(const eval::Item& item, const pb::ItemResult& answer, AnswerRow& row) {
   const std::vector<eval::Response> responses = wire::to_responses(answer.responses());
   if (row.is_generated) {
     const eval::Generation& generation = item.requests.front().generation;
@@ -126,20 +166,17 @@ void add_row_response(const eval::Item& item, const pb::ItemResult& answer,
       row.thinking = eval::split_thinking(generation, responses.front()).thinking;
     return;
   }
-  if (row.choices.empty()) return;
-  const bool is_by_length = metric != nullptr && metric->name().starts_with("acc_norm");
-  if (item.lengths.size() == responses.size()) {
-    const eval::Picks picks = eval::picks_of(item, responses);
-    row.pick = is_by_length ? picks.per_length : picks.plain;
-  } else if (!is_by_length) {
-    row.pick = static_cast<size_t>(
-        std::ranges::max_element(responses, {}, &eval::Response::loglikelihood) -
-        responses.begin());
+  if (row.choices.empty() || (row.is_by_length && item.lengths.size() != responses.size())) return;
+  for (size_t i = 0; i < responses.size(); ++i) {
+    const double nats = responses[i].loglikelihood;
+    row.choice_values.push_back(
+        row.is_by_length
+            ? eval::as_compared_by(eval::Measure::kAccuracyPerLength, nats, item.lengths[i])
+            : nats);
   }
-  if (!row.pick) return;
+  row.pick =
+      static_cast<size_t>(std::ranges::max_element(row.choice_values) - row.choice_values.begin());
   row.response = row.choices[*row.pick];
-  row.raw_response =
-      context_gap(item) ? row.response : eval::strip(item.requests[*row.pick].continuation);
 }
 
 void add_row_verdict(const eval::Scoring& scoring, const pb::TaskResult& result,
@@ -163,15 +200,11 @@ void add_row_verdict(const eval::Scoring& scoring, const pb::TaskResult& result,
   if (row.is_right == false && wire::is_right(row.grade)) row.grade.set_miss(pb::MISS_WRONG_ANSWER);
 }
 
-std::string labelled_choice(const std::vector<std::string>& choices, size_t index) {
-  const std::string label = choice_label(index);
-  return choices[index] == label ? label : label + ". " + choices[index];
-}
-
 }  // namespace
 
 ShownQuestion shown_question(const eval::Item& item) {
-  ShownQuestion shown{.text = question_of_document(item), .choices = {}};
+  ShownQuestion shown;
+  add_question_of_document(item, shown);
   if (shown.text.empty()) shown.text = last_user_message(item.messages);
   if (item.requests.empty()) return shown;
   const std::optional<ContextGap> gap = context_gap(item);
@@ -180,7 +213,7 @@ ShownQuestion shown_question(const eval::Item& item) {
     shown.choices.push_back(is_rolling ? "" : shown_choice(item, i, gap));
   if (!shown.text.empty()) return shown;
   shown.is_prompt = !is_rolling;
-  shown.text = is_rolling ? item.requests.front().continuation : prompt_without_examples(item, gap);
+  shown.text = prompt_without_examples(item, gap);
   return shown;
 }
 
@@ -208,38 +241,32 @@ bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& resul
 }
 
 std::string AnswerRow::labelled_target() const {
-  std::string text;
-  for (const size_t index : right_choices)
-    text.append(text.empty() ? "" : "; ").append(labelled_choice(choices, index));
-  return right_choices.empty() ? target : text;
+  return right_choices.empty() ? target : labelled_choices(choices, right_choices);
 }
 
 std::string AnswerRow::labelled_response() const {
   return pick ? labelled_choice(choices, *pick) : response;
 }
 
+std::string AnswerRow::labelled_raw_response() const {
+  return pick ? labelled_choice(raw_choices, *pick) : response;
+}
+
 AnswerRow answer_row(const eval::Scoring& scoring, const pb::TaskResult& result,
                      const eval::Item& item, const pb::ItemResult& answer,
                      const std::string& metric) {
   const eval::Scoring applied = scoring_after_report(scoring, result);
-  const eval::Kind kind = item.requests.front().kind;
-  ShownQuestion question = shown_question(item);
-  AnswerRow row;
-  row.doc_id = item.doc_id;
-  row.question = std::move(question.text);
-  row.columns = item.columns;
-  row.raw_target = item.target;
-  if (kind != eval::Kind::kRolling) row.target = item.target;
-  if (kind == eval::Kind::kLoglikelihood && item.requests.size() > 1) {
-    for (const std::string& choice : question.choices) row.choices.push_back(eval::strip(choice));
-    add_row_choices(applied, item, row);
-  }
-  row.is_generated = kind == eval::Kind::kGenerate;
-  row.is_answered = std::cmp_equal(answer.responses_size(), item.requests.size());
-  if (!row.is_answered) return row;
   const pb::Metric* followed = wire::find_metric(result.metrics(), metric);
   if (followed == nullptr) followed = wire::leading_metric(result);
-  add_row_response(item, answer, followed, row);
+  AnswerRow row;
+  row.doc_id = item.doc_id;
+  row.columns = item.columns;
+  add_row_question(applied, item, row);
+  row.is_by_length = picks_by_length(applied, followed);
+  row.is_generated = item.requests.front().kind == eval::Kind::kGenerate;
+  row.is_answered = std::cmp_equal(answer.responses_size(), item.requests.size());
+  if (!row.is_answered) return row;
+  add_row_response(item, answer, row);
   add_row_verdict(applied, result, answer, followed, row);
   return row;
 }
@@ -252,7 +279,8 @@ Json answer_row_json(const AnswerRow& row) {
   return {{"doc_id", row.doc_id},
           {"question", row.question},
           {"target", text_or_null(row.raw_target)},
-          {"response", has_response ? Json(row.pick ? row.raw_response : row.response) : Json()},
+          {"response",
+           has_response ? Json(row.pick ? row.raw_choices[*row.pick] : row.response) : Json()},
           {"answer", text_or_null(row.pick ? std::to_string(*row.pick) : row.grade.answer())},
           {"correct", row.is_right ? Json(*row.is_right) : Json()},
           {"reason", row.is_generated && (row.is_right || !row.grade.reason().empty())

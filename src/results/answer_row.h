@@ -24,7 +24,8 @@ struct ShownQuestion {
   std::string text;
   bool is_prompt = false;  // `text` is a prompt, which has its question at the end.
   std::vector<std::string>
-      choices;  // One per request, with any leading space. A letter has its text.
+      choices;               // One per request, with any leading space. A letter has its text.
+  std::string whole_text{};  // Of a document whose end the model predicts, as in LAMBADA.
 };
 
 // The item may be malformed. A request without a context has that of the first.
@@ -44,13 +45,21 @@ struct AnswerRow {
   std::vector<std::string> choices;   // Empty unless it is a multiple-choice question.
   std::vector<size_t> right_choices;  // Empty if they are not known.
   std::string target;                 // The right choices' texts, or the reference. May be empty.
-  std::string raw_target;             // As in a samples file, where a choice is its index.
 
   bool is_generated = false, is_answered = false;
   std::string response;        // The generated text after its thinking, or the picked choice.
   std::string thinking;        // Empty if there is none.
   std::optional<size_t> pick;  // An index into `choices`.
-  std::string raw_response;    // The pick as the model was asked for it, such as MMLU's "B".
+  // What the choices are compared by: their log-likelihoods, or those per character. Empty unless
+  // there is a pick.
+  std::vector<double> choice_values;
+  bool is_by_length = false;
+
+  // The item as the model was asked it, which is what older JSON keys hold.
+  std::string prompt;                    // Without examples. In a chat, the user's last message.
+  std::vector<std::string> raw_choices;  // Such as MMLU's "B".
+  std::string raw_target;                // As in a samples file, where a choice is its index.
+  std::string labelled_raw_target;       // The same, but "B. Paris" in a task that muster builds.
 
   // These three follow one metric. Only a generated text has more of a grade than right or wrong.
   std::optional<bool> is_right;
@@ -60,10 +69,12 @@ struct AnswerRow {
   // `target` and `response`, but a choice has its label, as in "B. Paris".
   [[nodiscard]] std::string labelled_target() const;
   [[nodiscard]] std::string labelled_response() const;
+  [[nodiscard]] std::string labelled_raw_response() const;
 };
 
-// `item` has all its members, and `answer` is as wire::ItemCursor gives it. `metric` is the name of
-// one of the result's metrics; any other text means the leading one. It leaves AnswerRow::item 0.
+// `item` has at least one request. It is unanswered unless `answer` has a response for each.
+// `metric` is the name of one of the result's metrics; any other text means the leading one. It
+// leaves AnswerRow::item 0.
 AnswerRow answer_row(const eval::Scoring& scoring, const pb::TaskResult& result,
                      const eval::Item& item, const pb::ItemResult& answer,
                      const std::string& metric);

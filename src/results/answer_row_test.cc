@@ -44,7 +44,8 @@ TEST(AnswerRow, ChoicesThatFillAGapAreShownWithoutTheirSentence) {
     EXPECT_EQ(row.question, "The dog bit the _ and ran.");
     EXPECT_THAT(row.choices, ElementsAre("cat", "cow"));
     EXPECT_EQ(row.labelled_target() + ", " + row.labelled_response(), "A. cat, B. cow");
-    EXPECT_EQ(row.raw_response, "cow");
+    EXPECT_EQ(row.labelled_raw_target + ", " + row.labelled_raw_response(), "A. cat, B. cow");
+    EXPECT_EQ(row.prompt, "The dog bit the _ and ran.");
     EXPECT_EQ(row.is_right, false);
   }
 }

@@ -167,7 +167,14 @@ def _gate(gate: Row) -> Gate:
 
 def _pair_row(task: str, pair: Row) -> Row:
     row = {"task": task, "doc_id": pair["doc_id"], "question": pair["question"], "target": pair["target"]}
+    readable = {"question_text": pair["question_text"], "target_text": pair["target_text"]}
     for side in "ab":
-        texts = pair[side]["responses"]
-        row |= {f"response_{side}": texts[0] if len(texts) == 1 else texts, f"score_{side}": pair[side]["score"]}
-    return with_columns(row, pair["columns"])
+        row |= {f"response_{side}": _one_or_all(pair[side]["responses"]), f"score_{side}": pair[side]["score"]}
+        readable[f"response_text_{side}"] = _one_or_all(pair[side]["response_texts"])
+    row = with_columns(row, pair["columns"])
+    # A column of the user's with one of these names keeps it.
+    return row | {key: value for key, value in readable.items() if key not in row}
+
+
+def _one_or_all(texts: list[str]) -> str | list[str]:
+    return texts[0] if len(texts) == 1 else texts

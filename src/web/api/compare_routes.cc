@@ -253,15 +253,16 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
     MUSTER_ANSWER(const ItemView in_b, view_of(b.row, tasks.b, of_b, numbers_in_b[i]));
     if (in_a.result == nullptr || in_b.result == nullptr) continue;
     items.push_back({{"number", in_a.number / in_a.samples},
-                     {"question", in_a.question != nullptr ? in_a.question->begins : ""},
+                     {"question", ""},
                      {"gold", gold_label(in_a)},
                      {"target", target_line(in_a)},
                      {"a", document_answer_json(tasks.a, in_a)},
                      {"b", document_answer_json(tasks.b, in_b)}});
+    items.back().update(question_lines_json(in_a));
     if (in_b.number / in_b.samples != in_a.number / in_a.samples)
       items.back()["number_b"] = in_b.number / in_b.samples;
     if (!gold_label(in_a).is_null())
-      items.back()["gold_text"] = in_a.question->options[static_cast<size_t>(in_a.question->gold)];
+      items.back()["gold_text"] = in_a.question->options[in_a.row.right_choices.front()];
   }
   return items;
 }

@@ -164,6 +164,7 @@ Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
   if (!view.question && view.text == TextStatus::kShown) view.text = TextStatus::kOtherRelease;
   view.kind =
       view.question ? view.question->kind : kind_without_text(run, *view.scoring, view.result);
+  view.row = answer_row_of(view);
   return view;
 }
 

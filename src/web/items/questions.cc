@@ -43,7 +43,6 @@ void take_requests(const wire::PackedRequests& requests, Question& question) {
     return;
   }
   if (first.kind() == pb::REQUEST_KIND_GENERATE) question.kind = eval::Kind::kGenerate;
-  question.generation = wire::from_message(first.generation());
   const size_t shared = shared_bytes(requests);
   question.prompt = first.context().substr(0, shared);
   for (const pb::Request& request : requests) {
@@ -54,8 +53,10 @@ void take_requests(const wire::PackedRequests& requests, Question& question) {
   }
 }
 
-// Only the requests that were stored with a context have one, so that a shared one is not copied.
-eval::Item item_to_show(const pb::PageItem& stored, Json doc, Json messages) {
+eval::Item item_to_show(const pb::PageItem& stored) {
+  const auto parsed = [](const std::string& text) {
+    return parse_json(text, wire::kMostPageBytes).value_or(Json());
+  };
   eval::Item item;
   for (const pb::Request& request : stored.requests()) {
     eval::Request& added = item.requests.emplace_back();
@@ -63,10 +64,19 @@ eval::Item item_to_show(const pb::PageItem& stored, Json doc, Json messages) {
     added.continuation = request.continuation();
     if (request.kind() == pb::REQUEST_KIND_ROLLING) added.kind = eval::Kind::kRolling;
     if (request.kind() == pb::REQUEST_KIND_GENERATE) added.kind = eval::Kind::kGenerate;
+    if (item.requests.size() == 1) added.generation = wire::from_message(request.generation());
   }
-  item.doc = std::move(doc);
+  item.lengths = {stored.lengths().begin(), stored.lengths().end()};
+  item.gold = stored.gold();
+  item.doc = parsed(stored.doc());
+  item.target = stored.target();
+  item.labels = {stored.labels().begin(), stored.labels().end()};
+  item.words = stored.words();
+  item.bytes = stored.bytes();
   item.examples_bytes = stored.examples_bytes();
-  item.messages = std::move(messages);
+  if (!stored.messages().empty()) item.messages = conversation_of(stored.messages());
+  if (stored.has_parent()) item.parent = stored.parent();
+  item.columns = parsed(stored.columns());
   return item;
 }
 
@@ -98,25 +108,17 @@ std::string in_a_line(std::string text, size_t most) {
 }
 
 Question question_of(const pb::PageItem& item, int64_t shots) {
-  Question question{.lengths = {item.lengths().begin(), item.lengths().end()},
-                    .gold = item.gold(),
-                    .labels = {item.labels().begin(), item.labels().end()},
-                    .target = item.target(),
-                    .words = item.words(),
-                    .bytes = item.bytes()};
+  Question question;
+  question.item = item_to_show(item);
   take_requests(item.requests(), question);
   question.examples = examples_in(question.prompt, item.examples_bytes(), shots);
-  Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
-  if (!doc.is_null()) question.doc = item.doc();
-  if (!item.messages().empty()) question.messages = conversation_of(item.messages());
-  if (item.has_parent()) question.parent = item.parent();
-  question.columns = item.columns();
-  question.subject = subject_of(doc);
-  const results::ShownQuestion shown =
-      results::shown_question(item_to_show(item, std::move(doc), question.messages));
+  if (!question.item.doc.is_null()) question.doc = item.doc();
+  question.subject = subject_of(question.item.doc);
+  const results::ShownQuestion shown = results::shown_question(question.item);
   for (const std::string& choice : shown.choices)
     question.options.push_back(in_a_line(choice, Question::kMostOption));
   question.begins = headline_of(shown);
+  question.whole_begins = in_a_line(shown.whole_text, Question::kMostBegin);
   return question;
 }
 

@@ -19,6 +19,9 @@ namespace muster::web {
 struct Question {
   static constexpr size_t kMostBegin = 200, kMostOption = 120;
 
+  // For results::answer_row(). Only the requests that were stored with a context have one, and only
+  // the first has its generation settings. A malformed item may have no request.
+  eval::Item item;
   eval::Kind kind = eval::Kind::kLoglikelihood;
   // The beginning that the contexts of all its requests share. Of a rolling request, the text.
   std::string prompt;
@@ -27,20 +30,17 @@ struct Question {
   std::vector<std::optional<std::string>> contexts;
   std::vector<std::string> choices;  // The continuation of each request.
   std::vector<std::string> options;  // How each begins, in a line; of a letter, what it stands for.
-  std::vector<int64_t> lengths;      // Of each in code points, without the delimiter.
-  int64_t gold = 0;
-  std::vector<int64_t> labels;  // These four are as in eval::Item and eval::Request.
-  std::string target;
-  int64_t words = 0, bytes = 0;
-  eval::Generation generation;
-  std::string doc;                 // JSON. Empty for a rebuilt item.
-  size_t examples = 0;             // Bytes at the prompt's beginning that are examples.
-  std::string subject;             // Empty: none.
-  std::string begins;              // How the question begins, in a line of kMostBegin bytes.
-  std::optional<Digest> digest;    // Of its requests. Known only for a rebuilt item.
-  Json messages = Json::array();   // Before the chat template; see conversation_of().
-  std::optional<uint32_t> parent;  // The earlier item whose conversation it continues.
-  std::string columns{};  // A JSON object with the further columns of the user's file, or empty.
+  std::string doc;                   // JSON. Empty for a rebuilt item.
+  size_t examples = 0;               // Bytes at the prompt's beginning that are examples.
+  std::string subject;               // Empty: none.
+  std::string begins;                // How the question begins, in a line of kMostBegin bytes.
+  std::string whole_begins;          // The same of results::ShownQuestion::whole_text.
+  std::optional<Digest> digest;      // Of its requests. Known only for a rebuilt item.
+
+  // `kind` is kGenerate.
+  [[nodiscard]] const eval::Generation& generation() const {
+    return item.requests.front().generation;
+  }
 };
 
 // An item of a page, which need not be well-formed. `shots` is its task's number of examples.

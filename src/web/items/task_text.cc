@@ -189,8 +189,10 @@ Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
   MUSTER_TRY(auto question, read_question(number));
   listed_bytes_ += bytes_read() - read_before;
   if (!question) return none;
-  if (question->kind == eval::Kind::kGenerate)
-    eval::prepare_to_split(question->prompt, think_end_, question->generation);
+  if (question->kind == eval::Kind::kGenerate) {
+    eval::prepare_to_split(question->prompt, think_end_,
+                           question->item.requests.front().generation);
+  }
   return std::make_shared<const Question>(*std::move(question));
 }
 

@@ -17,19 +17,19 @@ const pb::Response* generation_in(const ItemView& item) {
 
 // Without the question, only a text that finished thinking shows that it thought.
 bool has_thinking(const ItemView& item, const pb::Response& response) {
-  return item.question ? eval::separates_thinking(item.question->generation)
+  return item.question ? eval::separates_thinking(item.question->generation())
                        : response.has_answer_offset();
 }
 
 eval::ThinkingAndAnswer parts_of(const ItemView& item) {
   const eval::Response response = wire::to_responses(item.result->responses()).front();
-  return item.question ? eval::split_thinking(item.question->generation, response)
+  return item.question ? eval::split_thinking(item.question->generation(), response)
                        : eval::split_thinking(response);
 }
 
 bool has_finished_thinking(const ItemView& item) {
   return !item.question ||
-         !eval::has_unfinished_thinking(item.question->generation,
+         !eval::has_unfinished_thinking(item.question->generation(),
                                         wire::to_responses(item.result->responses()).front());
 }
 
@@ -57,9 +57,7 @@ Json filters_json(const ItemView& item, const std::string& text) {
 std::optional<std::string> generated_text(const ItemView& item) {
   const pb::Response* response = generation_in(item);
   if (response == nullptr || item.text == TextStatus::kPrivate) return std::nullopt;
-  std::string text = parts_of(item).answer;
-  if (!item.question) return text;
-  return eval::cut_at_stops(text, item.question->generation.until);
+  return item.question ? item.row.response : parts_of(item).answer;
 }
 
 std::string generated_thinking(const ItemView& item) {
@@ -104,8 +102,8 @@ Json generation_json(const ItemView& item) {
   if (std::string thinking = generated_thinking(item); !thinking.empty())
     json["thinking"] = std::move(thinking);
   if (!text || !item.question) return json;
-  json["max_tokens"] = item.question->generation.max_tokens;
-  json["until"] = item.question->generation.until;
+  json["max_tokens"] = item.question->generation().max_tokens;
+  json["until"] = item.question->generation().until;
   json["filters"] = filters_json(item, *text);
   return json;
 }

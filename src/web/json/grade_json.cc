@@ -103,7 +103,7 @@ Json match_json(const ItemView& item, const std::string& phrase) {
       if (context) texts.emplace_back("prompt", *context);
     }
     for (const std::string& choice : question->choices) texts.emplace_back("choice", choice);
-    texts.emplace_back("target", question->target);
+    texts.emplace_back("target", question->item.target);
   }
   TextFinder finder(phrase);
   for (const auto& [part, text] : texts) {

@@ -6,7 +6,6 @@
 
 #include "base/hex.h"
 #include "eval/metric.h"
-#include "eval/tasks/evaluate.h"
 #include "results/item_scores.h"
 #include "web/json/generation_json.h"
 #include "web/json/grade_json.h"
@@ -31,7 +30,7 @@ bool has_choices(const ItemView& item) {
   if (output_type(*item.scoring) != eval::Output::kMultipleChoice) return false;
   // An item of lm-eval has lengths only if it has a single correct choice.
   return !item.scoring->external ||
-         (item.question && item.question->lengths.size() == item.question->choices.size());
+         (item.question && item.question->item.lengths.size() == item.question->choices.size());
 }
 
 const char* kind_word(const ItemView& item) {
@@ -40,51 +39,21 @@ const char* kind_word(const ItemView& item) {
   return item.kind == eval::Kind::kRolling ? "rolling" : "generate";
 }
 
-// How the main metric chooses among an item's choices, if that is known.
-std::optional<eval::Measure> measure_of(const ItemView& item) {
-  if (const eval::Metric* main = item.scoring->main()) return main->measure;
-  const pb::Metric* stored = item.scoring->external ? wire::main_metric(*item.task) : nullptr;
-  if (stored != nullptr && stored->name() == "acc") return eval::Measure::kAccuracy;
-  if (stored != nullptr && stored->name() == "acc_norm") return eval::Measure::kAccuracyPerLength;
-  return std::nullopt;
-}
-
-bool is_by_length(const ItemView& item) {
-  return has_choices(item) && measure_of(item) == eval::Measure::kAccuracyPerLength;
-}
-
-// What the choices are compared by. Empty: it has none, is not settled, or takes a metric or
-// lengths that are not known.
-std::vector<double> values_of(const ItemView& item) {
-  const auto measure = measure_of(item);
-  if (item.result == nullptr || !has_choices(item) || !measure) return {};
-  const auto& responses = item.result->responses();
-  const bool has_lengths = item.question != nullptr &&
-                           item.question->lengths.size() == static_cast<size_t>(responses.size());
-  if (is_by_length(item) && !has_lengths) return {};
-  std::vector<double> values;
-  for (const pb::Response& response : responses) {
-    const int64_t length = has_lengths ? item.question->lengths[values.size()] : 0;
-    values.push_back(eval::as_compared_by(*measure, response.loglikelihood(), length));
-  }
-  return values;
-}
-
-// The index of the best; of equal ones the first.
-std::optional<size_t> chosen_of(const std::vector<double>& values) {
-  if (values.empty()) return std::nullopt;
-  return static_cast<size_t>(std::max_element(values.begin(), values.end()) - values.begin());
+// Until lm-eval has scored a task, it is not known by which metric it picks.
+std::optional<size_t> chosen_of(const ItemView& item) {
+  const bool has_metric = item.scoring->main() != nullptr || !item.task->metrics().empty();
+  return has_choices(item) && has_metric ? item.row.pick : std::nullopt;
 }
 
 Json chosen_label(const ItemView& item) {
-  const auto chosen = chosen_of(values_of(item));
+  const auto chosen = chosen_of(item);
   return chosen ? Json(choice_label(*chosen)) : Json(nullptr);
 }
 
 // How far that one is above the next.
 Json margin_of(const ItemView& item) {
-  std::vector<double> values = values_of(item);
-  if (values.size() < 2) return nullptr;
+  std::vector<double> values = item.row.choice_values;
+  if (!chosen_of(item) || values.size() < 2) return nullptr;
   std::partial_sort(values.begin(), values.begin() + 2, values.end(), std::greater<>());
   return finite(values[0] - values[1]);
 }
@@ -92,13 +61,6 @@ Json margin_of(const ItemView& item) {
 Json right_json(const ItemView& item) {
   const bool is_known = item.result != nullptr && has_right_answers(*item.scoring, *item.task);
   return is_known ? Json(has_mark(item, mark::kRight)) : Json(nullptr);
-}
-
-bool is_true_choice(const ItemView& item, size_t index) {
-  if (!item.question || !has_choices(item)) return false;
-  const std::vector<int64_t>& labels = item.question->labels;
-  if (labels.empty()) return item.question->gold == static_cast<int64_t>(index);
-  return index < labels.size() && labels[index] != 0;
 }
 
 // The generated answer in a line; null for other kinds, and if it is not known.
@@ -138,8 +100,7 @@ std::string stood_for(const ItemView& item, size_t index) {
   return is_letter ? item.question->options[index] : "";
 }
 
-// `values`: of all choices.
-Json choice_json(const ItemView& item, size_t index, const std::vector<double>& values) {
+Json choice_json(const ItemView& item, size_t index) {
   const bool is_settled = item.result != nullptr;
   const pb::Response response =
       is_settled ? item.result->responses(static_cast<int>(index)) : pb::Response();
@@ -150,15 +111,14 @@ Json choice_json(const ItemView& item, size_t index, const std::vector<double>& 
             {"tokens", if_settled(response.tokens())},
             {"is_greedy", if_settled(response.is_greedy())},
             {"margin", if_settled(response.margin())},
-            {"gold", is_true_choice(item, index)},
-            {"chosen", chosen_of(values) == index}};
+            {"gold", std::ranges::count(item.row.right_choices, index) > 0},
+            {"chosen", chosen_of(item) == index}};
   if (const std::string text = stood_for(item, index); !text.empty()) json["stands_for"] = text;
   if (item.question && !item.question->contexts.empty()) {
     if (const auto& context = item.question->contexts[index]) json["context"] = *context;
   }
-  if (is_by_length(item)) {
-    json["per_character"] = values.empty() ? Json(nullptr) : finite(values[index]);
-  }
+  if (has_choices(item) && item.row.is_by_length)
+    json["per_character"] = item.row.pick ? finite(item.row.choice_values[index]) : Json(nullptr);
   return json;
 }
 
@@ -198,10 +158,7 @@ std::vector<double> metric_values(const ItemView& item) {
   }
   // Runs of release 1 stored no values. Their items are multiple choice, from the bundle.
   if (!item.question || !item.question->digest) return {};
-  const eval::Item asked{.requests = std::vector<eval::Request>(item.question->choices.size()),
-                         .lengths = item.question->lengths,
-                         .gold = item.question->gold};
-  return results::item_values(*item.scoring, asked, *item.result);
+  return results::item_values(*item.scoring, item.question->item, *item.result);
 }
 
 Json item_metrics_json(const ItemView& item) {
@@ -222,9 +179,9 @@ void add_sample_place(const ItemView& item, Json& json) {
 
 // The turns of one conversation often have the same question, so a row says which turn it is.
 void add_turn(const ItemView& item, Json& json) {
-  if (!item.question || item.question->messages.empty()) return;
-  if (item.question->parent) json["parent"] = *item.question->parent;
-  const Json& last = item.question->messages.back();
+  if (!item.question || item.question->item.messages.empty()) return;
+  if (item.question->item.parent) json["parent"] = *item.question->item.parent;
+  const Json& last = item.question->item.messages.back();
   if (last.at("role") != "tool") return;
   json["tool_result"] = in_a_line(last.at("content").get<std::string>(), Question::kMostOption);
 }
@@ -257,27 +214,38 @@ void add_requests(const ItemView& item, Json& json) {
   json["choices"] = Json::array();
   const Question* question = item.question.get();
   if (question != nullptr && !question->doc.empty()) json["document"] = question->doc;
-  if (question != nullptr && !question->messages.empty()) json["messages"] = question->messages;
-  if (question != nullptr && question->parent) json["parent"] = *question->parent;
+  if (question != nullptr && !question->item.messages.empty())
+    json["messages"] = question->item.messages;
+  if (question != nullptr && question->item.parent) json["parent"] = *question->item.parent;
   const bool is_unscored = item.scoring->output == eval::Output::kUnscored;
   const bool is_generated = item.kind == eval::Kind::kGenerate;
-  if (question != nullptr && !question->target.empty() &&
+  if (question != nullptr && !question->item.target.empty() &&
       (is_generated || (is_unscored && !has_choices(item)))) {
-    json["target"] = question->target;
+    json["target"] = question->item.target;
   }
   if (is_generated) {
     json["generation"] = generation_json(item);
     return;
   }
   Json& requests = json[has_choices(item) ? "choices" : "continuations"] = Json::array();
-  const std::vector<double> values = values_of(item);
-  for (size_t i = 0; i < choices_in(item); ++i) requests.push_back(choice_json(item, i, values));
-  if (question != nullptr && question->words > 0 && question->bytes > 0) {
-    json["text_size"] = {{"words", question->words}, {"bytes", question->bytes}};
+  for (size_t i = 0; i < choices_in(item); ++i) requests.push_back(choice_json(item, i));
+  if (question != nullptr && question->item.words > 0 && question->item.bytes > 0) {
+    json["text_size"] = {{"words", question->item.words}, {"bytes", question->item.bytes}};
   }
 }
 
 }  // namespace
+
+results::AnswerRow answer_row_of(const ItemView& item) {
+  const pb::ItemResult& answer =
+      item.result != nullptr ? *item.result : pb::ItemResult::default_instance();
+  if (item.question && !item.question->item.requests.empty())
+    return results::answer_row(*item.scoring, *item.task, item.question->item, answer, "");
+  eval::Item blank;
+  blank.requests.resize(static_cast<size_t>(std::max(1, answer.responses_size())));
+  blank.requests.front().kind = item.kind;
+  return results::answer_row(*item.scoring, *item.task, blank, answer, "");
+}
 
 std::vector<ItemMetric> item_metrics(const ItemView& item) {
   std::vector<ItemMetric> metrics;
@@ -303,12 +271,12 @@ Json target_line(const ItemView& item) {
   if (!item.question || item.kind == eval::Kind::kRolling) return nullptr;
   std::string text;
   if (has_choices(item)) {
-    for (size_t i = 0; i < item.question->labels.size(); ++i) {
-      if (is_true_choice(item, i)) text.append(text.empty() ? "" : ", ").append(choice_label(i));
-    }
+    if (!gold_label(item).is_null()) return nullptr;
+    for (const size_t index : item.row.right_choices)
+      text.append(text.empty() ? "" : ", ").append(choice_label(index));
   } else {
     // A worked solution ends with its result.
-    text = item.question->target;
+    text = item.row.raw_target;
     text.erase(text.find_last_not_of('\n') + 1);
     text.erase(0, text.rfind('\n') + 1);
   }
@@ -316,9 +284,14 @@ Json target_line(const ItemView& item) {
 }
 
 Json gold_label(const ItemView& item) {
-  if (!item.question || !has_choices(item) || !item.question->labels.empty()) return nullptr;
-  if (static_cast<size_t>(item.question->gold) >= item.question->choices.size()) return nullptr;
-  return choice_label(static_cast<size_t>(item.question->gold));
+  if (item.row.right_choices.empty() || !item.question->item.labels.empty()) return nullptr;
+  return choice_label(item.row.right_choices.front());
+}
+
+Json question_lines_json(const ItemView& item) {
+  if (!item.question) return {{"question", ""}};
+  if (item.question->whole_begins.empty()) return {{"question", item.question->begins}};
+  return {{"question", item.question->whole_begins}, {"question_text", item.question->begins}};
 }
 
 Json vote_count_json(const ItemView& item) {
@@ -348,7 +321,7 @@ Json vote_count_json(const ItemView& item) {
 Json item_row_json(const ItemView& item) {
   Json json{{"number", item.number},
             {"subject", item.question != nullptr ? item.question->subject : ""},
-            {"question", item.question != nullptr ? item.question->begins : ""},
+            {"question", ""},
             {"kind", kind_word(item)},
             {"settled", item.result != nullptr},
             {"target", target_line(item)},
@@ -360,6 +333,7 @@ Json item_row_json(const ItemView& item) {
             {"margin", margin_of(item)},
             {"tie", has_mark(item, mark::kTie)},
             {"votes", vote_count_json(item)}};
+  json.update(question_lines_json(item));
   add_sample_place(item, json);
   add_turn(item, json);
   if (item.failure) json["failure"] = *item.failure;
@@ -404,10 +378,13 @@ Json settled_item_json(const ItemView& item) {
                        {"text", item.question->options[index]},
                        {"loglikelihood", response.loglikelihood()}});
   }
-  const auto chosen = chosen_of(values_of(item));
-  return {{"number", item.number},         {"question", item.question->begins},
-          {"choices", std::move(choices)}, {"chosen", chosen ? Json(*chosen) : Json(nullptr)},
-          {"gold", item.question->gold},   {"votes", vote_count_json(item)},
+  const auto chosen = chosen_of(item);
+  return {{"number", item.number},
+          {"question", item.question->begins},
+          {"choices", std::move(choices)},
+          {"chosen", chosen ? Json(*chosen) : Json(nullptr)},
+          {"gold", item.row.right_choices.front()},
+          {"votes", vote_count_json(item)},
           {"at_ms", item.settled_at_ms}};
 }
 
@@ -418,7 +395,7 @@ Json compare_answer_json(const ItemView& item) {
             {"loglikelihood", only_loglikelihood(item)},
             {"margin", margin_of(item)},
             {"disagreed", has_mark(item, mark::kDisagreed)}};
-  if (const auto chosen = chosen_of(values_of(item))) {
+  if (const auto chosen = chosen_of(item)) {
     json["loglikelihood"] = item.result->responses(static_cast<int>(*chosen)).loglikelihood();
     if (item.question) json["chosen_text"] = item.question->options[*chosen];
   }

@@ -26,7 +26,11 @@ struct ItemView {
   const pb::TaskResult* task = &pb::TaskResult::default_instance();  // Never null.
   int64_t samples = 1;                                               // Items per document.
   std::optional<std::string> failure;                                // Set if the item failed.
+  results::AnswerRow row{};                                          // As answer_row_of() gives it.
 };
+
+// By the leading metric. An item whose text is not shown still has a verdict, and usually a pick.
+results::AnswerRow answer_row_of(const ItemView& item);
 
 struct ItemMetric {
   std::string metric, filter;
@@ -36,6 +40,8 @@ struct ItemMetric {
 // Its value under each metric that has one for it. Empty if it has not been scored.
 std::vector<ItemMetric> item_metrics(const ItemView& item);
 
+// The keys `question` and, where that would give away the answer, `question_text`.
+Json question_lines_json(const ItemView& item);
 // How many said the same.
 Json vote_count_json(const ItemView& item);
 // As a list shows it.

@@ -11,16 +11,19 @@ class ItemJsonTest : public testing::Test {
   ItemJsonTest() {
     question_.choices = {" a long answer of it", " short"};
     question_.options = {"a long answer of it", "short"};
-    question_.lengths = {20, 5};
+    question_.item.requests.resize(2);
+    question_.item.lengths = {20, 5};
     for (const double loglikelihood : {-6.0, -5.0}) {
       result_.add_responses()->set_loglikelihood(loglikelihood);
     }
   }
   [[nodiscard]] ItemView by(const std::string& metric) const {
     const char* task = metric == "acc" ? "tinyMMLU" : "tinyHellaswag";
-    return {.scoring = &eval::find_task(task).value()->scoring,
-            .question = std::make_shared<const Question>(question_),
-            .result = &result_};
+    ItemView item{.scoring = &eval::find_task(task).value()->scoring,
+                  .question = std::make_shared<const Question>(question_),
+                  .result = &result_};
+    item.row = answer_row_of(item);
+    return item;
   }
   Question question_;
   pb::ItemResult result_;
@@ -72,10 +75,12 @@ TEST_F(ItemJsonTest, TheStartPageIsToldWhatTheChoicesSay) {
 TEST_F(ItemJsonTest, WithoutItsTextNobodyKnowsWhatWasChosenByLength) {
   ItemView item = by("acc_norm_raw");
   item.question = nullptr;
+  item.row = answer_row_of(item);
   EXPECT_TRUE(item_row_json(item)["chosen"].is_null());
   EXPECT_TRUE(item_row_json(item)["margin"].is_null());
   EXPECT_EQ(item_json(item, false)["choices"][0]["chosen"], false);
   item.scoring = by("acc").scoring;
+  item.row = answer_row_of(item);
   EXPECT_EQ(item_row_json(item)["chosen"], "B");
 }
 

@@ -5,10 +5,8 @@
 #include <utility>
 
 #include "results/column_scores.h"
-#include "results/item_scores.h"
 #include "results/score_notes.h"
 #include "web/json/grade_json.h"
-#include "wire/pages/pages.h"
 #include "wire/results/grades.h"
 #include "wire/results/notes.h"
 #include "wire/results/task_notes.h"
@@ -22,10 +20,8 @@ struct ColumnLimits {
 constexpr ColumnLimits kColumnsOfRow{8, 60}, kColumnsOfItem{200, 2000};
 
 void add_user_columns(const ItemView& item, const ColumnLimits& most, Json& json) {
-  if (!item.question || item.question->columns.empty()) return;
-  const Json columns = parse_json(item.question->columns, wire::kMostPageBytes).value_or(Json());
-  if (!columns.is_object()) return;
-  for (const auto& column : columns.items()) {
+  if (!item.row.columns.is_object()) return;
+  for (const auto& column : item.row.columns.items()) {
     if (json["columns"].size() == most.count) break;
     json["columns"].push_back(
         {{"name", in_a_line(column.key(), most.bytes)},
@@ -37,11 +33,8 @@ void set_chosen_verdict(const VerdictChoice& choice, const TaskOutline& task, co
                         Json& json) {
   if (!choice.has_verdicts(task)) json["right"] = nullptr;
   if (item.result == nullptr || !choice.uses_scorer(task.result)) return;
-  const bool is_graded =
-      item.result->has_grade() && item.result->grade().miss() != pb::MISS_NOT_GRADED;
-  json["right"] = is_graded ? Json(wire::is_right(*item.result, choice.lead)) : Json();
-  const double value =
-      results::stored_value(*wire::leading_metric(task.result), *item.result).value_or(0);
+  json["right"] = item.row.is_right ? Json(*item.row.is_right) : Json();
+  const double value = item.row.score.value_or(0);
   if (value != 0 && value != 1 && std::isfinite(value)) json["credit"] = value;
 }
 

@@ -15,11 +15,6 @@ sys.path.insert(0, str(ROOT / "python"))
 import muster
 
 
-def labelled(row: dict[str, Any], text: str) -> str:
-    """A choice as the terminal shows it."""
-    return "; ".join(f"{chr(65 + i)}. {one}" for i, one in enumerate(row["choice_texts"]) if one in text.split("; "))
-
-
 class AnswerViews(PagesTest):
     def assert_begins(self, text: str, line: str) -> None:
         """The website's lists have only the beginning of a text, on one line."""
@@ -27,19 +22,43 @@ class AnswerViews(PagesTest):
         self.assertTrue(line and whole.startswith(line.strip().rstrip(" .…")), (text, line))
 
     def check_row(self, row: dict[str, Any], listed: dict[str, Any], pair: dict[str, Any]) -> None:
-        self.assertEqual(pair["question"], row["question"])
-        self.assert_begins(row["question"], listed["question"])
+        self.assertEqual((pair["question_text"], pair["target_text"]), (row["question"], row["target_text"]))
+        self.assertEqual(pair["response_text_a"], row["response_text"] or "")
+        self.assert_begins(row["question"], listed.get("question_text", listed["question"]))
         self.assertEqual(listed["right"], row["correct"])
         if row["choice_texts"] is None:
             self.assertEqual((pair["target"], pair["response_a"]), (row["target_text"], row["response"] or ""))
+            if row["response"] is not None:
+                self.assertEqual("".join(listed["text"].values()), row["response"])
             return
-        self.assertEqual(pair["response_a"], f"{chr(65 + int(row['answer']))}. {row['response_text']}")
-        self.assertEqual(pair["target"], labelled(row, row["target_text"]))
-        self.assertEqual(listed["chosen"], pair["response_a"][0])
+        letter = chr(65 + int(row["answer"]))
+        self.assertEqual(pair["response_a"], letter if row["response"] == letter else f"{letter}. {row['response']}")
+        self.assertEqual(listed["chosen"], letter)
         self.assert_begins(row["response_text"], listed["chosen_text"])
         if listed["gold"] is not None:
+            self.assertEqual(listed["gold"], pair["target"][0])
             self.assert_begins(row["target_text"], listed["gold_text"])
             self.assertEqual(row["correct"], row["response_text"] == row["target_text"])
+
+    def check_terminal(self, job: str, rows: dict[str, Any]) -> None:
+        paragraphs = self.muster("compare", job, job, "--show", "all").stdout.split("\n\n")
+        picks = {one["task"]: one for one in map(json.loads, self.muster("score", job, "--json").stdout.splitlines())}
+        for task, row in rows.items():
+            (paragraph,) = (one for one in paragraphs if one.startswith(f"{task}, document "))
+            shown = dict(re.findall(r"^  (\w+): +(.*)$", paragraph, re.MULTILINE))
+            self.assertEqual(shown["question"].split()[-1], row["question"].split()[-1], task)
+            if row["choice_texts"] is not None:
+                self.assertEqual(shown["A"].split(), f"{chr(65 + int(row['answer']))}. {row['response_text']}".split())
+            if task in picks:
+                self.assertEqual(picks[task]["correct"], row["correct"], task)
+
+    def check_released_keys(self, job: str, run: str, pairs: dict[str, Any]) -> None:
+        """These keys have the text as the model was asked it, or as the document has it."""
+        self.assertRegex(pairs["piqa"]["question"], r"^Question: .*\nAnswer:$")
+        self.assertIn(pairs["mmlu_anatomy"]["target"], "ABCD")
+        lambada = pairs["lambada_openai"]
+        (listed,) = self.tell(f"/jobs/{job}/runs/{run}/items/lambada_openai")["items"]
+        self.assertEqual(listed["question"].split(), (lambada["question"] + lambada["target"]).split())
 
     def check_run(self, tasks: list[str], shots: int) -> dict[str, Any]:
         place = {"ip": "127.0.0.1", "port": self.port}
@@ -53,6 +72,8 @@ class AnswerViews(PagesTest):
             with self.subTest(task=task, shots=shots):
                 (listed,) = self.tell(f"/jobs/{job}/runs/{run}/items/{task}?verdict=leading")["items"]
                 self.check_row(row, listed, pairs[task])
+        self.check_terminal(job, rows)
+        self.check_released_keys(job, run, pairs)
         return rows
 
     def test_every_built_in_task_with_and_without_examples(self) -> None:

@@ -21,7 +21,7 @@
     {#each items as item (item.number)}
       <tr>
         <td>{item.number}</td>
-        <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not shown'}</span></td>
+        <td><span class="cut text" dir="auto" title={item.question_text ?? item.question}>{(item.question_text ?? item.question) || 'Text not shown'}</span></td>
         <td class="cut" dir="auto" title={item.gold_text ?? item.target}>{choice_words(item.gold, item.gold_text) ?? item.target ?? kNone}</td>
         <td>{@render said(item.a, item_path(a.job, a.run, task, item.a.samples?.first ?? item.number), 'A')}</td>
         <td>{@render said(item.b, item_path(b.job, b.run, b.task ?? task, item.b.samples?.first ?? item.number_b ?? item.number), 'B')}</td>

@@ -53,7 +53,7 @@
       <tr onclick={(event) => open(event, item)}>
         <td class="number"><a href={path(item)} data-row>{item.number}</a></td>
         <td class="question">
-          <span class={['lines', remark !== '' && 'single', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
+          <span class={['lines', remark !== '' && 'single', !item.question && 'second']} dir="auto" title={item.question_text ?? item.question}>{(item.question_text ?? item.question) || 'Text not shown'}</span>
           {#if remark !== ''}<span class="lines single caption" title={remark}>{remark}</span>{/if}
           {#if item.match && item.match.in !== 'answer'}<span class="second">In the {item.match.in}: <bdi><MarkedAnswer text={item.match.marked} /></bdi></span>{/if}
         </td>
