@@ -2219,7 +2219,7 @@ export interface components {
          * @description The scorer of muster_acc, for each task that generates text. If it is absent, each task's targets decide. A function of your own cannot be named here.
          * @enum {string}
          */
-        Scorer: "number" | "letter" | "math" | "contains";
+        Scorer: "number" | "letter" | "math" | "contains" | "rounded";
         /**
          * @description Why a generated text is not right, or `right`.
          * @enum {string}
@@ -9751,7 +9751,7 @@ export interface operations {
             query: {
                 /** @description The task's name. */
                 task: components["schemas"]["TaskName"];
-                /** @description The column's name. */
+                /** @description The column's name, or a path such as metadata.topic. With [] at its end, a row counts under each of its tags. */
                 group_by: string;
                 /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];

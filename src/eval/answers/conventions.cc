@@ -5,6 +5,7 @@
 #include "eval/answers/number.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/text.h"
+#include "eval/answers/types.h"
 #include "eval/answers/words.h"
 
 namespace muster::eval::answers {
@@ -12,9 +13,13 @@ namespace muster::eval::answers {
 Conventions conventions_of(std::span<const Problem> problems) {
   constexpr size_t kMaxLabels = 100, kMaxUnrepeatedLabels = 10, kMaxLabelBytes = 60;
   std::set<std::string> labels;
+  std::set<bool> day_orders;
   size_t labelled = 0, commas = 0, points = 0;
   for (const Problem& problem : problems) {
     if (problem.targets.empty()) continue;
+    for (const std::string& one : problem.targets) {
+      if (const auto order = shown_day_order(final_answer_of(one))) day_orders.insert(*order);
+    }
     const PlainText target(final_answer_of(problem.targets[0]), '.');
     if (target_quantity(target.text)) {
       commas += target.shown_separator == ',';
@@ -33,6 +38,7 @@ Conventions conventions_of(std::span<const Problem> problems) {
   };
   Conventions conventions;
   if (commas != points) conventions.decimal_separator = commas > points ? ',' : '.';
+  if (day_orders.size() == 1) conventions.is_day_first = *day_orders.begin();
   const bool are_few =
       labelled >= 2 * labels.size() ||
       (labels.size() <= kMaxUnrepeatedLabels && std::ranges::any_of(labels, is_part_of_another));
@@ -47,6 +53,8 @@ std::vector<std::string> notes_on(const Conventions& conventions,
   if (conventions.decimal_separator == ',')
     notes.emplace_back(
         "the targets have decimal commas, so 1,250 is read as 1.25 and 1.250 as 1250");
+  if (conventions.is_day_first == true)
+    notes.emplace_back("the targets' dates have the day first, so 04/03/2021 is read as March 4");
   const auto add = [&](Doubt doubt, const char* text) {
     if (const auto count = std::ranges::count(readings, doubt, &Reading::doubt); count > 0)
       notes.push_back("for " + std::to_string(count) + " of " + std::to_string(readings.size()) +
@@ -61,6 +69,12 @@ std::vector<std::string> notes_on(const Conventions& conventions,
   add(Doubt::kFormula,
       "a formula counts as wrong because it is not written like the target; --scorer math also "
       "accepts equivalent ones");
+  add(Doubt::kRounding,
+      "the answer counts as wrong, but rounds to the target; --scorer rounded accepts such "
+      "answers");
+  add(Doubt::kDateOrder,
+      "the answer counts as wrong, but is right if a date such as 04/03/2021 has day and month in "
+      "the other order; write the targets as 2021-03-04");
   return notes;
 }
 

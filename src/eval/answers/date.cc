@@ -127,6 +127,10 @@ bool is_date(std::string_view question, std::string_view target) {
   target = skip_markup(target);
   take(target, {"on ", "at "});
   const auto moment = has_digit(target) ? take_moment(target, false) : std::nullopt;
+  // pandas writes a time zone's offset, which is ignored like its name.
+  if (moment && moment->seconds >= 0 && target.size() == 6 && is_any(target[0], "+-") &&
+      target[3] == ':' && take_field(target, {"+", "-"}, 2, 2) >= 0)
+    take_field(target, {":"}, 2, 2);
   if (!moment || target.find_first_not_of(".}$Z ") != std::string_view::npos) return false;
   return moment->date[1] != 0 || moment->seconds >= 0 ||
          (mentions(question,
@@ -134,11 +138,21 @@ bool is_date(std::string_view question, std::string_view target) {
           !mentions(question, {"how many", "how much"}));
 }
 
-Judgement judge_date(const Case& c) {
+std::optional<bool> shown_day_order(std::string_view target) {
+  target = skip_markup(target);
+  take(target, {"on ", "at "});
+  std::string_view rest = target;
+  const int first = take_field(rest, {}, 1, 2), second = take_field(rest, {"/", "-"}, 1, 2);
+  if (first < 1 || second < 1 || (first > 12) == (second > 12) || !is_date("", target))
+    return std::nullopt;
+  return first > 12;
+}
+
+namespace {
+
+Judgement judge_date_in_order(const Case& c, bool is_day_first) {
   Finding statement = find_statement(c);
   const std::string_view text = statement.where;
-  const bool is_day_first =
-      c.conventions.decimal_separator == ',' || mentions(c.question, {"dd/mm", "dd-mm"});
   size_t count = 0;
   const Stance stance(c.question, text);
   std::vector<std::string_view> places;
@@ -163,6 +177,19 @@ Judgement judge_date(const Case& c) {
     if (is_target) places.push_back(where);
   }
   return count == 0 ? Judgement() : judge_places(std::move(statement), places);
+}
+
+}  // namespace
+
+Judgement judge_date(const Case& c) {
+  const std::optional<bool> shown =
+      mentions(c.question, {"dd/mm", "dd-mm"}) ? std::optional(true) : c.conventions.is_day_first;
+  const bool is_day_first = shown.value_or(c.conventions.decimal_separator == ',');
+  Judgement judgement = judge_date_in_order(c, is_day_first);
+  if (!shown && judgement.found && !judgement.is_right &&
+      judge_date_in_order(c, !is_day_first).is_right)
+    judgement.doubt = Doubt::kDateOrder;
+  return judgement;
 }
 
 }  // namespace muster::eval::answers

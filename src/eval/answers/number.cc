@@ -100,15 +100,37 @@ Quantity quantity_at(std::string_view text, size_t at) {
   return quantity;
 }
 
+// Half of the target's last written digit, as a share of its value: 0.05 / 12.5 for "12.5%". It is
+// 0 for a number that nobody has rounded: a fraction, a power, a word, or a count of one digit.
+double rounding_share(const Quantity& target) {
+  constexpr size_t kMaxDigits = 12;
+  const Numeral& number = target.number;
+  const size_t first = number.text.find_first_of("0123456789.");
+  if (first == std::string_view::npos || has(number.value, "/")) return 0;
+  const std::string_view rest = number.text.substr(first);
+  const std::string_view written = rest.substr(0, rest.find_first_not_of("0123456789.,"));
+  if (written.size() > kMaxDigits || has(rest, "/")) return 0;
+  const bool is_count = written.size() == 1 && target.unit.empty() && number.unscaled.empty();
+  if (!has(written, ".") && (is_count || has_digit(after(rest, written)))) return 0;
+  double digits = 0;
+  for (const char c : written) digits = is_digit(c) ? 10 * digits + (c - '0') : digits;
+  return digits > 0 ? 0.5 / digits : 0;
+}
+
 // "15%" is both 15 and 0.15. "2 million" is also 2 if the question speaks of millions.
-bool has_target_value(std::string_view question, const Numeral& given, const Quantity& target) {
+// The values may differ by the share `tolerance`.
+bool has_target_value(std::string_view question, const Numeral& given, const Quantity& target,
+                      double tolerance) {
   static const PhraseList kScales = phrase_list(
       "thousand thousands million millions billion billions trillion trillions millionen millones "
       "lakh lakhs crore crores",
       ' ');
   const Numeral& wanted = target.number;
-  if (is_same_value(given.value, wanted.value)) return true;
-  if (is_same_value(given.unscaled, wanted.value)) {
+  const auto agree = [&](std::string_view a, std::string_view b) {
+    return is_same_value(a, b) || (tolerance > 0 && is_near_value(a, b, tolerance));
+  };
+  if (agree(given.value, wanted.value)) return true;
+  if (agree(given.unscaled, wanted.value)) {
     const bool may_be_unit = is_any(given.text.back(), "KMB");
     return mentions(question, kScales) ||
            (may_be_unit &&
@@ -116,9 +138,8 @@ bool has_target_value(std::string_view question, const Numeral& given, const Qua
              mentions(question, {"kelvin", "temperature", "concentration", "molarity"})));
   }
   if (mentions(question, {"多少万", "何万"}) && given.text == wanted.value + "万") return true;
-  return wanted.hundredth.empty()
-             ? is_same_value(given.hundredth, wanted.value)
-             : given.hundredth.empty() && is_same_value(given.value, wanted.hundredth);
+  return wanted.hundredth.empty() ? agree(given.hundredth, wanted.value)
+                                  : given.hundredth.empty() && agree(given.value, wanted.hundredth);
 }
 
 // "5 pears" are not "5 apples". Only a plural shows that an unknown word is what was counted.
@@ -184,14 +205,19 @@ Judgement judge_number(const Case& c) {
   given.number.value = judgement.found.answer;
   for (const std::string& text : c.targets) {
     const auto target = target_quantity(text);
-    if (!target || !has_target_value(c.question, given.number, *target)) continue;
+    if (!target) continue;
+    const char* objection = nullptr;
+    const bool is_equal = has_target_value(c.question, given.number, *target, 0);
+    if (!is_equal && !has_target_value(c.question, given.number, *target, rounding_share(*target)))
+      continue;
     if (!units_agree(given.unit, target->unit) || counts_other_things(given, *target, c.reply)) {
-      judgement.objection = "the answer has another unit than the target";
+      objection = "the answer has another unit than the target";
     } else if (given.variable != 0 && target->variable != 0 && given.variable != target->variable) {
-      judgement.objection = "the answer is for another variable than the target";
-    } else {
-      return {judgement.found, true};
+      objection = "the answer is for another variable than the target";
     }
+    if (is_equal && objection == nullptr) return {judgement.found, true};
+    if (is_equal) judgement.objection = objection;
+    if (objection == nullptr) judgement.doubt = Doubt::kRounding;
   }
   return judgement;
 }

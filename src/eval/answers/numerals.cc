@@ -448,6 +448,12 @@ bool is_same_value(std::string_view a, std::string_view b) {
          agrees_to_decimals(*x, *y, count_decimals(b));
 }
 
+bool is_near_value(std::string_view value, std::string_view target, double share) {
+  constexpr double kSlack = 1 + 1e-9;  // An exact half must not depend on binary rounding.
+  const auto x = approximate_value(value), y = approximate_value(target);
+  return x && y && std::abs(*x - *y) <= share * std::abs(*y) * kSlack;
+}
+
 bool is_restated_value(std::string_view a, std::string_view b) {
   if (a == b) return true;
   const auto x = approximate_value(a), y = approximate_value(b);

@@ -36,6 +36,8 @@ std::optional<Numeral> sole_numeral(std::string_view text, Notation notation = N
 
 // Whether two values are equal. A fraction also equals its first six or more decimals.
 bool is_same_value(std::string_view a, std::string_view b);
+// Whether the value differs from the target by at most this share of the target.
+bool is_near_value(std::string_view value, std::string_view target, double share);
 // Whether one value may restate the other: as a percentage, or rounded to some decimals.
 bool is_restated_value(std::string_view a, std::string_view b);
 

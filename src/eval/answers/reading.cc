@@ -15,7 +15,8 @@
 namespace muster::eval::answers {
 namespace {
 
-constexpr std::array<std::string_view, 4> kScorerNames = {"number", "letter", "math", "contains"};
+constexpr std::array<std::string_view, 5> kScorerNames = {"number", "letter", "math", "contains",
+                                                          "rounded"};
 constexpr size_t kMaxAnswerBytes = 397;  // printable() may add an ellipsis.
 
 // A long text keeps its start and a hash, so that different ones stay different.
@@ -135,6 +136,12 @@ struct ResponseReader {
     Reading reading = reading_of(type, judgement, response.substr(begin, end - begin));
     reading.begin = begin;
     reading.end = end;
+    if (judgement.doubt == Doubt::kRounding && scorer == Scorer::kRounded) {
+      reading.score = 1;
+      reading.reason = "the answer rounds to the target";
+    } else if (reading.score == 0) {
+      reading.doubt = judgement.doubt;
+    }
     if (reading.score == 0 && found.outcome == Outcome::kStatement &&
         judgement.objection == nullptr && !c.targets.empty() &&
         mentions(found.is_marked ? found.where : c.reply, {lower(c.targets[0])}))
@@ -206,8 +213,9 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
   }
   if (reading.score == 0 && conventions.decimal_separator == 0 &&
       PlainText(target, '.').has_ambiguous_number)
-    is_ambiguous |=
-        ResponseReader{scorer, plain, options, {{}, ','}, response}.read(separator).score == 1;
+    is_ambiguous |= ResponseReader{scorer, plain, options, {.decimal_separator = ','}, response}
+                        .read(separator)
+                        .score == 1;
   if (is_ambiguous) reading.doubt = Doubt::kSeparator;
   return reading;
 }

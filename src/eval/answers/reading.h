@@ -11,9 +11,10 @@
 // muster's scorers, which find the answer in a response of any form (docs/reference/answers.md).
 namespace muster::eval::answers {
 
-enum class Scorer : uint8_t { kNumber, kLetter, kMath, kContains };
+// kRounded is like kContains, but also accepts a number that rounds to its target.
+enum class Scorer : uint8_t { kNumber, kLetter, kMath, kContains, kRounded };
 
-// "number", "letter", "math" or "contains".
+// "number", "letter", "math", "contains" or "rounded".
 std::string_view to_string(Scorer scorer);
 std::optional<Scorer> to_scorer(std::string_view name);
 
@@ -27,12 +28,13 @@ struct Problem {
 
 // What one row cannot tell about its file or task. See conventions.h.
 struct Conventions {
-  std::vector<std::string> labels;  // Sorted. Empty unless the targets are a few labels.
-  char decimal_separator = 0;       // '.' or ',', or 0 if the targets do not show it.
+  std::vector<std::string> labels;     // Sorted. Empty unless the targets are a few labels.
+  char decimal_separator = 0;          // '.' or ',', or 0 if the targets do not show it.
+  std::optional<bool> is_day_first{};  // In 04/03/2021. Absent if the targets do not show it.
 };
 
 // Why the rules may have misjudged a response.
-enum class Doubt : uint8_t { kNone, kSeparator, kSentence, kFormula };
+enum class Doubt : uint8_t { kNone, kSeparator, kSentence, kFormula, kRounding, kDateOrder };
 
 // What a scorer found in one response.
 struct Reading {

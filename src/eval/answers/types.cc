@@ -124,7 +124,7 @@ Scorer fitting_scorer(std::span<const Problem> problems) {
 
 bool can_judge(Scorer scorer, const Problem& problem) {
   return std::ranges::any_of(problem.targets, [&](const std::string& target) {
-    if (scorer == Scorer::kContains) return !trimmed(target).empty();
+    if (scorer == Scorer::kContains || scorer == Scorer::kRounded) return !trimmed(target).empty();
     if (scorer == Scorer::kMath) return may_be_formula(target);
     const std::string text = PlainText(final_answer_of(target), '.').text;
     if (scorer == Scorer::kNumber) return target_quantity(text) || is_bare_number(text);

@@ -23,6 +23,7 @@ struct Judgement {
   Finding found;  // Its answer is the vote.
   bool is_right = false;
   const char* objection = nullptr;  // Why an answer with the target's value is wrong.
+  Doubt doubt = Doubt::kNone;       // Why a wrong answer may be right.
 };
 
 Judgement judge_number(const Case& c);
@@ -47,6 +48,8 @@ std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
 
 // A date, a time or both. A year alone is one only if the question asks for it.
 bool is_date(std::string_view question, std::string_view target);
+// Whether a target such as 25/12/2019 has the day first. Nothing unless only one order fits.
+std::optional<bool> shown_day_order(std::string_view target);
 // Removes the name of a month, and returns its number or 0.
 int take_month(std::string_view& text);
 // The capital of a target such as "B", "(b)", "B. Paris" or an option's text, or 0.

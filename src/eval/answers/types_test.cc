@@ -278,6 +278,46 @@ TEST(PhraseType, IsNoPartOfALongerName) {
               {}, Scorer::kNumber);
 }
 
+TEST(Conventions, TheColumnDecidesTheOrderOfDayAndMonth) {
+  expect_rows({{"04/03/2021", "March 4, 2021|It was on 4/3/2021.", "April 3, 2021|03/04/2021"},
+               {"06-05-2018", "6 May 2018", "5 June 2018"}},
+              file_of("04/03/2021|25/12/2019|06/05/2018"));
+  for (const char* file : {"04/03/2021", "12/25/2019|2,5", "25/12/2019|12/25/2019", "25/12"})
+    expect_rows({{"04/03/2021", "April 3, 2021", "March 4, 2021"}}, file_of(file));
+  const auto doubt = [](const char* file) {
+    return read_answer(Scorer::kContains, {"", {}, {"04/03/2021"}}, "March 4, 2021", file_of(file))
+        .doubt;
+  };
+  EXPECT_EQ(doubt("04/03/2021"), Doubt::kDateOrder);
+  EXPECT_EQ(doubt("12/25/2019"), Doubt::kNone);
+  expect_rows({{"1969-07-20 20:17:00+00:00", "On July 20, 1969 at 8:17 PM.", "July 21, 1969"}});
+}
+
+TEST(NumberType, AcceptsARoundedTargetOnlyOnRequest) {
+  const Row rows[] = {{"12.5%", "The margin is 12.48%.|0.1254|12.45", "12.44%|12.6%|13%|0.13"},
+                      {"3.2", "It is $3.214 billion.", "It is $3.3 billion.", "In billions?"},
+                      {"$3.2 billion", "It is $3,214 million.", "It is $3.214 million."},
+                      {"12.50", "12.504", "12.48"},
+                      {"-0.67", "-2/3", "2/3"},
+                      {"1,577", "1576.8", "1,578"},
+                      {"5 km", "5.2 km", "5.2 m"},
+                      {"1", "", "0.6"},
+                      {"1/3", "", "0.34"}};
+  for (const Row& row : rows) {
+    const Problem problem{std::string(row.question), {}, {std::string(row.target)}};
+    for (const bool rounds : {true, false}) {
+      for (const std::string_view response : phrase_list(rounds ? row.right : row.wrong)) {
+        SCOPED_TRACE(problem.targets[0] + " | " + std::string(response));
+        const Reading strict = read_answer(Scorer::kContains, problem, response);
+        EXPECT_EQ(strict.score, 0);
+        EXPECT_EQ(strict.doubt == Doubt::kRounding, rounds);
+        EXPECT_EQ(read_answer(Scorer::kRounded, problem, response).score, rounds);
+      }
+    }
+  }
+  expect_rows({{"Paris", "It is Paris.", "Lyon"}, {"70", "70", "71"}}, {}, Scorer::kRounded);
+}
+
 TEST(Conventions, NotesNameWhatTheRulesCannotKnow) {
   const auto note = [](const std::string& target, std::string_view response) {
     const Reading reading =
@@ -291,6 +331,8 @@ TEST(Conventions, NotesNameWhatTheRulesCannotKnow) {
   EXPECT_TRUE(has(note("45", "45.000"), "ambiguous"));
   EXPECT_TRUE(has(note("Canberra is the capital city.", "The capital of Australia is Canberra."),
                   "--scorer judge:"));
+  EXPECT_TRUE(has(note("12.5", "12.48"), "--scorer rounded"));
+  EXPECT_TRUE(has(note("25/12/2019", "25 December 2019"), "the day first"));
   EXPECT_TRUE(has(note("x+1", "1+x"), "--scorer math"));
   EXPECT_EQ(note("45000", "45,000") + note("7", "45,000") + note("The Lord of the Rings", "Dune"),
             "");

@@ -33,7 +33,8 @@ Status check_chat_options(const pb::JobRequest& request) {
                   option.flag() + " must be at most " + std::to_string(option.bound));
   }
   if (!request.scorer().empty() && !eval::answers::to_scorer(request.scorer()))
-    return fail(Code::kInvalidArgument, "the scorer must be number, letter, math or contains");
+    return fail(Code::kInvalidArgument,
+                "the scorer must be number, letter, math, contains or rounded");
   const pb::LmEvalOptions& options = request.lm_eval();
   if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {
     return fail(args.error().in("chat_template_args"));

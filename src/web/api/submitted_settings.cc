@@ -21,9 +21,9 @@ namespace {
 // Of the template's arguments, the API takes only this one.
 constexpr const char* kThinkingField = "enable_thinking";
 
-constexpr std::array kSubmittedScorers{eval::answers::Scorer::kNumber,
-                                       eval::answers::Scorer::kLetter, eval::answers::Scorer::kMath,
-                                       eval::answers::Scorer::kContains};
+constexpr std::array kSubmittedScorers{
+    eval::answers::Scorer::kNumber, eval::answers::Scorer::kLetter, eval::answers::Scorer::kMath,
+    eval::answers::Scorer::kContains, eval::answers::Scorer::kRounded};
 
 Json submitted_value(Body& body, const wire::JobOption& option) {
   using Type = wire::JobOption::Type;
@@ -33,9 +33,10 @@ Json submitted_value(Body& body, const wire::JobOption& option) {
       const std::string_view name = eval::answers::to_string(scorer);
       if (body.is_word(option.key, name)) return name;
     }
-    body.refuse(option.key,
-                "Use one of: number, letter, math, contains. For your own function, use 'muster "
-                "run --scorer FILE.py:NAME' on your machine.");
+    body.refuse(
+        option.key,
+        "Use one of: number, letter, math, contains, rounded. For your own function, use 'muster "
+        "run --scorer FILE.py:NAME' on your machine.");
     return nullptr;
   }
   if (option.type == Type::kSwitch) return body.flag(option.key);

@@ -40,6 +40,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_LM_EVAL, route_of(request).needs_lm_eval(), needs);
   require(pb::FEATURE_TEMPLATE_FILES, !request.lm_eval().template_files().empty(), needs);
   require(pb::FEATURE_SCORERS, !request.scorer().empty(), needs);
+  require(pb::FEATURE_ROUNDED_TARGETS, request.scorer() == "rounded", needs);
   require(pb::FEATURE_TASK_OPTIONS,
           !request.task_fewshot().empty() || !request.lm_eval().metadata().empty(), needs);
 }
