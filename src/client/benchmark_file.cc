@@ -9,6 +9,7 @@
 #include "base/lower_case.h"
 #include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
+#include "eval/files/known_columns.h"
 #include "eval/files/limits.h"
 #include "eval/tasks/item_flaws.h"
 #include "host/tasks/parquet_rows.h"
@@ -105,10 +106,12 @@ Result<files::Table> table_of_file(const Path& path, const std::string& bytes,
                                    const files::Settings& settings) {
   if (files::is_workbook(bytes)) {
     MUSTER_TRY(const auto sheets, read_workbook_sheets(bytes));
-    return files::table_of_sheets(sheets, settings);
+    MUSTER_TRY(files::Table table, files::table_of_sheets(sheets, settings));
+    return files::with_known_columns(std::move(table), settings);
   }
   if (bytes.starts_with("PAR1") || extension_of(path) == ".parquet") {
-    return host::read_parquet(path).and_then(files::table_of_objects);
+    MUSTER_TRY(files::Table table, host::read_parquet(path).and_then(files::table_of_objects));
+    return files::with_known_columns(std::move(table), settings);
   }
   return files::read_table(bytes, kind_of_extension(unpacked_name(path)), settings);
 }
@@ -192,7 +195,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   auto task =
       files::build_benchmark(name, file, examples ? &*examples : nullptr, settings, options);
   if (!task) return fail(task.error().in(path.string()));
-  if (!file.dropped.empty()) add_file_notes(path, {"warning: " + file.dropped}, all);
+  if (!file.warning.empty()) add_file_notes(path, {"warning: " + file.warning}, all);
   add_file_notes(path, unused_option_notes(*task, settings, options), all);
   for (const eval::ItemFlaw& flaw : eval::find_item_flaws(*task)) {
     add_file_notes(path, {file.places[flaw.first_item] + ": warning: " + flaw.text}, all);

@@ -8,6 +8,7 @@
 #include "eval/files/encoding.h"
 #include "eval/files/gzip.h"
 #include "eval/files/json_rows.h"
+#include "eval/files/known_columns.h"
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
@@ -55,7 +56,10 @@ bool is_plain_text(const Header& header, const Settings& settings) {
   const bool is_likely_header =
       has_tabs || header.is_regular || (header.is_first && header.named == 1);
   if (header.fit.score > 0 && is_likely_header) return false;
-  return settings.task_type ? settings.task_type == Output::kRolling : !has_tabs;
+  if (settings.task_type == Output::kRolling) return true;
+  const bool has_questions =
+      settings.task_type == Output::kGenerate && settings.use.needs_no_targets;
+  return (!settings.task_type || has_questions) && !has_tabs;
 }
 
 Result<Table> table_of_text(const DecodedText& file, Extension extension,
@@ -211,7 +215,7 @@ Result<Table> read_table(std::string_view bytes, Extension extension, const Sett
     table.notes.emplace_back(
         "it is not UTF-8 and was read as Windows-1252; --encoding names another encoding");
   }
-  return table;
+  return with_known_columns(std::move(table), settings);
 }
 
 std::string benchmark_name(std::string_view stem) {

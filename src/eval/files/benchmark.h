@@ -11,8 +11,7 @@
 #include "eval/tasks/task.h"
 
 // Turns a user's benchmark file into a task (docs/reference/benchmark-files.md). The steps are
-// read_table() or table_of_objects(), read_documents() and build_benchmark(). No message names the
-// file.
+// read_table(), read_documents() and build_benchmark(). No message names the file.
 namespace muster::eval::files {
 
 // What a file's extension says about its format.
@@ -20,7 +19,7 @@ enum class Extension : uint8_t { kOther, kJson, kJsonLines, kText };
 
 // Reads CSV, TSV or JSON rows in any supported encoding. The content decides which, except that
 // JSON's extensions rule out CSV. A kText file without a header has one `text` per line. The bytes
-// may be compressed with gzip.
+// may be compressed with gzip. The table is that of with_known_columns().
 Result<Table> read_table(std::string_view bytes, Extension extension, const Settings& settings);
 
 // The task's name for a file called `stem` without its extension. It has at most 64 letters,

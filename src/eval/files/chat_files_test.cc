@@ -121,7 +121,7 @@ TEST(ChatFiles, TheAnswerIsWhereTheUserSays) {
       asked(R"({"prompt": "q", "info": {"a": {"b": "7"}}})", R"({"gold_column": "info.a.b"})"),
       "user: q -> 7");
   EXPECT_THAT(asked(R"({"prompt": "q", "reward_model": {"style": "model"}})"),
-              HasSubstr("column 'reward_model': expected an object with the key 'ground_truth'"));
+              HasSubstr("no column is called 'target'; the file has 'prompt' and 'reward_model'"));
   EXPECT_EQ(asked("prompt,completion,answer\nq,So it is 70,70"), "user: q -> 70");
   const std::string both = R"({"target": "4", "messages": [{"role": "user", "content": "q"},
                                                            {"role": "assistant", "content": "5"}]})";
@@ -207,7 +207,8 @@ TEST(ChatFiles, ATaskFileNamesOnlyABuiltInScorer) {
   EXPECT_EQ(task_of(file, R"({"scorer": "math"})").value().config[kScorerKey], "math");
   EXPECT_THAT(asked(file, R"({"scorer": "grade.py:check"})"),
               HasSubstr("only --scorer on the command line can name a function"));
-  EXPECT_THAT(asked(file, R"({"scorer": "bleu"})"), HasSubstr("number, letter, math or contains"));
+  EXPECT_THAT(asked(file, R"({"scorer": "bleu"})"),
+              HasSubstr("number, letter, math, contains or rounded"));
   EXPECT_THAT(asked("question,A,B,gold\nq,x,y,A", R"({"scorer": "letter"})"),
               HasSubstr("does not apply"));
 }

@@ -12,6 +12,9 @@ struct ColumnUse {
   bool keeps_all = false;            // So is every column without a meaning.
   // The file may lack targets although an unused column could be a misnamed one.
   bool needs_no_targets = false;
+  std::vector<std::string> optional{};  // Like `named`, if the file has them.
+  bool has_rubric = false;
+  bool has_judge = false;
 };
 
 }  // namespace muster::eval::files

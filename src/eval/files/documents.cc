@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eval/files/choices.h"
+#include "eval/files/column_names.h"
 #include "eval/files/conversation.h"
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
@@ -31,13 +32,29 @@ Result<std::string> text_at(const Table& table, const Row& row, size_t column) {
   return text;
 }
 
+// A list of texts, such as retrieved passages, becomes paragraphs.
+Result<std::string> placeholder_text(const Table& table, const Row& row, size_t column) {
+  const Json& cell = row.at(column);
+  if (const auto texts = cell.is_array() ? texts_of(cell) : bad_file("")) {
+    std::string joined;
+    for (const std::string& text : *texts) joined.append(joined.empty() ? "" : "\n\n").append(text);
+    return joined;
+  }
+  auto text = text_at(table, row, column);
+  if (text || !cell.is_structured() || cell.empty() || cell.contains("unsupported_type"))
+    return text;
+  const std::string part = cell.is_array() ? "0" : cell.begin().key();
+  return bad_file(text.error().message + "; name a part of it, as in --prompt " +
+                  quote("{" + table.columns()[column] + "." + part + "}"));
+}
+
 Result<std::string> render_prompt(const Table& table, const Layout& layout, const Row& row) {
   std::string prompt;
   bool has_value = false;
   for (const Layout::Part& part : layout.prompt) {
-    prompt += part.text;
+    prompt += part.text_in(row);
     if (!part.column) continue;
-    MUSTER_TRY(const std::string value, text_at(table, row, *part.column));
+    MUSTER_TRY(const std::string value, placeholder_text(table, row, *part.column));
     has_value |= !is_blank(value);
     prompt += value;
     if (prompt.size() > kMaxItemBytes) {
@@ -65,8 +82,7 @@ Result<Conversation> conversation_at(const Table& table, const Layout& layout,
   const std::string place = table.place(row, *layout.messages);
   const Json& cell = row.at(*layout.messages);
   const bool is_plain =
-      is_plain_prompt(cell) &&
-      std::ranges::count(kMessagesNames, column_key(table.columns()[*layout.messages])) == 0;
+      is_plain_prompt(cell) && !is_among(kMessagesNames, table.meaning(*layout.messages));
   auto conversation = is_plain
                           ? Result<Conversation>(Conversation::of_prompt(cell.get<std::string>()))
                           : read_conversation(cell);
@@ -133,6 +149,11 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
       reply.is_null() ? answer_in(layout, settings, row) : Result<Json>(reply);
   if (!cell) return in_answer(cell.error());
   if (layout.type == Output::kGenerate) {
+    if (cell->is_null() && settings.gold_column.empty()) {
+      return in_answer({Code::kDataLoss,
+                        "the answer is empty; fill it in, or pass --predict_only to generate "
+                        "answers without a score"});
+    }
     auto target = read_target(*cell, settings);
     if (!target) return in_answer(target.error());
     if (target->had_thinking) findings.with_thinking.add(row.number);
@@ -228,11 +249,15 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
   RowCount skipped;
   const std::vector<const Row*> rows = item_rows(layout, table, skipped);
   if (rows.empty()) return bad_file("the file has a header but no rows with text");
-  FileDocuments file{.type = layout.type,
-                     .notes = table.notes,
-                     .has_conversations = layout.messages.has_value(),
-                     .dropped = note_on_dropped_columns(table, layout, settings),
-                     .lacks_targets = layout.type == Output::kGenerate && !layout.has_answer};
+  // On a pool, a result's note has more readers than the file's texts.
+  const bool is_local = settings.use.keeps_all;
+  FileDocuments file{
+      .type = layout.type,
+      .notes = table.notes,
+      .has_conversations = layout.messages.has_value(),
+      .dropped = note_on_dropped_columns(table, layout, settings, is_local),
+      .warning = note_on_dropped_columns(table, layout, settings, /*shows_names=*/true),
+      .lacks_targets = layout.type == Output::kGenerate && !layout.has_answer};
   table.report(skipped,
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",
@@ -275,12 +300,7 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
 }
 
 Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row) {
-  Json cell = row.at(layout.answer);
-  for (const std::string& key : layout.answer_keys) {
-    const Json object = structure_in(cell);
-    if (!object.contains(key)) return bad_file("expected an object with the key " + quote(key));
-    cell = get_or_null(object, key);
-  }
+  const Json& cell = row.at(layout.answer);
   const bool is_literal = cell.is_string() && settings.target_format == TargetFormat::kText;
   if (is_literal || !holds_messages(cell)) return cell;
   MUSTER_TRY(std::string reply, read_reply(cell));

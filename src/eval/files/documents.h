@@ -23,9 +23,10 @@ struct FileDocuments {
   std::vector<std::string> notes;   // How the file was read, for the user.
   std::vector<std::string> places;  // Of each document, such as "line 7".
   bool has_conversations = false;   // Otherwise Document::messages only adds a system message.
-  std::string dropped;              // A note for the result, on columns that the prompts lack.
-  bool lacks_targets = false;       // Document::doc then has only `context`.
-  std::vector<Json> columns;        // As read_own_columns() gives them.
+  std::string dropped;         // A note for the result, on what the benchmark lacks of the file.
+  std::string warning;         // The same for the user alone.
+  bool lacks_targets = false;  // Document::doc then has only `context`.
+  std::vector<Json> columns;   // As read_own_columns() gives them.
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.
@@ -33,7 +34,7 @@ struct FileDocuments {
 Result<FileDocuments> read_documents(const Table& table, const Settings& settings,
                                      std::optional<GoldFormat> preferred = std::nullopt);
 
-// The answer's cell, or the part of it that is the answer.
+// The answer's cell, or the text of the assistant's message in it.
 Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row);
 
 // The bytes of the document's system message, context, choices and target.

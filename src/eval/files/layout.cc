@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <span>
 #include <string_view>
 
 #include "base/printable.h"
 #include "base/suggestion.h"
+#include "eval/files/column_names.h"
+#include "eval/files/column_path.h"
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
 #include "eval/files/prompt.h"
@@ -17,29 +18,9 @@
 namespace muster::eval::files {
 namespace {
 
-using Names = std::span<const std::string_view>;
 using Columns = std::vector<size_t>;
 
 // All names are in the form that column_key() returns.
-constexpr std::string_view kContextNames[] = {
-    "context", "question", "questions", "questiontext", "questionstem", "prompt",
-    "query",   "input",    "problem",   "passage",      "instruction"};
-constexpr std::string_view kTextNames[] = {"text", "sentence", "document", "content"};
-constexpr std::string_view kListNames[] = {"choices", "options", "endings", "answerchoices",
-                                           "answeroptions"};
-constexpr std::string_view kAnswerNames[] = {
-    "gold",          "target",        "answer",    "label",       "correct",        "correctanswer",
-    "correctoption", "correctchoice", "answerkey", "answerindex", "goldanswer",     "goldlabel",
-    "solution",      "output",        "expected",  "reference",   "expectedanswer", "groundtruth"};
-// Those of TRL, OpenAI's evals and verl. They count only if nothing else is the answer.
-constexpr std::string_view kLastAnswerNames[] = {"completion", "ideal", "rewardmodel",
-                                                 "rewardmodelgroundtruth"};
-// In a table of responses.
-constexpr std::string_view kResponseNames[] = {
-    "response",     "responses",     "modelresponse",   "prediction",  "predictions",
-    "pred",         "predicted",     "predictedanswer", "generation",  "generations",
-    "generated",    "generatedtext", "generatedanswer", "modeloutput", "modelanswer",
-    "actualoutput", "reply"};
 // These hold the response only if another column holds the answer.
 constexpr std::string_view kOutputNames[] = {"output", "completion"};
 // Followed by a letter or a number, these name the column of one choice.
@@ -48,12 +29,6 @@ constexpr std::string_view kChoicePrefixes[] = {"",    "choice", "choices", "opt
 // These begin the name of a column with wrong choices.
 constexpr std::string_view kDistractorPrefixes[] = {"incorrect", "wrong", "distractor",
                                                     "falseanswer", "bestincorrect"};
-// A question can rarely be answered without such a column.
-constexpr std::string_view kPassageNames[] = {
-    "article",     "premise",  "hypothesis", "story",   "paragraph", "paragraphs", "passages",
-    "passagetext", "contexts", "ctx",        "support", "scenario",  "dialogue",   "narrative"};
-
-bool is_among(Names names, std::string_view key) { return std::ranges::count(names, key) > 0; }
 
 struct ChoiceName {
   std::string series;  // The prefix, followed by "a" for letters or "1" for numbers.
@@ -99,8 +74,9 @@ Columns spare_columns(const Layout& layout, const Table& table, bool wants_index
   const Columns used = used_columns(layout);
   Columns spare;
   for (size_t column = 0; column < table.columns().size(); ++column) {
-    const bool is_index = is_among(kIndexNames, column_key(table.columns()[column]));
-    if (is_index == wants_index && std::ranges::count(used, column) == 0) spare.push_back(column);
+    const bool is_index = is_among(kIndexNames, table.meaning(column));
+    if (is_index == wants_index && !is_or_has_part_among(table, column, used))
+      spare.push_back(column);
   }
   return spare;
 }
@@ -113,21 +89,34 @@ Columns unexplained_columns(const Layout& layout, const Table& table) {
   return columns;
 }
 
+// The keys by which a header can show that it has the named columns or paths.
+std::set<std::string> header_keys_of(const std::vector<std::string>& names) {
+  std::set<std::string> keys;
+  for (const std::string& name : names) keys.insert({column_key(name), root_key(name)});
+  return keys;
+}
+
+bool may_name_answer(std::string_view key) {
+  return is_among(kAnswerNames, key) || is_among(kLastAnswerNames, key) ||
+         is_among(kAnswerSourceNames, key);
+}
+
 HeaderScore response_header_score(const Settings& settings) {
-  return [response = column_key(settings.response_column),
-          answer = column_key(settings.gold_column)](const std::vector<std::string>& cells) {
-    bool has_response = false, has_answer = false, has_prompt = false;
+  return [responses = header_keys_of({settings.response_column}),
+          answers = header_keys_of({settings.gold_column})](const std::vector<std::string>& cells) {
+    bool has_response = false, has_answer = false, has_prompt = false, has_old_ragas_key = false;
     for (const std::string& cell : cells) {
       const std::string key = column_key(cell);
       if (key.empty()) continue;
       const bool is_response =
-          key == response || is_among(kResponseNames, key) || is_among(kOutputNames, key);
+          responses.contains(key) || is_among(kResponseNames, key) || is_among(kOutputNames, key);
       has_answer |=
-          (has_response || !is_response) &&
-          (key == answer || is_among(kAnswerNames, key) || is_among(kLastAnswerNames, key));
+          (has_response || !is_response) && (answers.contains(key) || may_name_answer(key));
       has_response |= is_response;
-      has_prompt |= is_among(kContextNames, key);
+      has_prompt |= is_among(kContextNames, key) || is_among(kPromptSourceNames, key);
+      has_old_ragas_key |= key == "contexts";
     }
+    has_response |= has_old_ragas_key && has_answer;  // Its response is called `answer`.
     return HeaderFit{int{has_response} + int{has_answer},
                      has_response && (has_answer || has_prompt)};
   };
@@ -136,7 +125,7 @@ HeaderScore response_header_score(const Settings& settings) {
 class LayoutFinder {
  public:
   LayoutFinder(const Table& table, const Settings& settings) : table_(table), settings_(settings) {
-    for (const std::string& name : table.columns()) keys_.push_back(column_key(name));
+    for (size_t i = 0; i < table.columns().size(); ++i) keys_.push_back(table.meaning(i));
   }
 
   Result<Layout> find() const {
@@ -206,6 +195,9 @@ class LayoutFinder {
     for (const std::string& name : settings_.use.named) {
       MUSTER_TRY(columns.emplace_back(), named_column(name, "the command"));
     }
+    for (const std::string& name : settings_.use.optional) {
+      if (const auto column = named_column(name, "")) columns.push_back(*column);
+    }
     return columns;
   }
 
@@ -230,7 +222,8 @@ class LayoutFinder {
   Result<size_t> response_column() const {
     if (!settings_.response_column.empty())
       return named_column(settings_.response_column, "--response_column");
-    if (const auto column = table_.find_column("response")) return *column;
+    if (const auto column = table_.find_column("response"); column && !keys_[*column].empty())
+      return *column;
     Columns columns = columns_among(kResponseNames);
     const size_t answers =
         columns_among(kAnswerNames).size() + columns_among(kLastAnswerNames).size();
@@ -252,19 +245,26 @@ class LayoutFinder {
                                  settings_.target_format || !settings_.pattern.empty() ||
                                  !settings_.scorer.empty();
     if (expects_targets && !settings_.use.needs_no_targets) return false;
-    return std::ranges::all_of(table_.rows(), [&](const Row& row) {
+    const Columns prompts = prompt_columns(layout);
+    size_t questions = 0, unanswered = 0;
+    for (const Row& row : table_.rows()) {
       const auto is_empty = [&](size_t column) { return row.at(column).is_null(); };
-      if (!std::ranges::all_of(answers, is_empty)) return false;
-      if (!layout.messages) return true;
-      const auto chat = read_conversation(row.at(*layout.messages));
-      return !chat || chat->reply.is_null();
-    });
+      const bool has_answer = !std::ranges::all_of(answers, is_empty);
+      if (!has_answer && !prompts.empty() && std::ranges::all_of(prompts, is_empty)) continue;
+      ++questions;
+      if (has_answer) continue;
+      const auto chat = layout.messages ? read_conversation(row.at(*layout.messages))
+                                        : Result<Conversation>(Conversation());
+      if (!chat || chat->reply.is_null()) ++unanswered;
+    }
+    return unanswered == questions || (unanswered > 0 && settings_.use.needs_no_targets);
   }
 
   // Otherwise a misspelled header would silently turn a benchmark into a run without a score.
   Status check_no_targets_is_meant(const Layout& layout) const {
     Columns spare = unexplained_columns(layout, table_);
     std::erase(spare, layout.replaced_prompt);
+    std::erase_if(spare, [&](size_t column) { return table_.parent(column).has_value(); });
     if (spare.empty() || settings_.use.needs_no_targets) return {};
     return bad_file("no column is called 'target'; " + found_columns() +
                     ". Rename a column or pass --gold_column, and for multiple choice "
@@ -375,7 +375,11 @@ class LayoutFinder {
     for (size_t i = 0; i < keys_.size(); ++i) {
       if (table_.columns()[i] == name) columns.push_back(i);
     }
-    if (columns.empty() && !column_key(name).empty()) columns = columns_like(column_key(name));
+    if (const std::string key = column_key(name); columns.empty() && !key.empty()) {
+      for (size_t i = 0; i < keys_.size(); ++i) {
+        if (column_key(table_.columns()[i]) == key) columns.push_back(i);
+      }
+    }
     if (!columns.empty()) return only_one(columns, quote(name), "rename one");
     const std::string nearest = suggest(name, table_.columns());
     return bad_file(option + " names the column " + quote(name) + ", but " + found_columns() +
@@ -447,6 +451,10 @@ class LayoutFinder {
       columns.insert(columns.end(), contexts.begin(), contexts.end());
     if (columns.empty() && !is_text) columns = columns_among(kMessagesNames);
     if (columns.empty()) return missing(is_text ? "text" : "context", "--prompt '{COLUMN}'");
+    // Alpaca's layout. Many of its rows have no input.
+    const Columns instruction = columns_like("instruction"), input = columns_like("input");
+    if (!is_text && columns.size() == 2 && instruction.size() == 1 && input.size() == 1)
+      return std::vector<Layout::Part>{{"", instruction.front()}, {"\n\n", input.front(), true}};
     std::ranges::sort(columns);
     const std::vector<std::string> names = names_of(table_, columns);
     const std::string example = quote("{" + names.front() + "} {" + names.back() + "}");
@@ -455,24 +463,11 @@ class LayoutFinder {
     return std::vector<Layout::Part>{{"", column}};
   }
 
-  // "info.answer" is a column's name, or else the key "answer" in the column "info".
   Status find_answer(Layout& layout) const {
-    std::string name = settings_.gold_column;
-    const size_t dot = name.find('.');
-    if (dot != name.npos && !table_.find_column(name) && table_.find_column(name.substr(0, dot))) {
-      for (size_t at = dot; at != name.npos;) {
-        const size_t start = at + 1;
-        at = name.find('.', start);
-        layout.answer_keys.push_back(name.substr(start, at - start));
-      }
-      name.resize(dot);
-    }
+    const std::string& name = settings_.gold_column;
     MUSTER_TRY(layout.answer,
                name.empty() ? answer_column(layout) : named_column(name, "gold_column"));
     layout.has_answer = true;
-    if (settings_.gold_column.empty() && keys_[layout.answer] == "rewardmodel") {
-      layout.answer_keys = {"ground_truth"};
-    }
     return {};
   }
 
@@ -509,7 +504,7 @@ class LayoutFinder {
       // A number, an id or a link only refers to a passage.
       if (!is_among(kPassageNames, keys_[column]) || !has_prose(table_, column)) continue;
       const std::string& name = table_.columns()[column];
-      const std::string question = "{" + table_.columns()[*layout.prompt.front().column] + "}";
+      const std::string question = prompt_flag_value(layout, table_);
       return bad_file("the column " + quote(name) +
                       " seems to belong to the prompt; include it with --prompt " +
                       quote("{" + name + "}\\n" + question) + ", or omit it with --prompt " +
@@ -537,7 +532,8 @@ class LayoutFinder {
              !suggest(keys_[column], {"choices", "options", "candidates"}).empty();
     });
     const bool may_be_perplexity = !settings_.prompt && !columns_among(kTextNames).empty();
-    const bool may_name_choices = !unused.empty() && !table_.rows().empty() &&
+    const bool may_name_choices = !unused.empty() && !table_.parent(layout.answer) &&
+                                  !table_.rows().empty() &&
                                   std::ranges::all_of(table_.rows(), names_a_choice);
     const bool is_suspect = key == "gold" || key == "label" || has_similar_name ||
                             (key != "target" && (may_be_perplexity || may_name_choices));
@@ -597,6 +593,20 @@ std::vector<size_t> unused_columns(const Layout& layout, const Table& table) {
   return spare_columns(layout, table, /*wants_index=*/false);
 }
 
+bool is_or_has_part_among(const Table& table, size_t column, const std::vector<size_t>& columns) {
+  return std::ranges::any_of(
+      columns, [&](size_t one) { return one == column || table.parent(one) == column; });
+}
+
+std::string prompt_flag_value(const Layout& layout, const Table& table) {
+  std::string text;
+  for (const Layout::Part& part : layout.prompt) {
+    text += replace_all(part.text, "\n", "\\n");
+    if (part.column) text += "{" + table.columns()[*part.column] + "}";
+  }
+  return text;
+}
+
 std::string describe(const Layout& layout, const Table& table) {
   std::string text;
   const auto add = [&](const char* role, const Columns& columns) {
@@ -607,7 +617,6 @@ std::string describe(const Layout& layout, const Table& table) {
   if (layout.system) add("system message from ", {*layout.system});
   add("choices from ", layout.choices);
   if (layout.has_answer) add("answer from ", {layout.answer});
-  for (const std::string& key : layout.answer_keys) text.append(", key ").append(quote(key));
   if (layout.response) add("response from ", {*layout.response});
   add("not used: ", unexplained_columns(layout, table));
   return text;
@@ -615,16 +624,13 @@ std::string describe(const Layout& layout, const Table& table) {
 
 HeaderScore header_score(const Settings& settings) {
   if (settings.has_responses) return response_header_score(settings);
-  std::set<std::string> prompts, choices;
+  std::vector<std::string> placeholders;
   if (const auto parts = parse_prompt(settings.prompt.value_or(""))) {
-    for (const PromptPart& part : *parts) prompts.insert(column_key(part.column));
+    for (const PromptPart& part : *parts) placeholders.push_back(part.column);
   }
-  for (const std::string& name : settings.choice_columns) choices.insert(column_key(name));
   const bool is_perplexity = settings.task_type == Output::kRolling;
-  const std::string& gold = settings.gold_column;
-  const std::set<std::string> answers = {column_key(gold),
-                                         column_key(gold.substr(0, gold.find('.')))};
-  return [prompts, choices, answers, is_perplexity](const auto& cells) {
+  return [prompts = header_keys_of(placeholders), choices = header_keys_of(settings.choice_columns),
+          answers = header_keys_of({settings.gold_column}), is_perplexity](const auto& cells) {
     bool has_prompt = false, has_choices = false, has_answer = false, has_text = is_perplexity;
     for (const std::string& cell : cells) {
       const std::string key = column_key(cell);
@@ -632,10 +638,11 @@ HeaderScore header_score(const Settings& settings) {
       has_prompt |=
           prompts.contains(key) || is_among(kContextNames, key) || is_among(kTextNames, key);
       has_prompt |= is_among(kMessagesNames, key);
+      // A lone word such as "Body" may be the first line of a text.
+      has_prompt |= is_among(kPromptSourceNames, key) && (cells.size() > 1 || key == "userinput");
       has_text |= is_among(kTextNames, key) || is_among(kMessagesNames, key);
       has_choices |= choices.contains(key) || is_among(kListNames, key);
-      has_answer |=
-          answers.contains(key) || is_among(kAnswerNames, key) || is_among(kLastAnswerNames, key);
+      has_answer |= answers.contains(key) || may_name_answer(key);
     }
     return HeaderFit{int{has_prompt} + int{has_choices} + int{has_answer},
                      has_prompt && (has_answer || has_text)};

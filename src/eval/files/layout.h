@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -17,6 +18,11 @@ struct Layout {
   struct Part {
     std::string text;
     std::optional<size_t> column;  // Its cell follows the text.
+    bool is_separator = false;     // The text is left out if the cell is empty.
+
+    [[nodiscard]] std::string_view text_in(const Row& row) const {
+      return is_separator && row.at(*column).is_null() ? std::string_view() : text;
+    }
   };
 
   Output type = Output::kMultipleChoice;
@@ -25,7 +31,6 @@ struct Layout {
   std::vector<size_t> choices;
   bool has_answer = false;  // Perplexity and questions without targets have none.
   size_t answer = 0;
-  std::vector<std::string> answer_keys;  // Lead to the answer, if its cell is an object.
   // The prompt's only column, if it holds conversations. If it is also `answer`, they end with it.
   std::optional<size_t> messages;
   // The column that would be the prompt if the file had no conversations.
@@ -51,8 +56,14 @@ std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowC
 // The columns with the prompt, the choices, the answer and the response.
 std::vector<size_t> used_columns(const Layout& layout);
 
-// The other columns, unless they number the rows.
+// The other columns, unless they number the rows, have no Table::meaning() or have a used part.
 std::vector<size_t> unused_columns(const Layout& layout, const Table& table);
+
+// Whether the column, or a part of its cells, is among `columns`.
+bool is_or_has_part_among(const Table& table, size_t column, const std::vector<size_t>& columns);
+
+// The value of --prompt that gives the layout's prompt.
+std::string prompt_flag_value(const Layout& layout, const Table& table);
 
 // For the user: "prompt from 'question', answer from 'answer'; not used: 'id'".
 std::string describe(const Layout& layout, const Table& table);

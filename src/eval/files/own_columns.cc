@@ -81,7 +81,9 @@ Result<std::vector<Json>> read_own_columns(const Table& table, const std::vector
   std::vector<OwnColumn> wanted;
   for (size_t index = 0; index < table.columns().size(); ++index) {
     const bool is_named = std::ranges::count(layout.named, index) > 0;
-    const bool is_spare = std::ranges::count(used, index) == 0 && !table.columns()[index].empty();
+    const bool is_spare = !is_or_has_part_among(table, index, used) &&
+                          !table.columns()[index].empty() &&
+                          !(table.parent(index) && table.meaning(index).empty());
     if (!is_named && !(keeps_all && is_spare)) continue;
     MUSTER_TRY(wanted.emplace_back(), measure_column(table, rows, {index, is_named}));
   }

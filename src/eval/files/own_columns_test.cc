@@ -50,6 +50,9 @@ TEST(NoTargets, RunIfNoColumnCouldBeAMisnamedTarget) {
   EXPECT_EQ(last_item_of("id;question\n1;a, b\n"), open);
   EXPECT_EQ(last_item_of("question;answr\na, b;c\n", {.needs_no_targets = true}), open);
   EXPECT_EQ(last_item_of("question;answer\na, b;\n", {.needs_no_targets = true}), open);
+  EXPECT_EQ(last_item_of("question;answer\nq;c\na, b;\n", {.needs_no_targets = true}), open);
+  EXPECT_EQ(last_item_of("id,question,answer\n1,,\n2,q,c\n", {.needs_no_targets = true}),
+            R"({"context":"q","target":"c"} null)");
   EXPECT_EQ(last_item_of("question,topic\nq,t\n", {.named = {"topic"}}),
             R"({"context":"q"} {"topic":"t"})");
   EXPECT_EQ(last_item_of("text\nt\n", {.needs_no_targets = true}), R"({"text":"t"} null)");
@@ -65,8 +68,8 @@ TEST(NoTargets, AreOtherwiseRefused) {
   EXPECT_THAT(last_item_of("question,answr\nq,a\n", {.keeps_all = true}),
               HasSubstr("--predict_only"));
   EXPECT_THAT(last_item_of("question,answer\nq,\n"), HasSubstr("the answer is empty"));
-  EXPECT_THAT(last_item_of("question,answer\nq,a\nr,\n", {.needs_no_targets = true}),
-              HasSubstr("line 3"));
+  EXPECT_THAT(last_item_of("question,answer\nq,a\nr,\n"),
+              testing::AllOf(HasSubstr("line 3"), HasSubstr("--predict_only")));
   EXPECT_THAT(last_item_of("prompt\nq\nr\n", {}, {.num_fewshot = 1}), HasSubstr("need targets"));
 }
 

@@ -103,7 +103,7 @@ Status read_scorer(const Json& value, Settings& settings) {
   if (answers::to_scorer(settings.scorer)) return {};
   const bool names_function = settings.scorer.find_first_of(":./") != std::string::npos;
   return bad_file(
-      std::string("must be number, letter, math or contains") +
+      std::string("must be number, letter, math, contains or rounded") +
       (names_function ? "; only --scorer on the command line can name a function" : ""));
 }
 
@@ -133,6 +133,7 @@ constexpr SettingKey kSettingKeys[] = {
     {"keep_quotes", Scope::kAll, read_field<&Settings::keep_quotes>},
     {"columns", Scope::kAll, read_field<&Settings::columns>},
     {"sheet", Scope::kAll, read_field<&Settings::sheet>},
+    {"index_columns", Scope::kAll, read_field<&Settings::index_columns>},
     {"prompt", Scope::kAll, read_field<&Settings::prompt>},
     {"description", Scope::kQuestions, read_field<&Settings::description>},
     {"system_column", Scope::kQuestions, read_field<&Settings::system_column>},

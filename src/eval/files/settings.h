@@ -25,8 +25,9 @@ struct Settings {
   std::optional<Output> task_type;
   std::string encoding;
   bool keep_spaces = false, keep_quotes = false;
-  std::vector<std::string> columns;  // Of a CSV file without a header.
-  std::string sheet;                 // Of a workbook.
+  std::vector<std::string> columns;        // Of a CSV file without a header.
+  std::string sheet;                       // Of a workbook.
+  std::vector<std::string> index_columns;  // They only identify a row, whatever their names.
 
   std::optional<std::string> prompt;         // With {column} placeholders.
   std::string description;                   // Begins every prompt.

@@ -4,18 +4,15 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "eval/files/column_names.h"
 #include "eval/files/layout.h"
 #include "eval/files/settings.h"
 #include "eval/files/table.h"
 
 // The columns beside the prompt and the answer that could change what a model replies.
 namespace muster::eval::files {
-
-// As column_key() returns them.
-inline constexpr std::string_view kMessagesNames[] = {"messages", "conversation", "conversations"};
 
 // Where a row's conversation has the row's prompt, from the closest relation to the loosest.
 enum class Overlap : uint8_t { kIsAll, kInLastTurn, kInAnyTurn, kNone };
@@ -27,9 +24,13 @@ Overlap overlap_of(const Table& table, size_t prompt, size_t messages);
 // have a sentence, because that name is also used for categories.
 std::optional<size_t> find_system_column(const Table& table, const std::vector<size_t>& columns);
 
-// For the result: what the prompts lack, and how to include it. It quotes no cell, has at most 400
-// bytes, and is empty if the unused columns are harmless.
+// Whether the column has sentences, code or tables, rather than ids, numbers or categories.
+bool has_running_text(const Table& table, size_t column);
+
+// For the result: Table::caveats, what the prompts lack, and how to include it. It quotes no cell,
+// has at most 400 bytes, and is empty if nothing that matters is lost. Without `shows_names`, it
+// has no column name that the user has invented either.
 std::string note_on_dropped_columns(const Table& table, const Layout& layout,
-                                    const Settings& settings);
+                                    const Settings& settings, bool shows_names);
 
 }  // namespace muster::eval::files

@@ -19,6 +19,15 @@ size_t count_values(const Json& value) {
   return count;
 }
 
+size_t count_text_bytes(const Json& value) {
+  if (value.is_string()) return value.get_ref<const std::string&>().size();
+  size_t bytes = 0;
+  if (!value.is_structured()) return bytes;
+  for (const auto& member : value.items())
+    bytes += member.key().size() + count_text_bytes(member.value());
+  return bytes;
+}
+
 }  // namespace
 
 const Json& Row::at(size_t column) const {
@@ -27,9 +36,11 @@ const Json& Row::at(size_t column) const {
   return found != cells.end() && found->first == column ? found->second : kEmpty;
 }
 
-Status Table::add_column(std::string name) {
+Status Table::add_column(std::string name, std::optional<size_t> parent) {
   if (columns_.size() == kMaxColumns) return bad_file("more than 1,000 columns; remove some");
   column_by_name_.emplace(name, columns_.size());
+  meanings_.push_back(column_key(name));
+  parents_.push_back(parent);
   columns_.push_back(std::move(name));
   return {};
 }
@@ -38,11 +49,34 @@ Status Table::add_row(Row row) {
   if (row.cells.empty()) return {};
   for (const auto& cell : row.cells) values_ += count_values(cell.second);
   if (rows_.size() == kMaxRows) return bad_file("more than 1,000,000 rows; split the file");
-  if (values_ > max_values_) {
-    return bad_file("more than " + std::to_string(max_values_ / 1'000'000) +
-                    ",000,000 values; split the file");
-  }
+  MUSTER_TRY_STATUS(check_values());
   rows_.push_back(std::move(row));
+  return {};
+}
+
+Status Table::check_values() const {
+  if (values_ <= max_values_) return {};
+  return bad_file("more than " + std::to_string(max_values_ / 1'000'000) +
+                  ",000,000 values; split the file");
+}
+
+Status Table::fill_column(size_t column, const std::function<Json(const Row&)>& cell_of) {
+  for (Row& row : rows_) {
+    Json cell = cell_of(row);
+    auto at = std::ranges::lower_bound(row.cells, column, {}, &std::pair<size_t, Json>::first);
+    if (at != row.cells.end() && at->first == column) {
+      values_ -= std::min(values_, count_values(at->second));
+      at = row.cells.erase(at);
+    }
+    if (cell.is_null() || (cell.is_string() && cell.get_ref<const std::string&>().empty()))
+      continue;
+    values_ += count_values(cell);
+    filled_bytes_ += count_text_bytes(cell);
+    MUSTER_TRY_STATUS(check_values());
+    if (filled_bytes_ > kMaxResponseFileBytes)
+      return bad_file("the values that the paths name exceed 1 GiB; split the file");
+    row.cells.emplace(at, column, std::move(cell));
+  }
   return {};
 }
 
@@ -111,6 +145,8 @@ Result<std::string> cell_text(const Json& cell) {
   if (cell.is_number()) return cell.dump();
   if (cell.is_binary())
     return bad_file(std::string(cell.get_binary().begin(), cell.get_binary().end()));
+  if (const auto type = get_string(cell, "unsupported_type"))
+    return bad_file("a value of the type " + quote(*type) + " is not supported; convert it to str");
   return bad_file(std::string("expected one value, but found ") +
                   (cell.is_array() ? "a list" : "an object"));
 }

@@ -46,11 +46,20 @@ class Table {
   explicit Table(std::string_view unit, size_t max_values = kMaxValues)
       : unit_(unit), max_values_(max_values) {}
 
-  // These three fail with kDataLoss when the table exceeds a limit. Empty rows are skipped.
-  Status add_column(std::string name);
+  // These four fail with kDataLoss when the table exceeds a limit. Empty rows are skipped.
+  // A column with a `parent` holds a part of that column's cells.
+  Status add_column(std::string name, std::optional<size_t> parent = std::nullopt);
   Status add_row(Row row);
   // Adds a JSON object as a row, and its new keys as columns.
   Status add_object(size_t number, Json object);
+  // Sets the column's cell in every row.
+  Status fill_column(size_t column, const std::function<Json(const Row&)>& cell_of);
+
+  // The name by which a column is recognized: at first its column_key(). A column with an empty
+  // one is used only if the user names it.
+  [[nodiscard]] const std::string& meaning(size_t column) const { return meanings_[column]; }
+  void set_meaning(size_t column, std::string meaning) { meanings_[column] = std::move(meaning); }
+  [[nodiscard]] std::optional<size_t> parent(size_t column) const { return parents_[column]; }
 
   [[nodiscard]] const std::string& unit() const { return unit_; }
   [[nodiscard]] const std::vector<std::string>& columns() const { return columns_; }
@@ -66,14 +75,19 @@ class Table {
 
   // What the reader assumed or changed, for the user.
   std::vector<std::string> notes;
+  // What the benchmark will lack, for the note under its score. They quote no cell.
+  std::vector<std::string> caveats;
 
  private:
+  [[nodiscard]] Status check_values() const;
+
   std::string unit_;
   size_t max_values_;
-  std::vector<std::string> columns_;
+  std::vector<std::string> columns_, meanings_;
+  std::vector<std::optional<size_t>> parents_;
   std::map<std::string, size_t, std::less<>> column_by_name_;
   std::vector<Row> rows_;
-  size_t values_ = 0;
+  size_t values_ = 0, filled_bytes_ = 0;
 };
 
 // "Correct Answer" and "correct_answer" are both "correctanswer".
@@ -87,7 +101,8 @@ Result<Table> table_of_objects(std::vector<Json> objects);
 Json unreadable_cell(std::string_view reason);
 
 // A cell as text. Numbers and booleans are written as Python writes them, and null is empty.
-// kDataLoss for a list or an object.
+// kDataLoss for a list or an object. Python's API writes a value that has no text as
+// {"unsupported_type": NAME}.
 Result<std::string> cell_text(const Json& cell);
 
 // cell_text() of each element.

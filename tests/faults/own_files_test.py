@@ -1,0 +1,86 @@
+"""Users' files are read as they are meant (docs/reference/benchmark-files.md)."""
+
+import json
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.support.chat_pool import ChatPoolTest
+from tests.support.programs import ROOT
+
+MARGINS = """metadata,problem,answer
+"{'topic': 'Sales', 'tags': ['a', 'b']}",What is the margin?,12.5%
+"{'topic': 'sales', 'tags': ['b']}",When did it open?,04/03/2021
+"{'topic': 'Sales', 'tags': ['a']}",When did it close?,25/12/2022
+"""
+REPLIES = {"margin": "It is 12.48%.", "open": "On March 4, 2021.", "close": "On May 1, 2022.", "capital": "Oslo"}
+
+
+class OwnFiles(ChatPoolTest):
+    def write(self, name: str, text: str) -> str:
+        Path(path := self.path(name)).write_text(text)
+        return path
+
+    def out(self, *words: str) -> str:
+        done = self.muster(*words, env=self.env)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return str(done.stdout)
+
+    def run_file(self, name: str, text: str, *flags: str) -> Any:
+        lines = self.out("run", "--llm_name", "lab/chat", "--tasks", self.write(name, text), "--json", *flags)
+        return json.loads(lines.splitlines()[-1])
+
+    def test_01_published_layouts_on_a_pool(self) -> None:
+        self.publish_model("lab/chat")
+        self.write("replies.json", json.dumps(REPLIES))
+        engine = {
+            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
+            "MUSTER_STAND_IN": self.folder,
+        }
+        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
+        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.check_dates_rounding_and_groups()
+        self.check_assertions()
+        self.check_questions_without_targets()
+
+    def check_dates_rounding_and_groups(self) -> None:
+        done = self.run_file("m.csv", MARGINS, "--group_by", "metadata.topic,metadata.tags[]")
+        self.assertAlmostEqual(done["results"]["results"]["m"]["muster_acc,contains"], 1 / 3)
+        for note in ("the day first", "for 1 of 3 texts, the answer counts as wrong, but rounds", "letter case"):
+            self.assertIn(note, done["table"])
+        grouped = done["results"]["muster"]["group_by"]["m"]
+        scores = {name: {one["value"]: one["score"] for one in grouped[name]["values"]} for name in grouped}
+        self.assertEqual(scores, {"metadata.topic": {"Sales": 0, "sales": 1}, "metadata.tags[]": {"a": 0, "b": 0.5}})
+        rounded = self.run_file("m.csv", MARGINS, "--scorer", "rounded")
+        self.assertAlmostEqual(rounded["results"]["results"]["m"]["muster_acc,rounded"], 2 / 3)
+
+    def check_assertions(self) -> None:
+        rows = "".join(f"{n}: the capital?,{one}\n" for n, one in enumerate(("contains: Oslo", "grade: Is kind") * 2))
+        done = self.run_file("p.csv", "question,__expected\n" + rows)
+        self.assertEqual(done["results"]["results"]["p"]["muster_acc,contains"], 0.5)
+        self.assertIn("in 2 of 4 rows muster lacks the assertion", done["table"])
+
+    def check_questions_without_targets(self) -> None:
+        request = {"model": "m", "messages": [{"role": "user", "content": "The capital?"}]}
+        files = (
+            ("turns.jsonl", {"question_id": 1, "category": "x", "turns": ["The capital?", "The margin?"]}, ()),
+            ("batch.jsonl", {"custom_id": "a", "method": "POST", "body": request}, ("--apply_chat_template",)),
+            ("lines.txt", "The capital, please?", ("--task_type", "exact_match", "--predict_only")),
+        )
+        for name, row, flags in files:
+            done = self.run_file(name, json.dumps(row), *flags)
+            self.assertEqual("only the first turn is asked" in done["table"], name == "turns.jsonl")
+            answer = json.loads(self.out("score", done["results"]["muster"]["job"], "--rows"))
+            self.assertEqual(answer["response"], "Oslo", name)
+
+    def test_02_the_flag_that_a_message_names_works(self) -> None:
+        svamp = [{"ID": "chal-1", "Body": "A crate holds 90 pears.", "Question": "How many?", "Answer": 90.0}]
+        ragas = [{"question": "Where?", "contexts": ["In Oslo.", "Cold."], "answer": "x", "ground_truth": "Oslo"}]
+        for rows, context in ((svamp, "A crate holds 90 pears.\nHow many?"), (ragas, "In Oslo.\n\nCold.\nWhere?")):
+            file = self.write("rows.json", json.dumps(rows))
+            prompt = self.muster("requests", file).stderr.split("--prompt '")[1].split("'")[0]
+            self.assertEqual(json.loads(self.out("requests", file, "--prompt", prompt))["context"], context)
+
+
+if __name__ == "__main__":
+    unittest.main()
