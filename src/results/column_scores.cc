@@ -4,10 +4,14 @@
 #include <charconv>
 #include <cmath>
 #include <map>
-#include <set>
+#include <string_view>
 #include <tuple>
+#include <utility>
 
 #include "base/check.h"
+#include "eval/files/column_path.h"
+#include "eval/files/conversation.h"
+#include "eval/files/encoding.h"
 #include "eval/files/messages.h"
 #include "eval/files/table.h"
 #include "eval/metric.h"
@@ -19,18 +23,125 @@
 namespace muster::results {
 namespace {
 
-Result<std::string> stored_column_name(const Json& columns, const std::string& name) {
-  if (columns.contains(name)) return name;
-  const std::string key = eval::files::column_key(name);
-  std::vector<std::string> names;
-  for (const auto& column : columns.items()) {
-    if (!key.empty() && eval::files::column_key(column.key()) == key) return column.key();
-    names.push_back(column.key());
-  }
-  return fail(Code::kNotFound,
-              "the run has no column " + eval::files::quote(name) +
-                  (names.empty() ? "" : "; it has " + eval::files::quote_all(names)));
+namespace files = eval::files;
+
+constexpr std::string_view kTagsSuffix = "[]";
+
+// "1" for "1.0", and "0.5" for "0.50". Leading zeros stay, because they belong to a code.
+std::string without_last_zeros(std::string text) {
+  const size_t point = text.find_first_not_of("0123456789", text.starts_with('-') ? 1 : 0);
+  if (point == 0 || point == text.npos || text[point] != '.' || point + 1 == text.size() ||
+      text.find_first_not_of("0123456789", point + 1) != text.npos)
+    return text;
+  text.resize(text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text;
 }
+
+// A cell without tags has the empty one.
+std::vector<std::string> tags_in_cell(const Json& cell) {
+  std::vector<std::string> tags;
+  if (const Json list = files::structure_in(cell); list.is_array()) {
+    for (const Json& tag : list) tags.push_back(column_value_text(tag));
+  } else if (const auto* text = cell.get_ptr<const std::string*>()) {
+    for (size_t at = 0, end = 0; end != text->npos; at = end + 1) {
+      end = text->find_first_of(",;|", at);
+      tags.push_back(eval::strip(text->substr(at, end - at)));
+    }
+  } else {
+    tags.push_back(column_value_text(cell));
+  }
+  std::erase(tags, "");
+  if (tags.empty()) tags.emplace_back();
+  return tags;
+}
+
+// Sorts one document after the other into the groups of a column.
+class ColumnGrouper {
+ public:
+  explicit ColumnGrouper(std::string name) : typed_(std::move(name)) {}
+
+  Status add(const Json& columns) {
+    if (column_.values.empty()) MUSTER_TRY_STATUS(find_column(columns));
+    const Json cell = files::part_of(get_or_null(columns, stored_), keys_);
+    has_lists_ |= !has_tags_ && files::structure_in(cell).is_array();
+    std::vector<size_t>& groups = column_.values.emplace_back();
+    for (const std::string& value :
+         has_tags_ ? tags_in_cell(cell) : std::vector{column_value_text(cell)}) {
+      const size_t group = group_of(value);
+      if (group == kMaxColumnValues) return too_many_values();
+      if (std::ranges::count(groups, group) == 0) groups.push_back(group);
+    }
+    return {};
+  }
+
+  Result<ColumnCells> finish() && {
+    if (column_.values.empty()) MUSTER_TRY_STATUS(find_column(Json()));
+    if (!keys_.empty() && column_.groups == std::vector<std::string>{""})
+      return fail(Code::kNotFound, "no row has a value at " + files::quote(typed_));
+    if (has_lists_) column_.notes.push_back("each whole list is one group; " + tags_advice());
+    std::map<std::string, std::string> by_lower_case;
+    for (const std::string& value : column_.groups) {
+      const auto [other, is_new] =
+          by_lower_case.emplace(eval::lower(files::composed(value)), value);
+      if (is_new) continue;
+      column_.notes.push_back(files::quote_all({other->second, value}) +
+                              " differ only in letter case, and are separate groups");
+      break;
+    }
+    if (!merged_.empty())
+      column_.notes.push_back(files::quote_all(merged_) + " are equal numbers, and are one group");
+    return std::move(column_);
+  }
+
+ private:
+  Status find_column(const Json& columns) {
+    std::vector<std::string> names;
+    for (const auto& column : columns.items()) names.push_back(column.key());
+    has_tags_ = typed_.ends_with(kTagsSuffix) && !columns.contains(typed_);
+    const std::string name = typed_.substr(0, typed_.size() - (has_tags_ ? kTagsSuffix.size() : 0));
+    auto path = files::find_column_path(names, name);
+    if (!path) {
+      return fail(Code::kNotFound,
+                  "the run has no column " + files::quote(name) +
+                      (names.empty() ? "" : "; it has " + files::quote_all(names)));
+    }
+    stored_ = names[path->column];
+    keys_ = std::move(path->keys);
+    column_.name = (keys_.empty() ? stored_ : name).append(has_tags_ ? kTagsSuffix : "");
+    return {};
+  }
+
+  size_t group_of(const std::string& value) {
+    const std::string key = without_last_zeros(files::composed(value));
+    const auto [entry, is_new] = by_key_.emplace(key, column_.groups.size());
+    if (is_new) column_.groups.push_back(value);
+    std::string& shown = column_.groups[entry->second];
+    // Versions such as 3.1 and 3.10 look like that too.
+    if (shown != value && key.find('.') != key.npos &&
+        files::composed(shown) != files::composed(value))
+      merged_ = {shown, value};
+    if (value.size() < shown.size()) shown = value;
+    return entry->second;
+  }
+
+  [[nodiscard]] std::string tags_advice() const {
+    return "--group_by " + files::quote(column_.name + "[]") + " counts a row under each element";
+  }
+
+  [[nodiscard]] Status too_many_values() const {
+    return fail(Code::kUnsupported,
+                "the column " + files::quote(column_.name) + " has more than " +
+                    std::to_string(kMaxColumnValues) + " different values; " +
+                    (has_lists_ ? tags_advice() : "group by a column of categories"));
+  }
+
+  std::string typed_, stored_;
+  std::vector<std::string> keys_, merged_;
+  bool has_tags_ = false, has_lists_ = false;
+  std::map<std::string, size_t> by_key_;
+  ColumnCells column_;
+};
 
 std::tuple<bool, bool, double> order_of_value(const ValueScore& score) {
   const std::string& text = score.value;
@@ -73,23 +184,25 @@ std::string column_value_text(const Json& cell) {
   return cell.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
+Result<ColumnCells> read_column(size_t documents, const std::function<Json(size_t)>& columns_of,
+                                const std::string& name) {
+  ColumnGrouper grouper(name);
+  for (size_t i = 0; i < documents; ++i) MUSTER_TRY_STATUS(grouper.add(columns_of(i)));
+  return std::move(grouper).finish();
+}
+
 Result<ColumnCells> read_column(const eval::ItemList& items, const std::string& name) {
-  ColumnCells column;
-  MUSTER_TRY(column.name, stored_column_name(items.empty() ? Json() : items.front().columns, name));
-  std::set<std::string> distinct;
+  ColumnGrouper grouper(name);
+  std::vector<double> words;
   std::optional<int64_t> previous;
   for (const eval::Item& item : items.unrepeated()) {
-    if (previous == item.doc_id) continue;
-    previous = item.doc_id;
-    column.values.push_back(column_value_text(get_or_null(item.columns, column.name)));
+    if (std::exchange(previous, item.doc_id) == item.doc_id) continue;
+    MUSTER_TRY_STATUS(grouper.add(item.columns));
     if (!item.requests.empty() && item.requests.front().kind == eval::Kind::kRolling)
-      column.words.push_back(static_cast<double>(item.words));
-    distinct.insert(column.values.back());
-    if (distinct.size() <= kMaxColumnValues) continue;
-    return fail(Code::kUnsupported, "the column " + eval::files::quote(column.name) +
-                                        " has more than " + std::to_string(kMaxColumnValues) +
-                                        " different values; group by a column of categories");
+      words.push_back(static_cast<double>(item.words));
   }
+  MUSTER_TRY(ColumnCells column, std::move(grouper).finish());
+  column.words = std::move(words);
   return column;
 }
 
@@ -103,9 +216,11 @@ std::vector<ValueScore> scores_by_value(const ColumnCells& column,
   };
   std::map<std::string, Members> by_value;
   for (size_t i = 0; i < scores.size(); ++i) {
-    Members& members = by_value[column.values[i]];
-    members.scores.push_back(scores[i]);
-    if (is_perplexity) members.words.push_back(column.words[i]);
+    for (const size_t group : column.values[i]) {
+      Members& members = by_value[column.groups[group]];
+      members.scores.push_back(scores[i]);
+      if (is_perplexity) members.words.push_back(column.words[i]);
+    }
   }
   std::vector<ValueScore> all;
   for (const auto& [value, members] : by_value) {

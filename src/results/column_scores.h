@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,17 +20,26 @@ inline constexpr size_t kMaxColumnValues = 200;
 
 // One column of a task, with an entry for each document.
 struct ColumnCells {
-  std::string name;  // As the file spells it.
-  std::vector<std::string> values;
-  std::vector<double> words{};  // Only for perplexity.
+  std::string name;                 // As the file spells it, or else the path as it was typed.
+  std::vector<std::string> groups;  // Each different value, in its shortest spelling.
+  std::vector<std::vector<size_t>> values;  // By document: indexes into `groups`, one per tag.
+  std::vector<double> words{};              // Only for perplexity.
+  std::vector<std::string> notes{};         // On values that the user may see otherwise.
 };
 
 // A value of eval::Item::columns as text. That of an empty cell is empty.
 std::string column_value_text(const Json& cell);
 
-// Reads every item. Letter case and punctuation in `name` do not matter.
+// `documents` is the number of rows, and `columns_of` gives one as eval::Item::columns. `name` may
+// be a path, and its letter case and punctuation do not matter. Equal numbers and equal Unicode
+// texts are one value. If the name ends with "[]", a cell is a list of tags, or a text with tags
+// between commas, semicolons or bars, and its document belongs to the group of each.
 //
 // kNotFound lists the columns that the task has. kUnsupported: it has over kMaxColumnValues values.
+Result<ColumnCells> read_column(size_t documents, const std::function<Json(size_t)>& columns_of,
+                                const std::string& name);
+
+// The same for the documents of these items. It reads every item.
 Result<ColumnCells> read_column(const eval::ItemList& items, const std::string& name);
 
 struct ValueScore {

@@ -12,8 +12,52 @@
 namespace muster::results {
 namespace {
 
+Result<ColumnCells> column_of(const std::vector<Json>& cells, const std::string& name = "c") {
+  return read_column(
+      cells.size(),
+      [&](size_t row) {
+        return Json{{"c", cells[row]}};
+      },
+      name);
+}
+
+// Each group as "VALUE:ROWS", and then the notes. Otherwise the error.
+std::string groups_of(const char* cells, const std::string& name = "c") {
+  const auto column = column_of(Json::parse(cells).get<std::vector<Json>>(), name);
+  if (!column) return column.error().message;
+  std::string text;
+  for (const ValueScore& one : scores_by_value(*column, std::vector<double>(column->values.size())))
+    text += one.value + ":" + std::to_string(one.documents) + " ";
+  for (const std::string& note : column->notes) text += "| " + note;
+  return text;
+}
+
+TEST(ColumnScores, ValuesThatAreEqualFormOneGroup) {
+  EXPECT_EQ(groups_of(R"(["1.0", 1, 10, "100", "007", "7"])"), "1:2 007:1 7:1 10:1 100:1 ");
+  EXPECT_EQ(groups_of(R"(["Cafe\u0301", "Caf\u00e9"])"), "Caf\u00e9:2 ");
+  EXPECT_EQ(groups_of(R"(["3.10", "3.1"])"),
+            "3.1:2 | '3.10' and '3.1' are equal numbers, and are one group");
+  EXPECT_EQ(groups_of(R"(["Geo", "geo"])"),
+            "Geo:1 geo:1 | 'Geo' and 'geo' differ only in letter case, and are separate groups");
+}
+
+TEST(ColumnScores, ARowCountsUnderEachTagOnlyOnRequest) {
+  const char* tags = R"([["geo", "easy"], "['easy', 'geo']", "geo; geo, hard", [], null])";
+  EXPECT_EQ(groups_of(tags, "C[]"), "easy:2 geo:3 hard:1 :2 ");
+  EXPECT_EQ(groups_of(R"([["a", "b"]])"),
+            R"(["a","b"]:1 | each whole list is one group; --group_by 'c[]' counts a row under )"
+            "each element");
+}
+
+TEST(ColumnScores, FollowAPath) {
+  const char* cells = R"([null, "{'topic': 'Art', 'tags': ['a', 'b']}", {"topic": "Art"}])";
+  EXPECT_EQ(groups_of(cells, "c.topic"), "Art:2 :1 ");
+  EXPECT_EQ(groups_of(cells, "c.tags[]"), "a:1 b:1 :2 ");
+  EXPECT_EQ(groups_of(cells, "c.topik"), "no row has a value at 'c.topik'");
+}
+
 TEST(ColumnScores, HaveWilsonsIntervalAndANaturalOrder) {
-  const auto all = scores_by_value({"level", {"10", "", "9", "10", "x", "10", "x"}},
+  const auto all = scores_by_value(column_of({"10", "", "9", "10", "x", "10", "x"}).value(),
                                    {1, 0, 1, 0, 1, 1, std::nan("")});
   ASSERT_EQ(all.size(), 4U);
   EXPECT_EQ(all[0].value + " " + all[1].value + " " + all[2].value, "9 10 x");
@@ -25,7 +69,7 @@ TEST(ColumnScores, HaveWilsonsIntervalAndANaturalOrder) {
 }
 
 TEST(ColumnScores, APerplexityWeighsDocumentsByTheirWords) {
-  const ValueScore score = scores_by_value({"source", {"a", "a"}, {1, 3}}, {-4, -4}).at(0);
+  const ValueScore score = scores_by_value({"source", {"a"}, {{0}, {0}}, {1, 3}}, {-4, -4}).at(0);
   EXPECT_DOUBLE_EQ(*score.score, std::exp(2));
   EXPECT_NEAR(std::log(score.interval->high), 2 + eval::kCoverage95.z, 1e-12);
 }
@@ -37,7 +81,7 @@ TEST(ColumnScores, RefuseAnUnknownColumnAndOneOfIds) {
     items.push_back(sample);
     items.push_back(sample);
   }
-  EXPECT_EQ(read_column(items, "is_odd").value().values.at(1), "True");
+  EXPECT_EQ(read_column(items, "is_odd").value().groups.at(1), "True");
   EXPECT_EQ(read_column(items, "id").error().code, Code::kUnsupported);
   EXPECT_EQ(read_column(items, "x").error().message,
             "the run has no column 'x'; it has 'id' and 'Is Odd'");

@@ -38,7 +38,8 @@ inline CLI::Option* add_group_by_flag(CLI::App& command, std::vector<std::string
   return command
       .add_option(
           "--group_by", columns,
-          "Also give a score with its interval for each value of this column of a benchmark file")
+          "Also give a score with its interval for each value of this column of a benchmark file; "
+          "COLUMN[] counts a row under each of its tags")
       ->type_name("COLUMN")
       ->delimiter(',')
       ->allow_extra_args(false);

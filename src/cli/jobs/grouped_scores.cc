@@ -3,11 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstdint>
 #include <cstdio>
 #include <limits>
 #include <map>
-#include <optional>
+#include <set>
 #include <utility>
 
 #include "base/printable.h"
@@ -15,32 +14,37 @@
 #include "client/ended_run.h"
 #include "client/job_pages.h"
 #include "eval/metric.h"
+#include "results/answer_row.h"
 #include "results/column_scores.h"
-#include "results/item_scores.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
 
 namespace muster::cli {
 namespace {
 
-// NaN for a document with a text that failed or was not graded.
-Result<std::vector<double>> document_scores(const eval::ItemList& items, wire::ItemCursor answers,
+// A document with a text that failed or was not graded has this score.
+constexpr double kUngradedScore = std::numeric_limits<double>::quiet_NaN();
+
+Result<std::vector<double>> document_scores(results::AnswerSource source,
                                             const pb::Metric& metric) {
-  constexpr double kUngraded = std::numeric_limits<double>::quiet_NaN();
-  std::vector<double> scores, samples;
-  std::optional<int64_t> document;
-  for (size_t i = 0; i < items.size(); ++i) {
-    const eval::Item item = items.read(i, eval::Detail::kScoring);
-    if (i > 0 && document != item.doc_id) scores.push_back(eval::mean(std::exchange(samples, {})));
-    document = item.doc_id;
-    MUSTER_TRY(const pb::ItemResult* answer, answers.at(i, item.requests.size()));
-    const bool is_skipped =
-        metric.traits().is_of_scorer() && answer->grade().miss() == pb::MISS_NOT_GRADED;
-    samples.push_back(is_skipped ? kUngraded
-                                 : results::stored_value(metric, *answer).value_or(kUngraded));
-  }
-  if (!samples.empty()) scores.push_back(eval::mean(samples));
+  std::vector<double> scores;
+  MUSTER_TRY_STATUS(results::read_answer_rows(
+      std::move(source), metric.name(), [&](const results::AnswerDocument& document) {
+        std::vector<double> samples;
+        for (const results::AnswerRow& row : document.samples)
+          samples.push_back(row.score.value_or(kUngradedScore));
+        scores.push_back(eval::mean(samples));
+      }));
   return scores;
+}
+
+Json grouped_entry(const results::ColumnCells& column, const std::string& metric,
+                   const std::vector<double>& scores) {
+  Json entry{{"metric", metric}};
+  for (const results::ValueScore& score : results::scores_by_value(column, scores))
+    entry["values"].push_back(results::value_score_json(score));
+  if (!column.notes.empty()) entry["notes"] = column.notes;
+  return entry;
 }
 
 class ScoreGrouper {
@@ -53,11 +57,11 @@ class ScoreGrouper {
   Status add_run(const pb::JobRow& row, const std::vector<pb::ItemScores>& item_scores) {
     MUSTER_TRY(const auto run, client::EndedRun::open(pool_, row));
     for (const pb::TaskResult& result : run.tasks()) {
-      MUSTER_TRY(const eval::TaskData task, client::read_run_task(pool_, row, result));
+      MUSTER_TRY(eval::TaskData task, client::read_run_task(pool_, row, result));
       const auto own = std::ranges::find(item_scores, task.task, &pb::ItemScores::task);
+      wire::ItemCursor answers = run.answers(task.task, own == item_scores.end() ? nullptr : &*own);
       MUSTER_TRY_STATUS(
-          add_task(task, wire::with_item_metrics(result),
-                   run.answers(task.task, own == item_scores.end() ? nullptr : &*own)));
+          add_task(std::move(task), wire::with_item_metrics(result), std::move(answers)));
     }
     return {};
   }
@@ -85,8 +89,7 @@ class ScoreGrouper {
     return found;
   }
 
-  Status add_task(const eval::TaskData& task, const pb::TaskResult& result,
-                  wire::ItemCursor answers) {
+  Status add_task(eval::TaskData task, const pb::TaskResult& result, wire::ItemCursor answers) {
     MUSTER_TRY(const auto columns, find_columns(task));
     if (columns.empty()) return {};
     const pb::Metric* metric = wire::leading_metric(result, lead_);
@@ -94,11 +97,13 @@ class ScoreGrouper {
       pool_.on_news(printable(task.task) + " has no score to group");
       return {};
     }
-    MUSTER_TRY(const auto scores, document_scores(task.items, std::move(answers), *metric));
+    const std::string name = task.task;
+    MUSTER_TRY(const auto scores,
+               document_scores({std::move(task), result, std::move(answers)}, *metric));
     for (const results::ColumnCells& column : columns) {
-      Json& entry = grouped_[task.task][column.name] = Json{{"metric", metric->name()}};
-      for (const results::ValueScore& score : results::scores_by_value(column, scores))
-        entry["values"].push_back(results::value_score_json(score));
+      if (column.values.size() != scores.size())
+        return fail(Code::kDataLoss, "--group_by: the documents of " + name + " lack ids");
+      grouped_[name][column.name] = grouped_entry(column, metric->name(), scores);
     }
     return {};
   }
@@ -149,6 +154,7 @@ std::string grouped_scores_text(const Json& grouped) {
 
 std::string grouped_summary_text(const std::vector<results::SummaryRow>& models) {
   std::map<std::array<std::string, 3>, Table> tables;
+  std::map<std::array<std::string, 3>, std::set<std::string>> notes;
   const auto add = [&](const std::string& model, const std::string& task, const std::string& column,
                        const Json& entry) {
     const auto metric = entry["metric"].get<std::string>();
@@ -159,6 +165,8 @@ std::string grouped_summary_text(const std::vector<results::SummaryRow>& models)
     if (models.size() > 1) head.insert(head.begin(), Table::Column{"Model"});
     Table& table =
         tables.try_emplace(std::array{task, column, metric}, std::move(head)).first->second;
+    for (const Json& note : get_or_null(entry, "notes"))
+      notes[{task, column, metric}].insert(note.get<std::string>());
     for (const Json& score : entry["values"]) {
       std::vector<std::string> cells = grouped_cells(score);
       if (models.size() > 1) cells.insert(cells.begin(), model);
@@ -172,7 +180,10 @@ std::string grouped_summary_text(const std::vector<results::SummaryRow>& models)
     }
   }
   std::string text;
-  for (const auto& entry : tables) text += "\n" + entry.second.text();
+  for (const auto& [key, table] : tables) {
+    text += "\n" + table.text();
+    for (const std::string& note : notes[key]) text += note + "\n";
+  }
   return text;
 }
 

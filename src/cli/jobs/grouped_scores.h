@@ -20,7 +20,7 @@ Result<Json> read_grouped_scores(client::PoolClient& pool, const std::vector<pb:
                                  const std::vector<pb::ItemScores>& item_scores,
                                  const std::vector<std::string>& columns, wire::Lead lead);
 
-// A table for each task, column and metric, each after an empty line.
+// A table for each task, column and metric, each after an empty line and with its notes.
 std::string grouped_scores_text(const Json& grouped);
 // The same with a further column for the model.
 std::string grouped_summary_text(const std::vector<results::SummaryRow>& models);
