@@ -145,7 +145,7 @@ if(MUSTER_WHOLE)
   add_models_test(lm_eval_pool pool)
   add_models_test(lm_eval_pool_tasks tasks_pool)
   add_models_test(process machine serve)
-  add_models_test(api api sweeps trainer versions)
+  add_models_test(api api questions sweeps trainer versions)
   # `muster serve`. The Python of its clients runs the tests, except those that import the endpoint's code.
   function(add_serve_test name environment file)
     add_python_test(serve.${name} "${CMAKE_SOURCE_DIR}/build/deps/${environment}/bin/python"
