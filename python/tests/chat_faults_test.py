@@ -79,7 +79,13 @@ def test_a_prompt_with_template_tokens_gets_a_note(token: str) -> None:
 def test_the_note_on_the_date_names_the_argument_that_fixes_it() -> None:
     assert "set date_string" in notes_on(DATED, [USER])
     assert notes_on(DATED, [USER], date_string="1 May") == ""
-    assert notes_on("{{ strftime_now('%Y') }}" + HEADERS, [USER]).endswith("from day to day")
+    assert "set strftime_now" in notes_on("{{ strftime_now('%Y') }}" + HEADERS, [USER])
+
+
+def test_an_argument_fixes_the_clock_of_a_template() -> None:
+    template = "{% set today = strftime_now('%d %B %Y') %}{{ today }}" + HEADERS
+    assert render(template, [USER], True, {"strftime_now": "2019-03-04"}).startswith("04 March 2019<|head|>")
+    assert notes_on(template, [USER], strftime_now="2019-03-04") == ""
 
 
 def test_the_extra_renderings_do_not_grow_with_the_task() -> None:

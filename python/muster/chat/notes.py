@@ -114,10 +114,12 @@ class TemplateNotes:
 
     def _notes_on_date(self) -> list[str]:
         has_argument = re.search(r"\bdate_string\b", self._text) is not None
-        if "strftime_now" not in self._text or (has_argument and self._arguments.get("date_string")):
+        is_fixed = self._arguments.get("strftime_now") or (has_argument and self._arguments.get("date_string"))
+        if "strftime_now" not in self._text or is_fixed:
             return []
         note = "the chat template reads the date, so its prompts can change from day to day"
-        return [f"{note}; to keep them equal, set date_string in chat_template_args" if has_argument else note]
+        argument = "date_string" if has_argument else "strftime_now to a date such as 2025-01-01"
+        return [f"{note}; to keep them equal, set {argument} in chat_template_args"]
 
 
 def notes_on_adapter(used: str, of_adapter: str | None) -> list[str]:

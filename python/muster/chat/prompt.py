@@ -1,6 +1,7 @@
 """Applies a chat template as lm-eval's `hf` backend does."""
 
 from collections.abc import Callable
+from datetime import datetime
 from typing import Any
 
 from jinja2.exceptions import SecurityError, TemplateError
@@ -24,7 +25,10 @@ def render_prompt(
     """If the template refuses the conversation and there is a `note`, this drops the system message and reports that.
 
     Without a generation prompt the last message is continued, unless the argument is None. It is then finished.
+    An argument `strftime_now` such as "2025-01-01" replaces the clock behind the template's function of that name.
     """
+    if isinstance(today := arguments.get("strftime_now"), str):
+        arguments = arguments | {"strftime_now": lambda form: datetime.fromisoformat(today).strftime(form)}
     continues = add_generation_prompt is not None and not add_generation_prompt
     ending = {"add_generation_prompt": bool(add_generation_prompt), "continue_final_message": continues}
     try:
