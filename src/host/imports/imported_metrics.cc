@@ -177,6 +177,14 @@ Result<ImportedMetrics> imported_metrics(const SampledTask& task, const Json& re
     const auto computed = metric_from_samples(task, key);
     if (computed) out.metrics.push_back(*computed);
     if (!computed && section("results").is_null()) {
+      const auto has_value = [&](const SampledDocument& one) { return one.values.contains(key); };
+      const auto lacking = std::ranges::find_if_not(task.documents, has_value);
+      if (lacking != task.documents.end() && std::ranges::any_of(task.documents, has_value)) {
+        return fail(
+            Code::kUnsupported,
+            "document " + std::to_string(lacking->item.doc_id) + " has no finite " + key +
+                ", so the score is unknown; put the results file of the same run beside it");
+      }
       return fail(Code::kUnsupported, "its metric " + key +
                                           " does not follow from the samples; put the results file "
                                           "of the same run beside it");
