@@ -108,7 +108,7 @@ class ColumnGrouper {
     }
     stored_ = names[path->column];
     keys_ = std::move(path->keys);
-    column_.name = (keys_.empty() ? stored_ : name).append(has_tags_ ? kTagsSuffix : "");
+    column_.name = (keys_.empty() ? stored_ : name) + (has_tags_ ? "[]" : "");
     return {};
   }
 
