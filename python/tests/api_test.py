@@ -209,3 +209,8 @@ def test_program_ends_with_python(loopback, tmp_path, how):
         eventually(lambda: not processes_with(f"MARK={tmp_path}"), "the program keeps running")
     assert len(running) == 2
     assert json.loads(loopback.muster("jobs", "--json").stdout)["state"] == "running"
+
+
+def test_every_error_is_in_the_module_of_errors():
+    errors = importlib.import_module("muster.api.errors")
+    assert [name for name in muster.api.__all__ if name.endswith("Error") and not hasattr(errors, name)] == []
