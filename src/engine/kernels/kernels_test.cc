@@ -220,7 +220,7 @@ TEST_F(KernelTest, AStreamedProductIsTheSameChain) {
   for_each_set([&](const Kernels& kernels) {
     for (const Dtype dtype : {Dtype::kFloat32, Dtype::kFloat16, Dtype::kBFloat16}) {
       for (int64_t rows = 1; rows < kLanes + 6; ++rows) {
-        for (const int64_t depth : {5, 32, 107}) check_stream(kernels, dtype, rows, depth);
+        for (const int64_t depth : {5, 32, 107, 256}) check_stream(kernels, dtype, rows, depth);
       }
       for (const int64_t rows : {1, 2, 7}) check_stream(kernels, dtype, rows, 1024);
     }

@@ -77,7 +77,7 @@ void attend_in_lanes(const Compute& compute, const TileView& view, const Number*
 
 // The kernels prefetch only the vectors that follow the ones which they read.
 void prefetch_start(const CachedVectors& vectors) {
-  for (int64_t j = 0; j < std::min(kLanes, vectors.count); ++j) {
+  for (int64_t j = 0; j < std::min(2 * kLanes, vectors.count); ++j) {
     const auto* vector = reinterpret_cast<const float*>(vectors.tokens[j] + vectors.offset);
     for (int64_t i = 0; i < vectors.size; i += kLanes) __builtin_prefetch(vector + i, 0, 2);
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "engine/kernels/vector/exponentials.h"
+#include "engine/kernels/vector/products.h"
 
 HWY_BEFORE_NAMESPACE();
 namespace muster::engine::HWY_NAMESPACE {
@@ -20,19 +21,39 @@ inline void soften_row(float* scores, int64_t lines, float scale) {
   }
 }
 
-// Some tokens, for the queries from `row` on.
+// Prefetches some values in order of address, which the CPU's own prefetcher can follow. Mixing
+// reads them in another order.
+struct ValuePrefetcher {
+  const char *const *token, *const *end;
+  int64_t byte;  // Of the value of `token`.
+
+  template <int64_t kBytes>
+  HWY_INLINE void advance(const CachedVectors& values) {
+    if (token == end) return;
+    MUSTER_UNROLL for (int64_t i = 0; i < kBytes; i += 64) {
+      prefetch(*token + values.offset + byte + i);
+    }
+    byte += kBytes;
+    if (byte < values.size * 4) return;
+    byte = 0;
+    ++token;
+  }
+};
+
+// Some tokens.
 struct MixBlock {
-  int64_t begin, end, row;
+  int64_t begin, end;
+  ValuePrefetcher ahead;
 };
 
 // Mixes kVectors vectors of dimensions at a time, from `dimension` on. Returns the first one left.
-template <int kRows, int kVectors, typename LaneTag>
-HWY_INLINE int64_t mix_dimensions(LaneTag tag, const RowMix& m, MixBlock block, int64_t dimension) {
-  constexpr int64_t kStep = hn::MaxLanes(LaneTag()), kTokensAhead = 24;
+template <int kRows, int kPasses, int kVectors, typename LaneTag>
+HWY_INLINE int64_t mix_dimensions(LaneTag tag, const RowMix& m, MixBlock& block,
+                                  int64_t dimension) {
+  constexpr int64_t kStep = hn::MaxLanes(LaneTag());
   const CachedVectors values = m.values;
-  const float* const weights = m.weights + block.row * m.stride;
   for (; dimension + kVectors * kStep <= values.size; dimension += kVectors * kStep) {
-    float* const out = m.out + block.row * values.size + dimension;
+    float* const out = m.out + dimension;
     const int64_t offset = values.offset + dimension * 4;
     hn::Vec<LaneTag> sums[kRows][kVectors];
     MUSTER_UNROLL for (int n = 0; n < kRows * kVectors; ++n) {
@@ -41,12 +62,11 @@ HWY_INLINE int64_t mix_dimensions(LaneTag tag, const RowMix& m, MixBlock block, 
     }
     for (int64_t j = block.begin; j < block.end; ++j) {
       const auto* value = reinterpret_cast<const float*>(values.tokens[j] + offset);
-      const char* ahead = values.tokens[std::min(j + kTokensAhead, values.count - 1)] + offset;
+      block.ahead.advance<kVectors * kStep * 4 / kPasses>(values);
       MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
-        if (v * kStep % kLanes == 0) prefetch(ahead + v * kStep * 4);
         const auto part = hn::LoadU(tag, value + v * kStep);
         MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
-          sums[row][v] = fused(part, hn::Set(tag, weights[row * m.stride + j]), sums[row][v]);
+          sums[row][v] = fused(part, hn::Set(tag, m.weights[row * m.stride + j]), sums[row][v]);
         }
       }
     }
@@ -58,33 +78,50 @@ HWY_INLINE int64_t mix_dimensions(LaneTag tag, const RowMix& m, MixBlock block, 
   return dimension;
 }
 
-template <int kRows>
-void mix_block(const RowMix& m, MixBlock block) {
-  for (; block.row + kRows <= m.rows; block.row += kRows) {
-    int64_t done = mix_dimensions<kRows, 4>(Tag<float>(), m, block, 0);
-    done = mix_dimensions<kRows, 1>(Tag<float>(), m, block, done);
-    mix_dimensions<kRows, 1>(hn::CappedTag<float, 1>(), m, block, done);
-    float sums[kRows];
-    MUSTER_UNROLL for (int row = 0; row < kRows; ++row) sums[row] = m.sums[block.row + row];
-    for (int64_t j = block.begin; j < block.end; ++j) {
-      MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
-        sums[row] += m.weights[(block.row + row) * m.stride + j];
-      }
-    }
-    MUSTER_UNROLL for (int row = 0; row < kRows; ++row) m.sums[block.row + row] = sums[row];
+// Each of the kPasses over a block issues an equal share of its prefetches.
+template <int kRows, int kPasses>
+HWY_NOINLINE void mix_pass(const RowMix& m, MixBlock& shared) {
+  constexpr int kVectors = 4 * kRows <= kTileSums ? 4 : 2;
+  MixBlock block = shared;  // A copy stays in registers.
+  int64_t done = mix_dimensions<kRows, kPasses, kVectors>(Tag<float>(), m, block, 0);
+  done = mix_dimensions<kRows, kPasses, 1>(Tag<float>(), m, block, done);
+  mix_dimensions<kRows, kPasses, 1>(hn::CappedTag<float, 1>(), m, block, done);
+  shared = block;
+  float sums[kRows];
+  MUSTER_UNROLL for (int row = 0; row < kRows; ++row) sums[row] = m.sums[row];
+  for (int64_t j = block.begin; j < block.end; ++j) {
+    MUSTER_UNROLL for (int row = 0; row < kRows; ++row) sums[row] += m.weights[row * m.stride + j];
   }
-  if constexpr (kRows > 1) {
-    if (block.row < m.rows) mix_block<kRows - 1>(m, block);
+  MUSTER_UNROLL for (int row = 0; row < kRows; ++row) m.sums[row] = sums[row];
+}
+
+template <int kRows>
+void mix_block(const RowMix& m, MixBlock& block) {
+  if constexpr (2 * kRows <= kTileSums) {
+    mix_pass<kRows, 1>(m, block);
+  } else {
+    constexpr int kHalf = kFewRows / 2;
+    mix_pass<kHalf, 2>(m, block);
+    mix_pass<kRows - kHalf, 2>({m.weights + kHalf * m.stride, kRows - kHalf, m.stride, m.values,
+                                m.out + kHalf * m.values.size, m.sums + kHalf},
+                               block);
   }
 }
 
 inline void mix_rows(const RowMix& m) {
   constexpr int64_t kBlock = 16;  // Tokens whose values stay in the first-level cache.
-  constexpr int kRows = HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_NEON ? 4 : 3;
+  using BlockKernel = void (*)(const RowMix&, MixBlock&);
+  constexpr BlockKernel kByRows[kFewRows] = {mix_block<1>, mix_block<2>, mix_block<3>,
+                                             mix_block<4>, mix_block<5>, mix_block<6>,
+                                             mix_block<7>, mix_block<8>};
   std::fill_n(m.out, m.rows * m.values.size, 0.0F);
   std::fill_n(m.sums, m.rows, 0.0F);
   for (int64_t begin = 0; begin < m.values.count; begin += kBlock) {
-    mix_block<kRows>(m, {begin, std::min(begin + kBlock, m.values.count), 0});
+    const auto after = [&](int64_t blocks) {
+      return std::min(begin + blocks * kBlock, m.values.count);
+    };
+    MixBlock block{begin, after(1), {m.values.tokens + after(2), m.values.tokens + after(3), 0}};
+    kByRows[m.rows - 1](m, block);
   }
 }
 

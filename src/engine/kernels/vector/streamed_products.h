@@ -37,16 +37,44 @@ inline void stream(const StreamedProduct& p) {
 
 #else
 
+// Float32 vectors up to this length, such as keys, are prefetched from a list of their lines.
+inline constexpr int64_t kMaxListedColumns = 256;
+
 // kLanes outputs of a product.
 struct alignas(64) OutputGroup {
   float sums[kLanes][kLanes];  // [row][output]
   const char* const* weights;
   int64_t offset, depth;
   const float* in;
-  // While column k is read, ahead[i] + k x ahead_step is prefetched.
-  const char* ahead[kLanes];
-  int64_t ahead_step;
+  // The tile at column k prefetches ahead[k x list_step + i] + k x ahead_step for each lane i.
+  const char* ahead[kMaxListedColumns];
+  int64_t list_step, ahead_step;
+
+  template <Dtype kType>
+  HWY_INLINE void prefetch_for(int64_t column, int64_t lane) const {
+    const int64_t list = kType == Dtype::kFloat32 ? column * list_step : 0;
+    prefetch(ahead[list + lane] + column * ahead_step);
+  }
 };
+
+// Prefetches each half of the `next` vectors in order of address, wherever they lie. More runs
+// would share a page, in which the CPU's own prefetcher follows only one.
+inline void list_prefetches(const char* const* next, OutputGroup& group) {
+  constexpr size_t kHalf = kLanes / 2;
+  group.list_step = 1;
+  group.ahead_step = 0;
+  const int64_t offset = group.offset, end = offset + group.depth * 4;
+  size_t line = 0;
+  for (size_t i = 0; i < kHalf; ++i) {
+    const char *const lower = next[i], *const upper = next[i + kHalf];
+    for (int64_t byte = offset; byte < end; byte += 64, ++line) {
+      // add_tile() takes the lanes 0, 4, 1, 5 and so on of each half.
+      const size_t place = line / kHalf * kLanes + line % 2 * 4 + line / 2 % 4;
+      group.ahead[place] = lower + byte;
+      group.ahead[place + kHalf] = upper + byte;
+    }
+  }
+}
 
 // Prefetches the `next` vectors. If they are adjacent, it does so in four runs in order of address.
 // The CPU's own prefetcher follows those, and one run would keep too few reads in flight.
@@ -57,6 +85,7 @@ inline void plan_prefetches(const char* const* next, Dtype dtype, OutputGroup& g
   const auto span =
       reinterpret_cast<intptr_t>(next[kLanes - 1]) - reinterpret_cast<intptr_t>(next[0]);
   const bool are_adjacent = span == (kLanes - 1) * group.depth * bytes;
+  group.list_step = 0;
   group.ahead_step = are_adjacent ? kRunVectors * bytes : bytes;
   for (int64_t i = 0; i < kLanes; ++i) {
     const int64_t place = are_adjacent ? i % kRunVectors : 0;
@@ -91,7 +120,7 @@ HWY_INLINE void add_tile(const OutputGroup& group, int64_t lane, int64_t first,
     Quarter words[kVectors];
     tile.read(q, words);
     MUSTER_UNROLL for (int i = 0; i < kVectors * kWidth<float>; i += 4) {
-      prefetch(group.ahead[lane + i + q] + first * group.ahead_step);
+      group.prefetch_for<kType>(first, lane + i + q);
     }
     add_quarter<kType, kStep>(words, in + q * Shape::kQuarterColumns * kStep, sums);
   };
@@ -130,7 +159,7 @@ template <Dtype kType>
 HWY_NOINLINE const float* read_edge(const OutputGroup& group, int64_t first, float* buffer) {
   using Shape = TileShape<kType>;
   const int64_t start = std::min(first, group.depth - Shape::kColumns);
-  for (const char* ahead : group.ahead) prefetch(ahead + first * group.ahead_step);
+  for (int64_t lane = 0; lane < kLanes; ++lane) group.prefetch_for<kType>(first, lane);
   if (start >= 0) {
     transpose_tile<kType>(group.weights, group.offset + start * Shape::kElementBytes, buffer);
     return buffer + (first - start) * kLanes;
@@ -215,16 +244,25 @@ inline void stream(const StreamedProduct& product) {
   group.offset = p.weights.offset;
   group.depth = p.weights.size;
   group.in = p.in;
-  const char* padded[2 * kLanes];
+  const bool is_listed =
+      p.dtype == Dtype::kFloat32 && group.depth <= kMaxListedColumns && group.depth % kLanes == 0;
+  // A group of short vectors takes so little time that the next one would arrive late.
+  const int64_t ahead = is_listed ? 2 * kLanes : kLanes;
+  const char* padded[3 * kLanes];
   for (int64_t first = 0; first < p.weights.count; first += kLanes) {
     const int64_t count = std::min(kLanes, p.weights.count - first);
     const int64_t known = p.weights.count + p.upcoming - first;
     group.weights = p.weights.tokens + first;
-    if (known < 2 * kLanes) {
-      for (int64_t i = 0; i < 2 * kLanes; ++i) padded[i] = group.weights[std::min(i, known - 1)];
+    if (known < ahead + kLanes) {
+      for (int64_t i = 0; i < ahead + kLanes; ++i)
+        padded[i] = group.weights[std::min(i, known - 1)];
       group.weights = padded;
     }
-    plan_prefetches(group.weights + kLanes, p.dtype, group);
+    if (is_listed) {
+      list_prefetches(group.weights + ahead, group);
+    } else {
+      plan_prefetches(group.weights + ahead, p.dtype, group);
+    }
     float* const out = p.out + first * p.out_step;
     for (int64_t row = 0; row < p.rows; ++row) {
       for (int64_t o = 0; o < kLanes; o += kWidth<float>) store(splat(0.0F), group.sums[row] + o);
