@@ -12,7 +12,7 @@ Batch::Batch(const DecoderSpec& spec, const CacheLayout& layout, PrefixCache& ca
 bool Batch::add(const Sequence& sequence, size_t index) {
   const auto size = static_cast<int64_t>(sequence.tokens.size());
   const bool is_long = uses_long_rope(spec_, sequence);
-  const int64_t existing = cache_.add(sequence.tokens, is_long, path_);
+  const int64_t existing = cache_.add(sequence, is_long, path_);
   if (existing < 0) return false;
   const int64_t snapshots = cache_.snapshots();
   for (int64_t i = first_to_compute(std::min(existing, sequence.first_output)); i < size; ++i) {

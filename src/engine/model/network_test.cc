@@ -235,6 +235,55 @@ TEST(PrefixCache, ANewTextDoesNotEvictAnotherOfTheSameCall) {
   EXPECT_EQ(rig.network.computed_tokens(), 3 * 40 + 1);
 }
 
+// Adds a token to each text, as a step of generation does, and returns the nodes of each.
+std::vector<std::vector<NodeId>> grow_texts(PrefixCache& cache, std::vector<Tokens>& texts) {
+  int64_t tokens = 0;
+  for (const Tokens& text : texts) tokens += std::ssize(text) + 1;
+  cache.grow(std::ssize(texts), tokens);
+  for (const Tokens& text : texts) cache.refresh(text, false);
+  cache.begin_batch();
+  std::vector<std::vector<NodeId>> paths;
+  for (Tokens& text : texts) {
+    text.push_back(0);
+    const int64_t cached =
+        cache.add({.tokens = text, .may_grow = true}, false, paths.emplace_back());
+    EXPECT_EQ(cached, text.size() == 2 ? 0 : std::ssize(text) - 1);
+  }
+  return paths;
+}
+
+TEST(PrefixCache, TextsThatGrowTogetherKeepTheirOwnChunksInAFullCache) {
+  const CacheLayout layout(SyntheticModel(1).spec());
+  const int64_t bytes = PrefixCache::bytes_for(layout, 2000);
+  PrefixCache cache(layout, bytes, bytes);
+  Rng rng(1);
+  std::vector<Tokens> texts = {{0}, {1}, {2}, {3}};
+  for (TokenId next = 4; next < 80;) {
+    const auto paths = grow_texts(cache, texts);
+    for (size_t text = 0; text < texts.size(); ++text) {
+      const std::vector<NodeId>& path = paths[text];
+      if (path.size() < 100 || (path.size() < 200 && rng.below(40) > 0)) continue;
+      int64_t jumps = 0;
+      for (size_t i = 1; i < path.size(); ++i) jumps += path[i] == path[i - 1] + 1 ? 0 : 1;
+      ASSERT_LE(jumps, std::ssize(path) / CacheLayout::kChunkTokens) << next;
+      texts[text] = {next++};
+    }
+  }
+}
+
+TEST(PrefixCache, GrowingTextsShareChunksRatherThanExceedTheBound) {
+  const CacheLayout layout(SyntheticModel(1).spec());
+  constexpr int64_t kTokens = 10 * CacheLayout::kChunkTokens;
+  const int64_t bytes = PrefixCache::bytes_for(layout, kTokens);
+  PrefixCache cache(layout, bytes, bytes);
+  std::vector<Tokens> texts = {{0}, {1}, {2}, {3}};
+  while (std::ssize(texts[0]) < kTokens / 4 - 1) grow_texts(cache, texts);
+  std::set<NodeId> nodes;
+  for (const auto& path : grow_texts(cache, texts)) nodes.insert(path.begin(), path.end());
+  EXPECT_EQ(std::ssize(nodes), kTokens);
+  EXPECT_EQ(*nodes.rbegin(), kTokens - 1);
+}
+
 // The head of a large model takes longer than a worker waits for a sign of life.
 TEST(Network, ReportsProgressForEveryBlockOfTheHead) {
   const SyntheticModel model(2);

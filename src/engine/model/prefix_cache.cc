@@ -56,11 +56,13 @@ int64_t PrefixCache::bytes_for(const CacheLayout& layout, int64_t tokens) {
   return std::max(bytes, 2 * kSnapshotsPerSequence * snapshot_bytes(layout));
 }
 
-// The extra quarter keeps the texts that pause between two segments.
+// The extra quarter keeps the texts that pause between two segments. They lose at most a quarter
+// of that room to unused nodes.
 void PrefixCache::grow(int64_t sequences, int64_t tokens) {
   const int64_t snapshots = sequences * kSnapshotsPerSequence;
   kept_.tokens = std::clamp(tokens + tokens / 4, kept_.tokens, largest_.tokens);
   kept_.snapshots = std::clamp(snapshots + snapshots / 4, kept_.snapshots, largest_.snapshots);
+  max_free_ = (kept_.tokens - tokens) / 4;
 }
 
 void PrefixCache::refresh(std::span<const TokenId> tokens, bool is_long) {
@@ -74,8 +76,8 @@ void PrefixCache::begin_batch() {
   batch_tokens_ = batch_sequences_ = 0;
 }
 
-int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
-                         std::vector<NodeId>& nodes) {
+int64_t PrefixCache::add(const Sequence& sequence, bool is_long, std::vector<NodeId>& nodes) {
+  const std::span<const TokenId> tokens = sequence.tokens;
   find(tokens, is_long, nodes);
   const auto is_in_batch = [&](NodeId node) { return nodes_[node].batch == batch_; };
   const int64_t in_batch =
@@ -92,7 +94,8 @@ int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
   }
   make_room_for_snapshots();
   NodeId last = nodes.empty() ? root_of(is_long) : nodes.back();
-  for (const TokenId token : tokens.subspan(existing)) nodes.push_back(last = create(last, token));
+  for (const TokenId token : tokens.subspan(existing))
+    nodes.push_back(last = create(last, token, sequence.may_grow));
   if (missing > 0) mark_used(nodes);
   return static_cast<int64_t>(existing);
 }
@@ -113,7 +116,7 @@ void PrefixCache::keep_snapshot(NodeId node, std::shared_ptr<Snapshot> snapshot)
 
 void PrefixCache::clear() {
   nodes_.clear();
-  free_.clear();
+  free_ = {};
   chunks_.clear();
   slabs_.clear();
   children_.clear();
@@ -152,15 +155,28 @@ void PrefixCache::add_slab() {
   for (int64_t i = 0; i < count; ++i) chunks_.push_back(slab + i * chunk_bytes);
 }
 
-NodeId PrefixCache::create(NodeId parent, TokenId token) {
-  if (free_.empty()) {
-    const auto first = static_cast<NodeId>(nodes_.size());
-    if (first / CacheLayout::kChunkTokens == std::ssize(chunks_)) add_slab();
-    nodes_.resize(nodes_.size() + CacheLayout::kChunkTokens);
-    for (auto id = static_cast<NodeId>(nodes_.size()); id > first; --id) free_.push_back(id - 1);
+void PrefixCache::add_chunk() {
+  if (std::ssize(nodes_) / CacheLayout::kChunkTokens == std::ssize(chunks_)) add_slab();
+  nodes_.resize(nodes_.size() + CacheLayout::kChunkTokens);
+  free_.add_chunk();
+}
+
+// The nodes of this call and of the previous step are never evicted for the sake of a chunk.
+NodeId PrefixCache::free_node_after(NodeId parent, bool may_grow) {
+  if (free_.is_free_after(parent)) return parent + 1;
+  const auto lacks_chunk = [&] { return may_grow && !free_.has_empty_chunk(); };
+  if (lacks_chunk() && std::ssize(nodes_) + CacheLayout::kChunkTokens <= kept_.tokens) add_chunk();
+  while (lacks_chunk() && free_.count() < max_free_ && oldest_ != kNoNode &&
+         nodes_[oldest_].batch + 1 < batch_) {
+    evict_oldest();
   }
-  const NodeId id = free_.back();
-  free_.pop_back();
+  if (free_.count() == 0) add_chunk();
+  return free_.first(may_grow);
+}
+
+NodeId PrefixCache::create(NodeId parent, TokenId token, bool may_grow) {
+  const NodeId id = free_node_after(parent, may_grow);
+  free_.take(id);
   nodes_[id] = {.parent = parent, .token = token};
   if (parent >= 0) {
     nodes_[id].position = nodes_[parent].position + 1;
@@ -200,7 +216,7 @@ void PrefixCache::evict_oldest() {
     --parent.children;
     if (parent.last_child == id) parent.last_child = kNoNode;
   }
-  free_.push_back(id);
+  free_.release(id);
 }
 
 // Leaves room for what the batch's sequences may add. Of equally old snapshots, those late in a

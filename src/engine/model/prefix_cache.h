@@ -9,11 +9,10 @@
 
 #include "engine/kernels/panels.h"
 #include "engine/model/cache_layout.h"
+#include "engine/model/free_nodes.h"
 #include "engine/model/prediction.h"
 
 namespace muster::engine {
-
-using NodeId = int32_t;
 
 // The recurrent layers' state after one token.
 struct Snapshot {
@@ -23,6 +22,9 @@ struct Snapshot {
 
 // A tree with one node per token, which holds that token's keys and values. When it is full, the
 // least recently used leaves go. Nodes that the current batch uses stay.
+//
+// A growing text gets chunks of its own while there is room. Otherwise the tokens of texts that
+// grow together would alternate in memory, and attention would read them much more slowly.
 class PrefixCache {
  public:
   // It keeps `bytes`, until grow() raises that towards `max_bytes`. Of a model with recurrent
@@ -46,7 +48,7 @@ class PrefixCache {
   void begin_batch();
   // Adds a sequence to the batch, and sets `nodes` to the node of each token. Returns how many of
   // them existed, or -1 if the batch has no room. Its first sequence always has room.
-  int64_t add(std::span<const TokenId> tokens, bool is_long, std::vector<NodeId>& nodes);
+  int64_t add(const Sequence& sequence, bool is_long, std::vector<NodeId>& nodes);
 
   // Negative for a first token.
   [[nodiscard]] NodeId parent(NodeId node) const { return nodes_[node].parent; }
@@ -80,7 +82,9 @@ class PrefixCache {
   // Sets `nodes` to those of the longest cached beginning of `tokens`.
   void find(std::span<const TokenId> tokens, bool is_long, std::vector<NodeId>& nodes) const;
   void add_slab();
-  NodeId create(NodeId parent, TokenId token);
+  void add_chunk();
+  NodeId free_node_after(NodeId parent, bool may_grow);
+  NodeId create(NodeId parent, TokenId token, bool may_grow);
   void mark_used(std::span<const NodeId> path);
   void unlink(NodeId id);
   void evict_oldest();
@@ -89,7 +93,8 @@ class PrefixCache {
   const CacheLayout& layout_;
   Capacity kept_, largest_;
   std::vector<Node> nodes_;
-  std::vector<NodeId> free_;
+  FreeNodes free_;
+  int64_t max_free_ = 0;  // How many nodes may stay unused, so that whole chunks become empty.
   std::vector<std::unique_ptr<char[]>> slabs_;
   std::vector<char*> chunks_;                      // Parts of the slabs.
   std::unordered_map<uint64_t, NodeId> children_;  // By parent and token.
