@@ -59,6 +59,12 @@ class Case(unittest.TestCase):
 
 
 class Values(Case):
+    def test_the_library_gets_huge_pages_unless_the_user_says_otherwise(self):
+        with Engine(write_model(self.path), {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=0"}) as engine:
+            variables = Path(f"/proc/{engine.process.pid}/environ").read_bytes()
+        # Older versions of glibc end each setting with a zero byte when they read it.
+        self.assertRegex(variables, rb"GLIBC_TUNABLES=glibc.malloc.hugetlb=1[:\0]glibc.malloc.hugetlb=0")
+
     def test_a_float32_file_equals_its_original(self):
         texts = [
             "Hello , world . It 's 12345",
