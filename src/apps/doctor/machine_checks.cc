@@ -156,8 +156,8 @@ Check engines_check(const WorkerOptions& options) {
   if (wanted.is_installed()) return {"engines", kOk, found};
   const bool lacks_gpu_engine = options.device == "cuda" && llama_gpu_backends().empty();
   return {"engines", named != nullptr || lacks_gpu_engine ? kFailed : kOk, found + " only",
-          std::string("GPUs and other model families need the ") + wanted.name + " engine; " +
-              wanted.local_advice()};
+          std::string("GPUs and other model families need the ") + wanted.name +
+              " engine, except for GGUF files; " + wanted.local_advice()};
 }
 
 Check gpu_check(const WorkerOptions& options) {

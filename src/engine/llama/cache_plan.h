@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "engine/model/predictor.h"
 
@@ -55,6 +56,9 @@ class CachePlan {
   [[nodiscard]] int64_t room_tokens() const;
   // The least that one sequence of this length needs.
   [[nodiscard]] int64_t bytes_alone(int64_t tokens) const;
+
+  // Ends Bounds::takes_all_bytes. False if it had not applied.
+  bool grow_on_demand() { return std::exchange(bounds_.takes_all_bytes, false); }
 
   // The context for `need`, which is `now` if that is good enough. `now` is empty if there is none.
   // Nothing if a single sequence exceeds Bounds::max_bytes. Several require holds().

@@ -129,7 +129,7 @@ Status LlamaPredictor::reserve(CacheShape need, bool are_texts, const Observer& 
   }
   if (*shape == shape_of(context_)) return {};
   const ProgressTicker ticker(observer.progress);  // libllama clears gigabytes in silence.
-  return replace_context(*shape);
+  return replace_context(*shape, need);
 }
 
 Context::Settings LlamaPredictor::settings_for(const CacheShape& shape) const {
@@ -142,7 +142,7 @@ Context::Settings LlamaPredictor::settings_for(const CacheShape& shape) const {
 
 // A context cannot grow. Its contents move to the next one through RAM if there is room for that,
 // and are otherwise computed again. LongRoPE's keys are valid only on their own side of the limit.
-Status LlamaPredictor::replace_context(const CacheShape& shape) {
+Status LlamaPredictor::replace_context(const CacheShape& shape, const CacheShape& need) {
   Context::Settings settings = settings_for(shape);
   const CacheShape before = shape_of(context_);
   const auto is_long = [&](const CacheShape& one) {
@@ -155,9 +155,14 @@ Status LlamaPredictor::replace_context(const CacheShape& shape) {
     contents = context_->save(settings, budget_.ram_room - (is_on_cards ? 0 : larger));
   context_.reset();
   auto made = Context::create(model_, settings);
+  // Another program has taken memory of the cards since the load. The rest may hold what is needed.
+  if (!made && plan_->holds(need) && plan_->grow_on_demand()) {
+    contents = {};
+    return replace_context(plan_->shape_for(need, {}).value_or(shape), need);
+  }
   if (!made && budget_.may_get_more_cards)
     return fail(made.error().code, made.error().message, Cause::kCacheTooSmall);
-  if (!made && budget_.gpu_layers > 0) {
+  if (!made && budget_.gpu_layers > 0 && plan_->costs().bytes(shape) <= budget_.ram_room) {
     if (std::cmp_greater(contents.bytes, budget_.ram_room - larger)) contents = {};
     settings.has_cache_on_gpu = false;
     made = Context::create(model_, settings);

@@ -52,7 +52,7 @@ class LlamaPredictor final : public Predictor {
   Result<CacheCosts> measure_cache();
   Status reserve(CacheShape need, bool are_texts, const Observer& observer);
   [[nodiscard]] Context::Settings settings_for(const CacheShape& shape) const;
-  Status replace_context(const CacheShape& shape);
+  Status replace_context(const CacheShape& shape, const CacheShape& need);
   Status run(Context& context, std::span<const Sequence* const> group, Call& call);
 
   llama_model* model_ = nullptr;

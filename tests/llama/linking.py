@@ -1,0 +1,18 @@
+"""Compiles the C files of this folder against llama.cpp."""
+
+import subprocess
+from pathlib import Path
+
+from tests.support.programs import ROOT, WITH_LLAMA
+from tests.support.system_programs import require_c_compiler
+
+SOURCE = Path(ROOT) / "build/deps/llama-source"
+LIBRARIES = Path(WITH_LLAMA["MUSTER_LLAMA_LIBRARY"])
+
+
+def compile_with_llama(name: str, output: Path, *flags: str) -> Path:
+    command = [require_c_compiler(), str(Path(__file__).with_name(name)), "-o", str(output), *flags]
+    command += [f"-I{SOURCE / folder}" for folder in ("include", "ggml/include", "ggml/src")]
+    command += [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES},--no-as-needed"]
+    subprocess.run([*command, "-lllama", "-lggml", "-lggml-base", "-lggml-cpu", "-lm"], check=True)
+    return output
