@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "cli/jobs/arithmetic.h"
 #include "io/hub/hub.h"
 
 namespace muster::apps {
@@ -45,6 +46,19 @@ Result<pb::ModelPin> pin_on_hub(const pb::JobRequest& request, const std::string
   settings.proxy = proxy;
   io::Hub hub(settings);
   return hub.pin(request, [] { return false; });
+}
+
+void find_gguf_models_on_hub(const CLI::App& app) {
+  cli::set_gguf_finder([&app](const pb::JobRequest& request) -> std::string {
+    auto settings = io::HubSettings::from_environment();
+    const auto name = eval::parse_model_name(request.model());
+    if (!settings || !name) return "";
+    for (const CLI::App* command : app.get_subcommands()) {
+      const CLI::Option* proxy = command->get_option_no_throw("--proxy");
+      if (proxy != nullptr && !proxy->empty()) settings->proxy = proxy->results().back();
+    }
+    return io::Hub(*settings).only_gguf_model(*name, request.options().subfolder());
+  });
 }
 
 }  // namespace muster::apps

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <CLI/CLI.hpp>
+
 #include "client/weights_sharing.h"
 
 namespace muster::apps {
@@ -11,5 +13,9 @@ Result<client::LocalModel> download_from_hub(const pb::JobRequest& request,
 
 // The client::HubPin of `muster run`, with the same settings.
 Result<pb::ModelPin> pin_on_hub(const pb::JobRequest& request, const std::string& proxy);
+
+// Lets the commands of `app` find a repository's only GGUF model, with the same settings and the
+// command's --proxy. `app` must outlive them.
+void find_gguf_models_on_hub(const CLI::App& app);
 
 }  // namespace muster::apps

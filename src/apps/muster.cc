@@ -81,6 +81,7 @@ int main(int argc, char** argv) {
       "'muster help COMMAND' lists the flags of a command.\n\nExample:\n  muster run --llm_name "
       "EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   muster::cli::Commands commands;
+  muster::apps::find_gguf_models_on_hub(app);
   muster::cli::add_run_command(app, commands, muster::apps::download_from_hub,
                                muster::apps::pin_on_hub);
   muster::cli::add_serve_command(app, commands, muster::apps::download_from_hub);

@@ -93,6 +93,18 @@ class PackedPool(HubPoolTest):
         run.wait_for("needs 1.5 GB of memory")
         self.assertEqual(list(Path(self.path("hf")).rglob("*.gguf")), [])
 
+    def test_a_repository_with_one_model_needs_no_tag(self):
+        files = {"m-Q8_0.gguf": Path(self.model).read_bytes(), "mmproj-F16.gguf": b"projector"}
+        self.hub.others |= {"lab/One-GGUF": files, "lab/Two-GGUF": files | {"m-Q4_0.gguf": b"other"}}
+        self.start_pool([["--role=storage"]] * 2, env=self.env)
+        self.lend(env=WITH_LLAMA)
+        flags = ("--tasks", "tinyHellaswag", "--limit", "1", "--redundancy=1")
+        plain, tagged = (
+            self.run_job(*flags, model=name, env=self.env)[0]["job"] for name in ("lab/One-GGUF", "lab/One-GGUF:Q8_0")
+        )
+        self.assertEqual(plain, tagged)
+        self.assert_fails(self.muster("run", "--llm_name", "lab/Two-GGUF", *flags, env=self.env), 78, "choose a file")
+
     def test_a_file_that_crashes_the_load_fails_the_job_and_not_the_worker(self):
         self.start_pool([["--role=storage"]] * 2)
         program, _ = self.with_stand_ins()

@@ -1,9 +1,12 @@
 #include "cli/jobs/arithmetic.h"
 
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/engines.h"
+#include "base/lower_case.h"
 #include "cli/local/local_run.h"
 #include "cli/local/run_setup.h"
 #include "client/directory_pin.h"
@@ -27,6 +30,18 @@ Result<std::string> why_not_packed(client::PoolClient& pool) {
   return std::string(lacks_backend ? "llama.cpp has no GPU backend; see 'muster doctor'" : "");
 }
 
+GgufFinder gguf_finder;
+
+void name_only_gguf_model(pb::JobRequest& request) {
+  if (!gguf_finder || request.has_directory_pin() || !request.options().gguf_file().empty() ||
+      lower(request.model()).find("gguf") == std::string::npos)
+    return;
+  static std::map<std::pair<std::string, std::string>, std::string> files;
+  const auto [file, is_new] = files.try_emplace({request.model(), request.options().subfolder()});
+  if (is_new) file->second = gguf_finder(request);
+  if (!file->second.empty()) request.mutable_options()->set_gguf_file(file->second);
+}
+
 Status make_packed(pb::JobRequest& request) {
   request.mutable_options()->set_dtype(kPackedDtype);
   if (!request.setup().empty()) request.set_setup(packed_setup(request.setup(), own_pool_device()));
@@ -37,7 +52,10 @@ Status make_packed(pb::JobRequest& request) {
 
 }  // namespace
 
+void set_gguf_finder(GgufFinder finder) { gguf_finder = std::move(finder); }
+
 Status choose_arithmetic(client::PoolClient& pool, pb::JobRequest& request) {
+  name_only_gguf_model(request);
   const Status can_pack = wire::check_can_pack(request.options());
   if (request.options().dtype() == kPackedDtype) return can_pack ? make_packed(request) : can_pack;
   if (!can_pack || !request.options().dtype().empty()) return {};

@@ -43,6 +43,11 @@ class Hub final : public ModelSource {
     return pinner_.describe(asked, choice);
   }
 
+  [[nodiscard]] std::string only_gguf_model(const eval::ModelName& asked,
+                                            const std::string& folder) const {
+    return pinner_.only_gguf_model(asked, folder);
+  }
+
   // The snapshot folder, without the subfolder, fetched where needed. Waits out rate limits, and
   // records the requested branch or tag under refs/. While the Hub is unavailable, a snapshot that
   // was once found complete is used as it is.

@@ -43,16 +43,21 @@ std::string memory_key(const HubCommit& at, const host::FileChoice& choice) {
       .dump();
 }
 
+std::vector<std::string> paths_below(const std::string& prefix,
+                                     const std::vector<std::string>& paths) {
+  std::vector<std::string> inside;
+  for (const std::string& path : paths) {
+    if (path.starts_with(prefix)) inside.push_back(path.substr(prefix.size()));
+  }
+  return inside;
+}
+
 // Replaces the choice's tag by the file that it selects among a repository's `paths`. Returns that
 // file's path below the subfolder.
 Result<std::string> resolve_gguf_tag(const HubCommit& at, const std::vector<std::string>& paths,
                                      host::FileChoice& choice) {
   const std::string prefix = choice.path_of("");
-  std::vector<std::string> inside;
-  for (const std::string& path : paths) {
-    if (path.starts_with(prefix)) inside.push_back(path.substr(prefix.size()));
-  }
-  auto file = eval::find_gguf_file(inside, choice.gguf);
+  auto file = eval::find_gguf_file(paths_below(prefix, paths), choice.gguf);
   if (!file) return fail(file.error().in(at.name));
   const Path whole = prefix + *file;
   choice.folder = whole.parent_path().string();
@@ -182,10 +187,39 @@ Result<HubPinner::Found> HubPinner::find_in_cache(const HubCommit& at,
   return Found{.commit = at.commit, .summary = std::move(summary), .tagged_file = tagged_file};
 }
 
+std::optional<std::string> HubPinner::cached_commit(const eval::ModelName& asked) const {
+  return eval::is_commit(asked.revision) ? asked.revision : cache_.ref(asked.name, asked.revision);
+}
+
+std::optional<Json> HubPinner::whole_listing(const eval::ModelName& asked) const {
+  if (offline_) {
+    const std::optional<std::string> commit = cached_commit(asked);
+    return commit ? cache_.kept_tree({asked.name, *commit}, kWholeTree) : std::nullopt;
+  }
+  const HubCall call = lookup_call([] { return false; });
+  const auto revision = client_.revision(asked.name, asked.revision, call);
+  if (!revision) return std::nullopt;
+  const HubCommit at{asked.name, revision->commit};
+  const auto whole = client_.whole_tree(at, call);
+  if (!whole) return std::nullopt;
+  cache_.keep_tree(at, kWholeTree, *whole);
+  return std::make_optional(*whole);
+}
+
+// A snapshot may have only some files, so only the listing counts.
+std::string HubPinner::only_gguf_model(const eval::ModelName& asked,
+                                       const std::string& folder) const {
+  const std::optional<Json> whole = whole_listing(asked);
+  if (!whole) return "";
+  const auto paths = paths_below(folder.empty() ? "" : folder + "/", paths_in_listing(*whole));
+  if (!host::choose_files({paths.begin(), paths.end()}, {}).weights.empty()) return "";
+  const auto models = eval::gguf_models_among(paths);
+  return models.size() == 1 ? models.front() : "";
+}
+
 Result<HubPinner::Found> HubPinner::find_offline(const eval::ModelName& asked,
                                                  const host::FileChoice& choice) const {
-  const std::optional<std::string> commit =
-      eval::is_commit(asked.revision) ? asked.revision : cache_.ref(asked.name, asked.revision);
+  const std::optional<std::string> commit = cached_commit(asked);
   if (!commit) {
     return fail(Code::kTryLater, asked.name + "@" + asked.revision +
                                      ": not in the cache, and HF_HUB_OFFLINE is set");

@@ -34,6 +34,10 @@ class HubPinner {
   Result<pb::ModelPin> pin(const pb::JobRequest& request, const std::function<bool()>& stopped);
   // A summary that is found a second time lacks its gguf_header.
   Result<Found> describe(const eval::ModelName& asked, const host::FileChoice& choice);
+  // The path below `folder` of its one GGUF model. Empty if it has none, several or other weights,
+  // or if the repository's listing is unavailable.
+  [[nodiscard]] std::string only_gguf_model(const eval::ModelName& asked,
+                                            const std::string& folder) const;
 
  private:
   Result<pb::ModelPin> pin_model(const pb::JobRequest& request, const HubCall& call);
@@ -45,6 +49,8 @@ class HubPinner {
                             const HubCall& call) const;
   [[nodiscard]] std::optional<Found> remembered(const HubCommit& at,
                                                 const host::FileChoice& choice) const;
+  [[nodiscard]] std::optional<std::string> cached_commit(const eval::ModelName& asked) const;
+  [[nodiscard]] std::optional<Json> whole_listing(const eval::ModelName& asked) const;
   Result<Found> find_offline(const eval::ModelName& asked, const host::FileChoice& choice) const;
   Result<Found> find_in_cache(const HubCommit& at, host::FileChoice choice) const;
 

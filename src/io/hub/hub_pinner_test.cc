@@ -207,6 +207,21 @@ TEST_F(HubRepositories, ATagMeansTheSameFileOffline) {
               HasSubstr("no file m-Q4_0.gguf"));
 }
 
+TEST_F(HubRepositories, OneGgufModelWithoutOtherWeightsNeedsNoTag) {
+  publish(
+      "a/one",
+      {{"x/m-00001-of-00002.gguf", "1"}, {"x/m-00002-of-00002.gguf", "2"}, {"mmproj.gguf", "p"}});
+  publish("a/two", {{"m-Q4_0.gguf", "4"}, {"x/m-Q8_0.gguf", "8"}});
+  publish("a/both", {{"m.gguf", "g"}, {"model.safetensors", "s"}});
+  EXPECT_EQ(hub.only_gguf_model({"a/one", "main"}, ""), "x/m-00001-of-00002.gguf");
+  EXPECT_EQ(hub.only_gguf_model({"a/two", "main"}, "x"), "m-Q8_0.gguf");
+  for (const char* name : {"a/two", "a/both", "a/none"})
+    EXPECT_EQ(hub.only_gguf_model({name, "main"}, ""), "") << name;
+  const Hub offline(HubSettings{.cache = root, .offline = true});
+  EXPECT_EQ(offline.only_gguf_model({"a/one", kCommit}, ""), "x/m-00001-of-00002.gguf");
+  EXPECT_EQ(offline.only_gguf_model({"a/two", kCommit}, ""), "");
+}
+
 TEST_F(HubRepositories, AGgufHeaderIsFetchedOnlyOnce) {
   publish("a/gguf", {{"m.gguf", std::string("GGUF\3", 5) + std::string(19, '\0')}});
   request.mutable_options()->set_gguf_file("m.gguf");
