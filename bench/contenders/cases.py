@@ -6,6 +6,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+from bench.contenders.random_llama import Llama
+
 ROOT = Path(__file__).resolve().parents[2]
 DEPS = ROOT / "build/deps"
 CHOICES = 4  # Requests per item, in both multiple-choice tasks.
@@ -33,12 +35,19 @@ CASES = {
 }
 
 
+# The head is the embedding table, so a step reads every weight.
+DEEP = Llama(1024, 4096, num_hidden_layers=24, num_attention_heads=16, num_key_value_heads=4, tie_word_embeddings=True)
+# Its float32 cache for long-texts is as large as its weights.
+SHALLOW = Llama(1024, 4096, num_hidden_layers=6, num_attention_heads=8, num_key_value_heads=4, tie_word_embeddings=True)
+
+
 @dataclass(frozen=True)
 class StepCase:
     """Generation steps of so many texts, each after `context` tokens."""
 
     texts: int
     context: int
+    model: Llama = DEEP
 
 
 STEP_CASES = {
@@ -47,9 +56,10 @@ STEP_CASES = {
     "texts-16": StepCase(16, 32),
     "texts-64": StepCase(64, 32),
     "context-8192": StepCase(1, 8192),
+    "long-texts": StepCase(8, 1536, SHALLOW),
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
-GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-mmlu")  # Of the llama engine.
+GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-long-texts", "gguf-mmlu")  # Of the llama engine.
 DEFAULT_CASES = [name for name in (*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]
 
 

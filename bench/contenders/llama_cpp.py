@@ -25,11 +25,18 @@ def write_gguf(model: Path, path: Path, dtype: str) -> None:
     output_of([sys.executable, str(converter), str(model), f"--outtype={dtype}", f"--outfile={path}"])
 
 
+def quantize(source: Path, target: Path, name: str) -> None:
+    output_of([str(TOOLS / "llama-quantize"), str(source), str(target), name])
+
+
 def generation_speed(model: Path, threads: int, case: StepCase, steps: int) -> float:
-    """The tokens per second that llama-batched-bench reports. They exclude the prompts and the choice of tokens."""
+    """The tokens per second that llama-batched-bench reports. They exclude the prompts and the choice of tokens.
+
+    To save time, it computes one prompt and copies it into each text's own cache.
+    """
     command = [str(TOOLS / "llama-batched-bench"), "--model", str(model), "--threads", str(threads)]
     command += ["--output-format", "jsonl", "--ctx-size", str(case.texts * (case.context + steps))]
-    output = output_of([*command, "-npp", str(case.context), "-ntg", str(steps), "-npl", str(case.texts)])
+    output = output_of([*command, "-pps", "-npp", str(case.context), "-ntg", str(steps), "-npl", str(case.texts)])
     return float(json.loads(next(line for line in output.splitlines() if line.startswith("{")))["speed_tg"])
 
 

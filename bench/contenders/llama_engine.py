@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 from bench.contenders import llama_cpp
-from bench.contenders.cases import DEPS, SMOL, STEP_CASES, Case, Work, multiple_choice_items
+from bench.contenders.cases import DEPS, SMOL, STEP_CASES, Case, StepCase, Work, multiple_choice_items
 from bench.contenders.comparison import show
 from bench.contenders.engines import write_lines
 from bench.contenders.native_steps import distinct_prompts, native_steps
@@ -41,14 +41,20 @@ def compare_hellaswag(bin_directory: Path, threads: int, items: int, folder: Pat
     show(f"  it takes {ours[0] / theirs[0]:.2f} times the CPU time and {ours[1] / theirs[1]:.2f} times the memory")
 
 
-def compare_generation(bin_directory: Path, threads: int, name: str) -> None:
-    case = STEP_CASES[name]
+def random_gguf(shape: Llama, folder: Path) -> Path:
+    write_model(shape, folder)
+    llama_cpp.write_gguf(folder, folder / "BF16.gguf", "bf16")
+    llama_cpp.quantize(folder / "BF16.gguf", folder / "Q4_K_M.gguf", "Q4_K_M")
+    return folder / "Q4_K_M.gguf"
+
+
+def compare_generation(bin_directory: Path, threads: int, case: StepCase, model: Path) -> None:
     prompts, ours, theirs = distinct_prompts(case.texts, case.context), [], []
-    with native_steps(bin_directory, MODEL, threads, END_TOKEN) as engine:
+    with native_steps(bin_directory, model, threads, END_TOKEN) as engine:
         engine.generate(prompts, 1)
         for _ in range(ROUNDS):
             ours.append(case.texts / engine.seconds_per_step(prompts, STEPS))
-            theirs.append(llama_cpp.generation_speed(MODEL, threads, case, STEPS))
+            theirs.append(llama_cpp.generation_speed(model, threads, case, STEPS))
     for label, speeds in (("llama engine", ours), ("llama-batched-bench", theirs)):
         show(f"  {label:20}{statistics.median(speeds):7.1f} tokens/s  rounds: {min(speeds):.1f} to {max(speeds):.1f}")
     show(f"  the engine has {statistics.median(ours) / statistics.median(theirs):.0%} of the speed")
@@ -77,4 +83,6 @@ def run(name: str, bin_directory: Path, threads: int, items: int) -> None:
         elif name == "gguf-mmlu":
             compare_computed_tokens(bin_directory, threads, items, Path(folder))
         else:
-            compare_generation(bin_directory, threads, name.removeprefix("gguf-"))
+            case = STEP_CASES[name.removeprefix("gguf-")]
+            model = random_gguf(case.model, Path(folder)) if name == "gguf-long-texts" else MODEL
+            compare_generation(bin_directory, threads, case, model)

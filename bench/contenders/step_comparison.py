@@ -1,5 +1,6 @@
 """Compares the native engine's generation steps with their limit and with llama.cpp on the same weights."""
 
+import itertools
 import statistics
 import tempfile
 from collections.abc import Collection
@@ -10,17 +11,8 @@ from bench.contenders.bandwidth import Bandwidth
 from bench.contenders.cases import STEP_CASES, StepCase
 from bench.contenders.comparison import show
 from bench.contenders.native_steps import Steps, distinct_prompts, native_steps
-from bench.contenders.random_llama import Llama, write_model
+from bench.contenders.random_llama import write_model
 
-# The head is the embedding table, so a step reads every weight.
-MODEL = Llama(
-    hidden_size=1024,
-    intermediate_size=4096,
-    num_hidden_layers=24,
-    num_attention_heads=16,
-    num_key_value_heads=4,
-    tie_word_embeddings=True,
-)
 ROUNDS = 5
 STEPS = 8  # Per round.
 
@@ -32,9 +24,9 @@ def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase, peer: Path 
     """
     prompts = distinct_prompts(case.texts, case.context)
     engine.generate(prompts, 1)
-    step_bytes = MODEL.weight_bytes() + MODEL.cache_bytes(case.texts * case.context)
+    step_bytes = case.model.weight_bytes() + case.model.cache_bytes(case.texts * case.context)
     # A weight has two bytes and takes two operations per token.
-    operations = MODEL.weight_bytes() + 4 * MODEL.hidden_size * MODEL.num_hidden_layers * case.context
+    operations = case.model.weight_bytes() + 4 * case.model.hidden_size * case.model.num_hidden_layers * case.context
     before = limit.matrix_product_rate()
     rates, times, others = [bandwidth.measure()], [], []
     for _ in range(ROUNDS):
@@ -59,15 +51,16 @@ def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase, peer: Path 
 
 
 def compare_steps(names: list[str], contenders: Collection[str], bin_directory: Path, threads: int) -> None:
-    with tempfile.TemporaryDirectory(prefix="muster-bench-") as folder:
-        model, peer = Path(folder, "model"), Path(folder, "model.gguf") if "llama.cpp" in contenders else None
-        model.mkdir()
-        write_model(MODEL, model)
-        if peer:
-            llama_cpp.write_gguf(model, peer, "bf16")
-        bandwidth = Bandwidth(model / "model.safetensors", threads)
-        with native_steps(bin_directory, model, threads, MODEL.eos_token_id) as engine:
-            for name in names:
-                case = STEP_CASES[name]
-                show(f"{name}: {MODEL.weight_bytes() / 2e9:.2f} B bfloat16 weights, prompts of {case.context} tokens")
-                time_native(engine, bandwidth, case, peer, threads)
+    for shape, group in itertools.groupby(names, lambda name: STEP_CASES[name].model):
+        with tempfile.TemporaryDirectory(prefix="muster-bench-") as folder:
+            model, peer = Path(folder, "model"), Path(folder, "model.gguf") if "llama.cpp" in contenders else None
+            model.mkdir()
+            write_model(shape, model)
+            if peer:
+                llama_cpp.write_gguf(model, peer, "bf16")
+            bandwidth = Bandwidth(model / "model.safetensors", threads)
+            with native_steps(bin_directory, model, threads, shape.eos_token_id) as engine:
+                for name in group:
+                    case, weights = STEP_CASES[name], shape.weight_bytes() / 2e9
+                    show(f"{name}: {weights:.2f} B bfloat16 weights, prompts of {case.context} tokens")
+                    time_native(engine, bandwidth, case, peer, threads)
