@@ -172,6 +172,7 @@ if(MUSTER_WHOLE)
     set_tests_properties(${name} PROPERTIES LABELS "builds.environment;builds.llama;builds.programs"
       ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
   endforeach()
+  set_property(TEST llama.architectures APPEND PROPERTY LABELS long)
   # The native tokenizer against transformers.
   add_executable(engine_tokenizer_probe tokenizer/probe.cc)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)

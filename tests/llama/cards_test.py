@@ -7,7 +7,7 @@ from pathlib import Path
 
 from tests.llama.engine import Engine, generate
 from tests.llama.engine_test import letters, questions
-from tests.llama.linking import compile_with_llama
+from tests.llama.linking import HERE, compile_with_llama
 from tests.llama.models import END_TOKEN, WIDTH, quantize, write_model
 from tests.support.test_cases import HubPoolTest
 
@@ -23,7 +23,7 @@ class Cards(HubPoolTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.library = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        compile_with_llama("stand_in_cards.c", cls.library / "libllama.so", "-shared", "-fPIC")
+        compile_with_llama(HERE / "stand_in_cards.c", cls.library / "libllama.so", "-shared", "-fPIC")
         (cls.library / "libggml-cuda.so").touch()
 
     def setUp(self):
