@@ -30,7 +30,6 @@ from muster.serve.codec import Codec
 from muster.serve.formats.parsing import Parsed, ReplyParser
 from muster.serve.formats.reply_format import ReplyFormat, Start
 from muster.serve.formats.response_templates import CALL_FORMATS
-from muster.serve.formats.thinking import thinking_that_ends_at
 from muster.serve.harness import endpoint_variables
 from muster.serve.inputs.errors import ApiError, FatalError
 from muster.serve.inputs.json_text import parse_json
@@ -39,6 +38,7 @@ from muster.serve.inputs.settings import ModelSettings
 from muster.serve.parents import Parents
 from muster.serve.repeats import Repeats
 from muster.serve.sample_ledger import SampleLedger
+from muster.thinking import thinking_that_ends_at
 
 SEED = int(os.environ.get("MUSTER_FUZZ_SEED", "1"))
 READERS = {

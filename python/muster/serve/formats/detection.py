@@ -11,10 +11,10 @@ from muster.serve.formats.conversation import Renderer
 from muster.serve.formats.parsing import ReplyParser
 from muster.serve.formats.reply_format import ReplyFormat
 from muster.serve.formats.response_templates import CALL_FORMATS, CallFormat
-from muster.serve.formats.thinking import thinking_named_in, thinking_that_ends_at
 from muster.serve.inputs.errors import FatalError
 from muster.serve.inputs.settings import Json
 from muster.tasks.errors import TaskError
+from muster.thinking import thinking_named_in, thinking_that_ends_at
 
 _QUESTION, _ANSWER, _DESCRIPTION, _NAME = "Question7x", "Answer7x", "Description7x", "run_code"
 _PROPERTIES = {"code": {"type": "string", "description": "Code"}, "seconds": {"type": "integer", "description": "Time"}}

@@ -4,8 +4,8 @@ import re
 from dataclasses import dataclass, field, replace
 
 from muster.serve.formats.parsing import Parsed, ReplyParser
-from muster.serve.formats.thinking import Thinking
 from muster.serve.inputs.settings import Json
+from muster.thinking import Thinking
 
 
 @dataclass(frozen=True)

@@ -11,8 +11,8 @@ import re
 from dataclasses import dataclass
 
 from muster.serve.formats import call_readers
-from muster.serve.formats.thinking import GLIMMER_ANSWER, HARMONY_ANSWER, SOLAR_ANSWER, Thinking, thinking_that_ends_at
 from muster.serve.inputs.settings import Json
+from muster.thinking import GLIMMER_ANSWER, HARMONY_ANSWER, SOLAR_ANSWER, Thinking, thinking_that_ends_at
 
 
 @dataclass(frozen=True)
