@@ -180,6 +180,12 @@ Result<host::SampledTask> task_of_response_table(ResponseFile file) {
                       .generation = {.max_tokens = kShownTokenLimit}}};
     item.doc["context"] = problem.question;
     if (!problem.choices.empty()) item.doc["choices"] = problem.choices;
+    // A judge reads the run, and must see more than the question if the model did.
+    if (i < file.set.sources.size()) {
+      const Json& shown = file.set.sources[i].messages;
+      if (shown.size() > 1 || (!shown.empty() && shown.back()["content"] != problem.question))
+        item.messages = shown;
+    }
     if (i < file.columns.size()) item.columns = file.columns[i];
     const std::string& text = file.set.texts[i].text;
     document.answers.emplace_back().responses.emplace_back().set_text(text);

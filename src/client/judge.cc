@@ -1,18 +1,17 @@
 #include "client/judge.h"
 
 #include <algorithm>
-#include <map>
-#include <optional>
+#include <filesystem>
 #include <utility>
 
 #include "base/digest.h"
 #include "base/printable.h"
 #include "client/ended_run.h"
 #include "client/template_files.h"
+#include "eval/generation_kwargs.h"
+#include "eval/tasks/evaluate.h"
 #include "eval/thinking.h"
-#include "host/grading/judge_prompt.h"
-#include "host/scores/problems.h"
-#include "wire/bounds.h"
+#include "host/judge/judge_prompt.h"
 #include "wire/job_limits.h"
 #include "wire/pages/item_requests.h"
 
@@ -20,67 +19,88 @@ namespace muster::client {
 namespace {
 
 constexpr const char* kJudgeTask = "judge";
-constexpr uint32_t kJudgeReplyTokens = 48, kJudgeThinkingTokens = 2048;
 constexpr size_t kMaxJudgePromptBytes = wire::kMaxItemTextBytes / 4;
-// Some templates print today's date, which would prevent reuse on the next day.
-constexpr const char* kJudgeTemplateArgs =
-    R"({"date_string":"1 Jan 2025","enable_thinking":false})";
-constexpr const char* kBeyondJudgesContext = "the text exceeds the judge's context";
 
-struct JudgeVerdict {
-  std::optional<bool> accepts;  // Absent: the text is not graded.
-  std::string reason;
-};
-
-JudgeVerdict verdict_of_judge(const pb::ItemResult& item) {
-  if (item.responses().empty())
-    return {std::nullopt, "the judge failed: " + printable(item.failure())};
-  if (item.responses(0).cut_to() > 0) return {std::nullopt, kBeyondJudgesContext};
-  std::string reply = eval::split_thinking(wire::to_responses(item.responses()).front()).answer;
-  reply.erase(0, reply.find_first_not_of(" \n"));
-  const auto accepts = host::read_judge_verdict(reply);
-  return {accepts, (accepts ? "" : "the judge's reply has no verdict: ") + printable(reply)};
+// For a model without a chat template.
+std::string plain_judge_prompt(const Json& chat) {
+  std::string prompt;
+  for (const Json& message : chat) {
+    const auto& content = message["content"].get_ref<const std::string&>();
+    prompt += message["role"] == "user" ? content + "\nReply:" : " " + content + "\n\n";
+  }
+  return prompt;
 }
 
-Result<std::vector<JudgeVerdict>> read_judge_verdicts(PoolClient& pool, const pb::JobRow& row,
-                                                      const eval::ItemList& items) {
+struct ReadJudgeReply {
+  host::JudgeReply reply;
+  // Set if the model began to think although its prompt did not suggest it, and was cut.
+  const eval::ThinkingFormat* cut_thinking = nullptr;
+};
+
+// `prompt` has none of the user's texts, which could look like the opening of thinking.
+ReadJudgeReply read_judge_reply(const pb::ItemResult& item, eval::Generation asked,
+                                const std::string& prompt) {
+  if (item.responses().empty())
+    return {{.failure = "the judge failed: " + printable(item.failure())}};
+  if (item.responses(0).cut_to() > 0) return {{.failure = host::kBeyondJudgesContext}};
+  const eval::Response response = wire::to_responses(item.responses()).front();
+  const eval::ThinkingFormat* opened =
+      asked.thinks() ? nullptr : eval::format_that_opens(response.text);
+  eval::prepare_to_split(prompt, opened != nullptr ? opened->end : "", asked);
+  if (!eval::has_unfinished_thinking(asked, response))
+    return {{.text = eval::answer_text(asked, response)}};
+  return {{.failure = host::kJudgeStillThinking}, response.is_ended_by_model ? nullptr : opened};
+}
+
+Result<std::vector<ReadJudgeReply>> read_judge_replies(PoolClient& pool, const pb::JobRow& row,
+                                                       const eval::ItemList& items,
+                                                       const std::string& prompt) {
   if (row.state() != pb::JOB_STATE_DONE && row.partial().tasks().empty())
     return fail(Code::kFailed, "the judge's job " + row.job() + " did not finish: " + row.reason());
   MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
   wire::ItemCursor answers = run.answers(kJudgeTask);
-  std::vector<JudgeVerdict> verdicts;
+  std::vector<ReadJudgeReply> replies;
   for (size_t i = 0; i < items.size(); ++i) {
     MUSTER_TRY(const pb::ItemResult* item, answers.at(i, 1));
-    const bool is_still_thinking = items[i].requests.front().generation.thinks() &&
-                                   !item->responses().empty() &&
-                                   !item->responses(0).has_answer_offset();
-    verdicts.push_back(is_still_thinking
-                           ? JudgeVerdict{std::nullopt, "the judge's thinking never ended"}
-                           : verdict_of_judge(*item));
+    replies.push_back(read_judge_reply(*item, items[i].requests.front().generation, prompt));
   }
-  return verdicts;
+  return replies;
+}
+
+// A directory may move, so only the commits of the parts count.
+std::string options_without_places(pb::ModelOptions options) {
+  const auto keep_commit = [](pb::ModelPart& part) {
+    const std::string commit = part.commit();
+    part.Clear();
+    part.set_commit(commit);
+  };
+  if (options.has_adapter()) keep_commit(*options.mutable_adapter());
+  if (options.has_tokenizer()) keep_commit(*options.mutable_tokenizer());
+  options.clear_dtype();
+  return options.SerializeAsString();
 }
 
 }  // namespace
 
-Error judge_needs_rubric(const std::string& where) {
-  return {Code::kUnsupported, where +
-                                  " has no target, so the judge needs a rubric; add one such as "
-                                  "--rubric 'The response is polite and answers the question.'"};
-}
-
-Result<Judge> Judge::prepare(const std::string& model, std::string rubric, const RunOptions& run,
+Result<Judge> Judge::prepare(const std::string& model, JudgeOptions options, const RunOptions& run,
                              LocalLmEval lm_eval) {
-  RunOptions options{.model = model,
-                     .redundancy = run.redundancy,
-                     .quorum_wait_seconds = run.quorum_wait_seconds,
-                     .username = run.username,
-                     .force = run.force,
-                     .is_private = true};
-  options.options.set_setup(run.options.setup());
+  RunOptions job{.model = model,
+                 .revision = options.revision,
+                 .model_options = options.model_options,
+                 .redundancy = run.redundancy,
+                 .quorum_wait_seconds = run.quorum_wait_seconds,
+                 .username = run.username,
+                 .force = run.force,
+                 .is_private = true};
+  job.options.set_setup(run.options.setup());
   Judge judge;
-  MUSTER_TRY(judge.request_, make_request(options));
-  judge.rubric_ = std::move(rubric);
+  MUSTER_TRY(judge.request_, make_request(job));
+  // Some templates print today's date, which would prevent reuse on the next day.
+  Json template_args{
+      {"date_string", "1 Jan 2025"}, {"strftime_now", "2025-01-01"}, {"enable_thinking", false}};
+  template_args.update(options.template_args);
+  options.template_args = std::move(template_args);
+  judge.options_ = std::move(options);
   judge.lm_eval_ = std::move(lm_eval);
   if (judge.uses_chat_template())
     MUSTER_TRY_STATUS(check_has_lm_eval("its chat template is applied on this machine"));
@@ -88,105 +108,132 @@ Result<Judge> Judge::prepare(const std::string& model, std::string rubric, const
 }
 
 bool Judge::uses_chat_template() const {
-  return !request_.has_directory_pin() || request_.directory_pin().has_chat_template();
+  return !request_.has_directory_pin() || request_.directory_pin().has_chat_template() ||
+         options_.template_args.contains("chat_template");
 }
 
 pb::JobRequest Judge::template_request() const {
   pb::JobRequest request = request_;
   request.mutable_lm_eval()->set_apply_chat_template(uses_chat_template());
-  request.mutable_lm_eval()->set_template_args(kJudgeTemplateArgs);
+  request.mutable_lm_eval()->set_template_args(options_.template_args.dump());
   return request;
 }
 
-Result<eval::TaskData> Judge::make_task(const std::vector<std::string>& prompts) const {
+Result<Judge::Markers> Judge::find_markers() const {
+  Markers markers{.think_end = options_.think_end_token};
+  if (!uses_chat_template()) return markers;
+  MUSTER_TRY(const Json reply, describe_template(lm_eval_, template_request()));
+  for (const Json& token : get_or_null(reply, "special_tokens")) {
+    if (token.is_string()) markers.special_tokens.push_back(token.get<std::string>());
+  }
+  for (const Json& prompt : get_or_null(reply, "prompts")) {
+    if (prompt.is_string()) markers.prompt = prompt.get<std::string>();
+  }
+  if (markers.think_end.empty()) {
+    const eval::ThinkingFormat* format = eval::thinking_in_prompt(markers.prompt, "").format;
+    markers.think_end =
+        format != nullptr ? format->end : get_string(reply, "think_end").value_or("");
+  }
+  // A template that turns the thinking off closes it in the prompt.
+  const std::string end = markers.prompt.substr(0, markers.prompt.find_last_not_of(" \n") + 1);
+  if (end.ends_with(eval::think_end_text_of(markers.think_end))) markers.think_end.clear();
+  return markers;
+}
+
+void Judge::expect_thinking(const std::string& end, eval::Generation& generation) const {
+  generation.think_end_id = eval::think_end_id_of(end);
+  if (!generation.think_end_id) generation.think_end = end;
+  if (eval::token_limit_keys(options_.gen_kwargs).empty())
+    generation.max_tokens = host::kJudgeThinkingTokens;
+}
+
+Result<eval::TaskData> Judge::make_task(std::vector<Json> chats) const {
+  MUSTER_TRY(eval::Generation generation, eval::to_generation(options_.gen_kwargs));
+  if (eval::token_limit_keys(options_.gen_kwargs).empty())
+    generation.max_tokens = host::kJudgeReplyTokens;
+  if (const std::string& end = (*markers_)->think_end; !end.empty())
+    expect_thinking(end, generation);
   std::vector<eval::TaskData> tasks(1);
   tasks[0].scoring.output = eval::Output::kGenerate;
-  for (const std::string& prompt : prompts) {
+  // Without a limit here, a chat gets that of a benchmark's answers.
+  tasks[0].config["generation_kwargs"]["max_gen_toks"] = generation.max_tokens;
+  for (Json& chat : chats) {
     eval::Item item{.doc_id = static_cast<int64_t>(tasks[0].items.size())};
-    item.requests.push_back({.context = prompt + "\nReply:", .kind = eval::Kind::kGenerate});
-    if (uses_chat_template()) item.messages.push_back(Json{{"role", "user"}, {"content", prompt}});
+    item.requests.push_back({.context = plain_judge_prompt(chat),
+                             .kind = eval::Kind::kGenerate,
+                             .generation = generation});
+    if (uses_chat_template()) item.messages = std::move(chat);
     tasks[0].items.push_back(std::move(item));
   }
   MUSTER_TRY(tasks, complete_files(lm_eval_, template_request(), std::move(tasks)));
-  eval::TaskData task{
-      .task = kJudgeTask, .documents = std::ssize(prompts), .items = std::move(tasks[0].items)};
-  for (eval::Item& item : task.items.edit()) {
-    eval::Request& request = item.requests.front();
-    const eval::ThinkingFormat* thinking = eval::format_before_answer(request.context);
-    request.generation.do_sample = false;
-    request.generation.max_tokens = thinking != nullptr ? kJudgeThinkingTokens : kJudgeReplyTokens;
-    if (thinking != nullptr) request.generation.think_end = thinking->end;
-  }
-  return task;
+  return eval::TaskData{
+      .task = kJudgeTask, .documents = std::ssize(chats), .items = std::move(tasks[0].items)};
 }
 
-pb::GradingInfo Judge::identify(const pb::ModelPin& model) const {
-  constexpr size_t kHashDigits = 16, kLabelDigits = 8, kMaxLabelNameBytes = 48;
-  const eval::answers::Problem example{
-      .question = "Q", .choices = {"A", "B"}, .targets = {"A", "B"}};
-  Hasher prompt;
-  prompt.add_field(host::judge_prompt(rubric_, {&example, "R"}));
-  prompt.add_field(kJudgeTemplateArgs);
+host::JudgeReplies Judge::identify(const pb::ModelPin& model) const {
+  Hasher identity;
+  for (const std::string& field :
+       {model.commit(), model.dtype(), options_without_places(model.options()),
+        (*markers_)->think_end, nlohmann::json(options_.template_args).dump(),
+        options_.gen_kwargs.dump()})
+    identity.add_field(field);
   // A directory's template can change while its weights stay.
   if (request_.directory_pin().has_chat_template())
-    prompt.add_field(
+    identity.add_field(
         read_template_files(request_.directory_pin(), template_request()).value_or(Json()).dump());
-  pb::GradingInfo info;
-  info.set_kind(pb::GradingInfo::JUDGE);
-  info.set_judge(model.name());
-  info.set_judge_commit(model.commit());
-  info.set_prompt_hash(prompt.finish_sha256().hex().substr(0, kHashDigits));
-  const std::string weights = model.commit() + model.dtype() + model.options().adapter().commit() +
-                              model.options().gguf_file() + model.options().subfolder();
-  info.set_version(sha256(weights + " " + info.prompt_hash()).hex().substr(0, kHashDigits));
-  std::string name = wire::fit_text(printable(model.name().substr(model.name().rfind('/') + 1)),
-                                    kMaxLabelNameBytes);
-  std::ranges::replace(name, ',', '_');  // It would end the name of a metric.
-  info.set_scorer("judge:" + name + ":" + info.version().substr(0, kLabelDigits));
-  return info;
+  const std::string file = Path(model.options().gguf_file()).filename().string();
+  return {.name = file.empty() || !request_.has_directory_pin() ? model.name() : file,
+          .commit = model.commit(),
+          .label = file.empty() ? model.name().substr(model.name().rfind('/') + 1) : file,
+          .identity = identity.finish_sha256().hex()};
 }
 
-Result<host::GradedSet> Judge::grade(PoolClient& pool, const RunJob& run_job,
-                                     const host::ResponseSet& set,
-                                     std::span<const host::Sample> samples) const {
-  std::vector<std::string> prompts;
-  std::map<Digest, size_t> known;
-  std::vector<std::optional<size_t>> item_of(samples.size());
-  for (size_t i = 0; i < samples.size(); ++i) {
-    if (rubric_.empty() && samples[i].problem->targets.empty())
-      return fail(judge_needs_rubric(set.name + ", " + set.place(i)));
-    std::string prompt = host::judge_prompt(rubric_, samples[i]);
-    if (prompt.size() > kMaxJudgePromptBytes) continue;
-    const auto [entry, is_new] = known.emplace(sha256(prompt), prompts.size());
-    if (is_new) prompts.push_back(std::move(prompt));
-    item_of[i] = entry->second;
+Result<host::JudgeReplies> Judge::ask(PoolClient& pool, const RunJob& run_job,
+                                      std::vector<Json> chats) const {
+  constexpr const char* kNoTemplate = "cannot apply the judge's chat template";
+  if (!*markers_) {
+    auto found = find_markers();
+    if (!found) return fail(found.error().in(kNoTemplate));
+    *markers_ = *std::move(found);
   }
-  if (prompts.empty())
-    return fail(Code::kUnsupported, set.name + ": every text exceeds the judge's limit of 2 MiB");
-  const auto task = make_task(prompts);
-  if (!task) return fail(task.error().in("cannot apply the judge's chat template"));
+  const std::string& prompt = (*markers_)->prompt;
+  host::escape_chat_tokens(chats, (*markers_)->special_tokens);
+  // No upload takes such a text, and its stand-in keeps the job from being empty.
+  std::vector<size_t> oversized;
+  for (size_t i = 0; i < chats.size(); ++i) {
+    Json& content = chats[i].back()["content"];
+    if (content.get_ref<const std::string&>().size() <= kMaxJudgePromptBytes) continue;
+    content = "?";
+    oversized.push_back(i);
+  }
+  const auto task = make_task(std::move(chats));
+  if (!task) return fail(task.error().in(kNoTemplate));
   MUSTER_TRY(const pb::JobRow row, run_job(request_, *task));
-  MUSTER_TRY(const auto verdicts, read_judge_verdicts(pool, row, task->items));
-  host::GradedSet graded{.info = identify(row.model()), .has_votes = false};
-  for (size_t i = 0; i < samples.size(); ++i) {
-    JudgeVerdict verdict =
-        item_of[i] ? verdicts[*item_of[i]] : JudgeVerdict{std::nullopt, kBeyondJudgesContext};
-    if (samples[i].response.find_first_not_of(" \t\r\n") == std::string_view::npos)
-      verdict = {false, "the response is empty"};
-    if (!verdict.accepts) graded.ungraded.push_back(i);
-    graded.readings.push_back({.score = verdict.accepts.value_or(false) ? 1.0 : 0.0,
-                               .reason = std::move(verdict.reason)});
+  MUSTER_TRY(auto read, read_judge_replies(pool, row, task->items, prompt));
+  eval::TaskData again{.task = kJudgeTask};
+  std::vector<size_t> repeated;
+  for (size_t i = 0; i < read.size() && eval::token_limit_keys(options_.gen_kwargs).empty(); ++i) {
+    if (read[i].cut_thinking == nullptr) continue;
+    eval::Item item = task->items[i];
+    item.doc_id = again.documents++;
+    expect_thinking(read[i].cut_thinking->end, item.requests.front().generation);
+    again.items.push_back(std::move(item));
+    repeated.push_back(i);
   }
-  graded.notes.push_back("the judge is " + printable(graded.info.judge()) + " at commit " +
-                         graded.info.judge_commit().substr(0, 12) + ", with the prompt " +
-                         graded.info.prompt_hash());
-  const auto cut = std::ranges::count_if(set.problems, [](const eval::answers::Problem& problem) {
-    return problem.question.size() == host::kMaxQuestionBytes;
-  });
-  if (cut > 0)
-    graded.notes.push_back("the judge saw only the last 8 KiB of " + std::to_string(cut) +
-                           " questions");
-  return graded;
+  if (!repeated.empty()) {
+    MUSTER_TRY(const pb::JobRow second, run_job(request_, again));
+    MUSTER_TRY(auto whole, read_judge_replies(pool, second, again.items, prompt));
+    for (size_t i = 0; i < repeated.size(); ++i) read[repeated[i]] = std::move(whole[i]);
+  }
+  host::JudgeReplies answered = identify(row.model());
+  for (ReadJudgeReply& one : read) {
+    // Without turns, a model goes on to invent the next example.
+    if (std::string& text = one.reply.text; !uses_chat_template())
+      text.resize(std::min(text.size(), text.find("\n\n", text.find_first_not_of(" \n"))));
+    answered.replies.push_back(std::move(one.reply));
+  }
+  for (const size_t i : oversized) answered.replies[i] = {.failure = host::kBeyondJudgesContext};
+  return answered;
 }
 
 }  // namespace muster::client

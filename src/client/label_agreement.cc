@@ -4,8 +4,8 @@
 #include <array>
 #include <cstdio>
 
-#include "base/lower_case.h"
 #include "base/printable.h"
+#include "eval/files/shown_input.h"
 #include "eval/files/table.h"
 #include "eval/statistics/wilson_interval.h"
 #include "wire/results/grades.h"
@@ -15,15 +15,8 @@ namespace {
 
 Result<std::optional<bool>> label_in_cell(const Json& cell) {
   const std::string text = cell.is_string() ? cell.get<std::string>() : cell.dump();
-  std::string word = lower(text);
-  std::erase(word, ' ');
-  if (cell.is_null() || word.empty()) return std::optional<bool>();
-  for (const char* yes : {"true", "yes", "1", "1.0", "correct", "right"}) {
-    if (word == yes) return std::optional(true);
-  }
-  for (const char* no : {"false", "no", "0", "0.0", "incorrect", "wrong"}) {
-    if (word == no) return std::optional(false);
-  }
+  const std::optional<bool> verdict = eval::files::verdict_in_cell(cell);
+  if (verdict || cell.is_null() || eval::files::is_blank(text)) return verdict;
   return fail(
       Code::kDataLoss,
       "'" + printable(text, 40) + "' is not a label; write true or false, or leave the cell empty");

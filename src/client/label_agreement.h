@@ -18,7 +18,7 @@ struct Labels {
 };
 
 // An empty `column` selects `correct` or `label`, if that has only verdicts. kDataLoss: a named
-// column is missing, or has another value than true, false, yes, no, 1, 0, correct or incorrect.
+// column is missing, or has a value that eval::files::verdict_in_cell() does not know.
 Result<Labels> read_labels(const ResponseFile& file, const std::string& column);
 
 // How often the grades agree with the labels. A text that is not graded does not agree. If no text

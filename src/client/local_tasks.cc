@@ -89,6 +89,10 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
   return files;
 }
 
+Result<Json> describe_template(const LocalLmEval& options, const pb::JobRequest& request) {
+  return host::describe_chat_template(local_settings(options), unsubmitted_job(request));
+}
+
 Result<ScoredRun> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
                                     const pb::JobRow& row) {
   if (wire::route_of(row).scored_by != wire::ScoredBy::kClient ||

@@ -46,6 +46,9 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
                                                    const pb::JobRequest& request,
                                                    std::vector<eval::TaskData> files);
 
+// As host::describe_chat_template(), for the request's model.
+Result<Json> describe_template(const LocalLmEval& options, const pb::JobRequest& request);
+
 struct ScoredRun {
   pb::JobRow row;
   std::vector<pb::ItemScores> item_scores;  // Those that the pool does not store.

@@ -11,6 +11,7 @@
 #include "host/scores/final_answers.h"
 #include "host/scores/group_results.h"
 #include "host/scores/problems.h"
+#include "host/scores/sources.h"
 #include "host/scores/task_grades.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
@@ -111,11 +112,11 @@ Result<host::Grading> parse_scorer(const std::string& text) {
       colon + 1 < text.size()) {
     grading.function = expanded(text.substr(0, colon)).string() + text.substr(colon);
   } else if (!text.empty() && !grading.scorer) {
-    return fail(
-        Code::kInvalidArgument,
-        "--scorer must be number, letter, math, contains, judge:MODEL, or your own function as "
-        "FILE.py:NAME, not '" +
-            printable(text) + "'");
+    return fail(Code::kInvalidArgument,
+                "--scorer must be number, rounded, letter, math, contains, judge:MODEL, "
+                "rules+judge:MODEL, or your "
+                "own function as FILE.py:NAME, not '" +
+                    printable(text) + "'");
   }
   return grading;
 }
@@ -161,7 +162,9 @@ Result<GradedTask> grade_stored_task(const EndedRun& run, const eval::TaskData& 
   MUSTER_TRY(host::AnsweredTask answered, host::final_answers(part, settled, repeats));
   if (!answered.has_only_texts() || std::cmp_not_equal(scores.items_size(), settled.size()))
     return graded;
+  const eval::TaskData& answered_task = *answered.data;
   host::ResponseSet set = host::response_set_of(std::move(answered));
+  if (grading.judge) set.sources = host::sources_of(answered_task);
   std::vector<std::string> notes;
   if (part.has_failures()) {
     const auto all = std::exchange(*scores.mutable_items(), {});
@@ -185,7 +188,7 @@ Result<GradedTask> grade_stored_task(const EndedRun& run, const eval::TaskData& 
 
 Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGrading& asked) {
   host::Grading grading = asked.grading;
-  if (grading.is_automatic()) grading.scorer = eval::answers::to_scorer(row.request().scorer());
+  if (grading.lacks_scorer()) grading.scorer = eval::answers::to_scorer(row.request().scorer());
   MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
   const std::set<std::string> selected = names_within(asked.only, wire::scores_of(row));
   NewGrading collected(row, asked);

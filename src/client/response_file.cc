@@ -9,6 +9,7 @@
 #include "eval/files/table.h"
 #include "eval/thinking.h"
 #include "host/scores/problems.h"
+#include "host/scores/sources.h"
 #include "wire/results/grades.h"
 
 namespace muster::client {
@@ -43,6 +44,9 @@ Status read_response_rows(const Table& table, const eval::files::Settings& setti
   host::ResponseSet& set = file.set;
   set.unit = table.unit();
   for (eval::files::ResponseRow& row : read.rows) {
+    if (const size_t index = set.problems.size(); settings.use.has_judge)
+      set.sources.push_back(
+          {std::move(row.shown), read.columns.empty() ? Json() : read.columns[index]});
     set.texts.push_back({.problem = set.problems.size(), .text = std::move(row.response)});
     set.problems.push_back(std::move(row.problem));
     set.numbers.push_back(static_cast<int64_t>(row.number));
@@ -74,7 +78,8 @@ std::string prompt_in(const Json& arguments) {
 
 class SampleReader {
  public:
-  SampleReader(const Table& table, ResponseFile& file) : table_(table), file_(file) {}
+  SampleReader(const Table& table, bool has_judge, ResponseFile& file)
+      : table_(table), has_judge_(has_judge), file_(file) {}
 
   Status read() {
     const NamedColumn filter(table_, "filter");
@@ -133,6 +138,8 @@ class SampleReader {
       set.problems.back().targets = *std::move(targets);
     }
     file_.columns.push_back(columns_[row]);
+    if (has_judge_)
+      set.sources.push_back(host::source_of_prompt(prompt_in(arguments), doc_[row], columns_[row]));
     const Json& grades = get_or_null(muster_[row], "grades");
     for (size_t i = 0; const Json& text : requests.front()) {
       set.texts.push_back({.problem = set.numbers.size(), .text = text.get<std::string>()});
@@ -147,6 +154,7 @@ class SampleReader {
   }
 
   const Table& table_;
+  bool has_judge_;
   ResponseFile& file_;
   NamedColumn id_{table_, "doc_id"}, doc_{table_, "doc"}, target_{table_, "target"};
   NamedColumn arguments_{table_, "arguments"}, responses_{table_, "resps"};
@@ -162,7 +170,7 @@ Status read_responses(const Table& table, const eval::files::Settings& settings,
   if (is_samples_file && !settings.given.empty())
     return fail(Code::kInvalidArgument,
                 "--" + settings.given.front() + " does not apply to a samples file; remove it");
-  MUSTER_TRY_STATUS(is_samples_file ? SampleReader(table, file).read()
+  MUSTER_TRY_STATUS(is_samples_file ? SampleReader(table, settings.use.has_judge, file).read()
                                     : read_response_rows(table, settings, file));
   return file.set.texts.empty() ? fail(Code::kDataLoss, "it has no answers") : Status();
 }

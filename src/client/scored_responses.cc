@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "client/label_agreement.h"
+#include "eval/files/table.h"
 #include "eval/metric.h"
 #include "host/scores/task_grades.h"
 #include "wire/results/grades.h"
+#include "wire/results/judge_check.h"
 
 namespace muster::client {
 namespace {
@@ -16,6 +18,8 @@ Status apply_grading(const host::Grading& grading, ScoredResponses& scored) {
   scored.metrics = host::scorer_metrics(scored.set, graded).metrics;
   scored.scorer = graded.info.scorer();
   scored.notes.insert(scored.notes.end(), graded.notes.begin(), graded.notes.end());
+  if (graded.judge_check && wire::has_failed_controls(*graded.judge_check))
+    scored.judge_warning = wire::controls_in_words(*graded.judge_check);
   scored.grades = std::move(graded.grades);
   for (const eval::answers::Reading& reading : graded.readings)
     scored.scores.push_back(reading.score);
@@ -55,13 +59,24 @@ void note_lost_matches(const std::vector<bool>& is_exact_match, ScoredResponses&
 Result<ScoredResponses> score_file(const std::string& path, host::Grading grading,
                                    ResponseFormat format, const std::string& label_column) {
   format.use.keeps_all = true;
-  format.use.needs_no_targets = !grading.is_by_rules();
+  format.use.needs_no_targets = !grading.is_by_rules() && !grading.has_rules_first;
   if (!label_column.empty()) format.use.named.push_back(label_column);
   MUSTER_TRY(ResponseFile file, read_response_file(path, format));
-  const auto labels = read_labels(file, label_column);
+  auto labels = read_labels(file, label_column);
   if (!labels) return fail(labels.error().in(path));
+  const auto is_label_column = [&](const std::string& name) {
+    return eval::files::column_key(name) == eval::files::column_key(labels->column);
+  };
+  if (!labels->column.empty() && std::ranges::any_of(format.use.optional, is_label_column)) {
+    if (!label_column.empty()) {
+      return fail(Code::kInvalidArgument,
+                  "the rubric names the column of --label_column, so the judge would read the "
+                  "verdicts that it is compared with; remove one of them");
+    }
+    labels = Labels();  // The rubric makes it an input.
+  }
   ScoredResponses scored{.set = std::move(file.set), .notes = std::move(file.notes)};
-  if (grading.is_automatic()) grading.scorer = file.scorer;
+  if (grading.lacks_scorer()) grading.scorer = file.scorer;
   if (grading.is_automatic() && !file.metrics.empty() &&
       std::ranges::none_of(file.metrics, host::compares_with_target)) {
     if (file.grades.empty()) {
@@ -81,7 +96,7 @@ Result<ScoredResponses> score_file(const std::string& path, host::Grading gradin
 
 ScoredResponses scored_responses(host::ResponseSet set, const pb::TaskResult& result,
                                  const pb::ItemScores& items) {
-  ScoredResponses scored{.set = std::move(set)};
+  ScoredResponses scored{.set = std::move(set), .judge_warning = wire::judge_warning(result)};
   std::vector<pb::Grade> grades;
   for (const pb::ItemScore& item : items.items()) {
     if (!item.has_grade()) return scored;

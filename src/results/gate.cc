@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "wire/results/grades.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/partial_result.h"
 #include "wire/runs/unfinished_run.h"
 
@@ -93,6 +94,14 @@ void check_task_gate(const TaskComparison& one, const pb::TaskResult* own, const
   measure_drop(one, rule.max_drop, gate);
 }
 
+void check_judge_passed(const char* side, std::span<const RunItems> parts, TaskGate& gate) {
+  if (!gate.metric.starts_with(wire::kScorerMetric)) return;
+  for (const RunItems& run : parts) {
+    if (!wire::judge_warning(run.row.result(), gate.task).empty())
+      gate.failures.push_back(std::string("the judge of the ") + side + " failed its controls");
+  }
+}
+
 }  // namespace
 
 bool Gate::has_passed() const { return all_failures().empty(); }
@@ -121,6 +130,8 @@ Gate check_gate(std::span<const RunItems> base, std::span<const RunItems> change
     const auto found = std::ranges::find(comparisons, task.task, &TaskComparison::task);
     if (found != comparisons.end()) {
       check_task_gate(*found, own, rule, task);
+      check_judge_passed("baseline", base, task);
+      check_judge_passed("new run", changed, task);
     } else if (own != nullptr && result_in_parts(changed, task.task) == nullptr) {
       task.failures.emplace_back("the new run has no complete score of this task");
     } else {

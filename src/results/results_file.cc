@@ -12,6 +12,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/results/grades.h"
 #include "wire/results/gradings.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
@@ -151,6 +152,7 @@ Json about_muster(const pb::JobRow& row) {
   if (row.is_imported()) about["imported"] = true;
   for (const auto& task : row.result().tasks()) {
     if (task.has_grading()) about["grading"][task.task()] = wire::grading_json(task.grading());
+    if (task.has_judge_check()) about["grading"][task.task()].update(wire::judge_check_json(task));
   }
   return about;
 }

@@ -15,6 +15,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/gradings.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
 #include "wire/route.h"
@@ -213,6 +214,10 @@ class RunComparer {
                        printable(out.metric) + " and B by " + printable(out.metric_of_b) + ".",
                    out.settings_difference);
     }
+    if (out.metric.starts_with(wire::kScorerMetric)) {
+      out.judge_warning = wire::judge_warning(a.result);
+      if (out.judge_warning.empty()) out.judge_warning = wire::judge_warning(b.result);
+    }
     out.result = *result;
     out.values_a = std::move(values->a);
     out.values_b = std::move(values->b);
@@ -240,6 +245,7 @@ class RunComparer {
       out.targets_differ = out.targets_differ || part.targets_differ;
       out.has_samples = out.has_samples || part.has_samples;
       out.reported = out.reported || part.reported;
+      if (out.judge_warning.empty()) out.judge_warning = part.judge_warning;
       if (out.settings_difference.empty()) out.settings_difference = part.settings_difference;
       all.a.insert(all.a.end(), part.values_a.begin(), part.values_a.end());
       all.b.insert(all.b.end(), part.values_b.begin(), part.values_b.end());
@@ -586,9 +592,11 @@ std::string sentence_of(const TaskComparison& comparison) {
   const double p = comparison.p_adjusted;
   if (comparison.by_loglikelihood)
     return on + about_loglikelihoods(comparison.result->difference, p);
+  const std::string warning =
+      comparison.judge_warning.empty() ? "" : " (" + comparison.judge_warning + ")";
   if (!comparison.result->counts || comparison.lower_is_better)
-    return on + about_values(comparison.result->difference, p);
-  return on + about_counts(*comparison.result->counts, p);
+    return on + about_values(comparison.result->difference, p) + warning;
+  return on + about_counts(*comparison.result->counts, p) + warning;
 }
 
 }  // namespace muster::results

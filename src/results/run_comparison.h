@@ -65,6 +65,7 @@ struct TaskComparison {
   // Each run's score on the common documents, in the metric's own unit, if that is known. A metric
   // such as BLEU has these without a `result`.
   std::optional<double> score_a{}, score_b{};
+  std::string judge_warning{};  // Set if the metric is by a judge that has failed its controls.
 
   // index < common.
   [[nodiscard]] DocumentPair pair(size_t index) const {

@@ -11,6 +11,7 @@
 #include "results/item_scores.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/grades.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
 
@@ -137,9 +138,13 @@ class SampleLine {
     const double score = metric == nullptr ? 0 : stored_value(*metric, answered).value_or(0);
     if (score != 0 && score != 1) entry["score"] = score;
     if (!grade.program().empty()) entry["program"] = grade.program();
+    if (grade.decided_by() != pb::Grade::ONLY_SCORER)
+      entry["decided_by"] = wire::decider_name(grade);
     line_["muster"]["scorer"] =
         metric != nullptr ? Json(wire::split_metric_name(metric->name()).filter) : Json();
     line_["muster"]["grades"].push_back(std::move(entry));
+    if (wire::has_failed_controls(result_.judge_check()))
+      line_["muster"]["judge_check"] = wire::judge_check_json(result_);
   }
 
   void add_response(size_t index, const eval::Request& request, Json response,

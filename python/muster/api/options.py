@@ -11,7 +11,7 @@ from muster.api.errors import UsageError
 
 StrPath = str | os.PathLike[str]
 Tasks = StrPath | Sequence[StrPath] | None
-# "number", "letter", "math", "contains", "judge:MODEL", "FILE.py:NAME", or a function at the top level of a file.
+# A value of --scorer, such as "number", "rules+judge:MODEL" or "FILE.py:NAME", or a function at a file's top level.
 Scorer = str | Callable[..., object] | None
 
 
@@ -43,6 +43,7 @@ class WaitOptions(OutputOptions, GroupingOptions, total=False):
     scorer: Scorer
     rubric: str | None
     rubric_file: StrPath | None
+    judge_args: Mapping[str, object] | str | None
     grading: str | None
     lead: bool
     share_weights: bool
@@ -69,6 +70,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     scorer: Scorer
     rubric: str | None
     rubric_file: StrPath | None
+    judge_args: Mapping[str, object] | str | None
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
     score_locally: bool
@@ -157,11 +159,13 @@ def take_deferred_grading(options: SubmitOptions) -> WaitOptions:
     """Moves a function or a judge out of `options`, because it can run only when the job has finished."""
     scorer = options.get("scorer")
     deferred: WaitOptions
-    if isinstance(scorer, str) and scorer.startswith("judge:"):
-        folder, file = os.path.expanduser(scorer.removeprefix("judge:")), options.pop("rubric_file", None)
+    if isinstance(scorer, str) and scorer.startswith(("judge:", "rules+judge:")):
+        kind, _, model = scorer.partition(":")
+        folder, file = os.path.expanduser(model), options.pop("rubric_file", None)
         deferred = {
-            "scorer": f"judge:{os.path.abspath(folder)}" if os.path.exists(folder) else scorer,
+            "scorer": f"{kind}:{os.path.abspath(folder)}" if os.path.exists(folder) else scorer,
             "rubric": options.pop("rubric", None),
+            "judge_args": options.pop("judge_args", None),
             "rubric_file": os.path.abspath(os.path.expanduser(file)) if file else None,
             "share_weights": options.get("share_weights", False),
             "share_with": options.get("share_with"),

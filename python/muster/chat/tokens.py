@@ -84,6 +84,15 @@ def end_tokens_in(generation_config: Mapping[str, Any], config: Callable[[], Map
     return {one for one in (ids if isinstance(ids, list) else [ids]) if type(one) is int}
 
 
+def control_tokens(template: str, added: Mapping[str, bool]) -> list[str]:
+    """The texts that could end or begin a turn. `added` says whether each of the tokenizer's added tokens is special.
+
+    A template may also mark its turns with ordinary text, such as <|user|>. Its <think> or <tools> mark none.
+    """
+    spelled = (token for token in TOKEN.findall(template) if re.search(r"[\[|\uff5c_]", token))
+    return sorted({*spelled, *(text for text, is_special in added.items() if is_special and text.strip())})
+
+
 def lookup_in(tokenizer: Any) -> TokenLookup:
     vocabulary = functools.cache(tokenizer.get_vocab)
 

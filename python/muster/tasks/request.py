@@ -54,6 +54,7 @@ class Request:
     memory_bytes: int = 0
     conversations: list[list[dict[str, str]]] = field(default_factory=list)
     parts: list[dict[str, Any]] = field(default_factory=list)
+    describes_markers: bool = False
 
 
 _Record = TypeVar("_Record", Request, TokenizerSource)

@@ -10,8 +10,11 @@ from typing import Any
 import lm_eval
 
 from muster.chat.dependencies import dependencies
+from muster.chat.tokens import control_tokens
 from muster.tasks.request import Request
 from muster.tasks.template import ChatTemplate, render_conversations
+from muster.tasks.tokenizer_files import TokenizerFiles
+from muster.thinking import thinking_named_in
 
 Reply = dict[str, Any]
 
@@ -57,7 +60,14 @@ def _score(request: Request, folder: Path, scratch: Path) -> Reply:
 
 
 def _render(request: Request, folder: Path, scratch: Path) -> Reply:
-    return {"version": lm_eval.__version__, **render_conversations(request)}
+    reply: Reply = {"version": lm_eval.__version__, **render_conversations(request)}
+    if request.describes_markers:
+        template = ChatTemplate(request).text
+        added = TokenizerFiles(request.tokenizer, request.stock_only).added_tokens()
+        thinking = thinking_named_in(template) or thinking_named_in(added)
+        reply["special_tokens"] = control_tokens(" ".join([template, *reply["prompts"]]), added)
+        reply["think_end"] = thinking.end if thinking else ""
+    return reply
 
 
 STEPS: dict[str, Callable[[Request, Path, Path], Reply]] = {

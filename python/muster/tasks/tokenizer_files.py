@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from muster.chat.dependencies import dependencies
-from muster.chat.gguf_metadata import CONTROL_TOKEN, GgufError, GgufMetadata, GgufSource, read_gguf_metadata
+from muster.chat.gguf_metadata import CONTROL_TOKEN, USER_TOKEN, GgufError, GgufMetadata, GgufSource, read_gguf_metadata
 from muster.chat.tokens import Token, end_tokens_in
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import http_status, is_refusal
@@ -90,6 +90,17 @@ class TokenizerFiles:
             message = f"the chat template of {self._source.name} composes the token {text}, which the job does not list"
             raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
         return found
+
+    def added_tokens(self) -> dict[str, bool]:
+        """Whether each is special, by its text."""
+        added = {text: True for text in self.special_tokens().values() if text}
+        if self.gguf:
+            types = ((text, self.gguf.token_types.get(index)) for index, text in enumerate(self.gguf.tokens))
+            return {text: kind == CONTROL_TOKEN for text, kind in types if kind in (CONTROL_TOKEN, USER_TOKEN)} | added
+        listed = self._settings.get("added_tokens_decoder")
+        entries = [*(listed.values() if isinstance(listed, dict) else ()), *self._added_tokens]
+        named = (entry for entry in entries if isinstance(entry, dict) and isinstance(entry.get("content"), str))
+        return {entry["content"]: entry.get("special") is True for entry in named} | added
 
     def end_tokens(self) -> set[int]:
         """The ids at which the model's settings end a text."""

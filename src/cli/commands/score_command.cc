@@ -30,6 +30,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/grades.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/leading_metric.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/unfinished_run.h"
@@ -108,6 +109,9 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
   }
   if (scorer.is_automatic())
     MUSTER_TRY_STATUS(client::show_grading(pool, row, options.scorer.kept));
+  if (const std::string warning = wire::judge_warning(row.result(), options.task);
+      options.rows && !warning.empty())
+    pool.on_news(warning);
   if (options.rows) return print_answer_rows(pool, row, options.task);
   const auto take = [&](const client::ScoredResponses& scored) {
     if (!is_in_sweep && options.sources.size() == 1) return take_named(scored);
@@ -148,8 +152,9 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
 Status score_file_texts(const ScoreOptions& options, const std::string& path,
                         const ChosenScorer& scorer, const TakeScores& take) {
   const auto score = [&](const host::Grading& grading) -> Status {
-    MUSTER_TRY(auto scored,
-               client::score_file(path, grading, options.format, options.label_column));
+    client::ResponseFormat format = options.format;
+    scorer.add_column_use(format.use);
+    MUSTER_TRY(auto scored, client::score_file(path, grading, format, options.label_column));
     if (options.show == kDisagreements && scored.labels.empty())
       scored.notes.emplace_back(
           "it has no labels to disagree with; name their column with --label_column");
@@ -190,6 +195,7 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
     std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
   };
   client::ResponseFormat format = options.format;
+  scorer.add_column_use(format.use);
   format.use.needs_no_targets = scorer.judge || !scorer.grading.is_by_rules();
   MUSTER_TRY(const client::ImportedRun run,
              client::read_imported_run(options.sources.front(), std::move(format),

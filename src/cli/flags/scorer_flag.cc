@@ -2,23 +2,35 @@
 
 #include <utility>
 
+#include "cli/flags/flag_checks.h"
 #include "cli/flags/job_flags.h"
+#include "wire/results/judge_check.h"
 
 namespace muster::cli {
+
+bool ScorerFlags::has_rules_first() const { return name.starts_with(wire::kRulesAndJudge); }
+
+std::string ScorerFlags::judge() const {
+  const bool has_judge = has_rules_first() || name.starts_with(wire::kOnlyJudge);
+  return has_judge ? name.substr(name.find(':') + 1) : "";
+}
 
 void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& group) {
   command
       .add_option(
           "--scorer", flags.name,
-          "How muster_acc grades generated answers: number, letter, math, contains, a model as "
-          "judge:MODEL, or your function as FILE.py:NAME (default: what fits the targets)")
+          "How muster_acc grades generated answers: number, rounded, letter, math, contains, a "
+          "model as "
+          "judge:MODEL, the rules and then a model on their misses as rules+judge:MODEL, or your "
+          "function as FILE.py:NAME (default: what fits the targets)")
       ->type_name("SCORER")
       ->group(group);
   auto* rubric =
       command
           .add_option_function<std::string>(
               "--rubric", [&flags](const std::string& text) { flags.rubric = text; },
-              "What the judge requires of a response (default: that it agrees with the target)")
+              "What the judge requires of a response; {COLUMN} stands for the row's cell (default: "
+              "that it agrees with the target)")
           ->type_name("TEXT")
           ->group(group);
   command
@@ -27,6 +39,14 @@ void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& 
           "Read the rubric from this file")
       ->type_name("FILE")
       ->excludes(rubric)
+      ->group(group);
+  command
+      .add_option("--judge_args", flags.judge_args,
+                  "The judge's settings, with the keys of --model_args and --gen_kwargs, such as "
+                  "enable_thinking=True,max_gen_toks=8192")
+      ->type_name("ARGS")
+      ->allow_extra_args(false)
+      ->check(line_of_text(4 * kMostModelBytes))
       ->group(group);
 }
 

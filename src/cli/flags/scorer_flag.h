@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/weights_sharing.h"
 
@@ -11,19 +12,19 @@ namespace muster::cli {
 struct ScorerFlags {
   std::string name;  // The value of --scorer.
   std::optional<std::string> rubric, rubric_file;
+  std::vector<std::string> judge_args;
   // The members below come from add_regrading_flags().
   std::string kept;  // The value of --grading.
   std::string device = "auto";
   bool share_weights = false;
   client::ShareOptions share;
 
-  // The model of judge:MODEL. Empty for any other scorer.
-  [[nodiscard]] std::string judge() const {
-    return name.starts_with("judge:") ? name.substr(name.find(':') + 1) : "";
-  }
+  [[nodiscard]] bool has_rules_first() const;
+  // The model of judge:MODEL or rules+judge:MODEL. Empty for any other scorer.
+  [[nodiscard]] std::string judge() const;
 };
 
-// Declares --scorer and the rubric. `flags` must outlive `command`.
+// Declares --scorer, the rubric and --judge_args. `flags` must outlive `command`.
 void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& group);
 
 // The same for a command that reads existing answers, with --grading and the flags of a judge's

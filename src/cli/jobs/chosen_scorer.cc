@@ -6,11 +6,13 @@
 #include "base/file.h"
 #include "base/name_key.h"
 #include "base/printable.h"
+#include "cli/flags/judge_args.h"
 #include "cli/jobs/arithmetic.h"
 #include "cli/jobs/sweep.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/progress.h"
+#include "cli/output/run_note.h"
 #include "client/gradings.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
@@ -84,8 +86,8 @@ Result<pb::JobRow> run_judge_job(client::PoolClient& pool, const ChosenScorer& s
   MUSTER_TRY_STATUS(choose_arithmetic(pool, pinned));
   if (run != nullptr) MUSTER_TRY_STATUS(check_judges_lenders(*run, scorer.share));
   if (!runs_locally())
-    pool.on_news(
-        "the lenders whose machines run the judge can read the questions, targets, responses and "
+    print_run_note(
+        "the lenders whose machines run the judge can read the prompts, targets, responses and "
         "rubric");
   if (auto cache = scorer.cache) {
     cache->say = pool.on_news;
@@ -117,24 +119,47 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
   MUSTER_TRY(chosen.rubric, read_rubric(flags));
   if (flags.judge().empty()) {
     MUSTER_TRY(chosen.grading, client::parse_scorer(flags.name));
-    if (chosen.rubric.empty()) return chosen;
-    return fail(Code::kInvalidArgument, "a rubric is for a judge; add --scorer judge:MODEL");
+    if (chosen.rubric.empty() && flags.judge_args.empty()) return chosen;
+    return fail(Code::kInvalidArgument,
+                std::string(chosen.rubric.empty() ? "--judge_args" : "a rubric") +
+                    " is for a judge; add --scorer judge:MODEL");
   }
-  auto judge = client::Judge::prepare(flags.judge(), chosen.rubric, run, {.proxy = proxy});
+  chosen.grading.has_rules_first = flags.has_rules_first();
+  MUSTER_TRY(client::JudgeOptions options, parse_judge_args(flags.judge_args));
+  auto judge = client::Judge::prepare(flags.judge(), std::move(options), run, {.proxy = proxy});
   if (!judge) return fail(judge.error().in("the judge"));
   chosen.judge = *std::move(judge);
   return chosen;
 }
 
+void ChosenScorer::add_column_use(eval::files::ColumnUse& use) const {
+  use.has_judge = has_judge();
+  use.has_rubric = !rubric.empty();
+  use.optional = host::names_in_rubric(rubric);
+}
+
+Status ChosenScorer::check_needs_no_targets(const std::string& name) const {
+  if (grading.has_rules_first) {
+    return fail(Code::kUnsupported,
+                name + " has no targets for the rules; pass --scorer judge:MODEL with --rubric");
+  }
+  if (has_judge() && rubric.empty()) return fail(host::judge_needs_rubric(name));
+  return {};
+}
+
 host::Grading ChosenScorer::on(client::PoolClient& pool, const pb::JobRow* run) const {
-  if (!judge) return grading;
+  host::Grading whole = grading;
+  if (!has_judge()) return whole;
   const auto run_job = [this, &pool, run](const pb::JobRequest& request, eval::TaskData task) {
     return run_judge_job(pool, *this, run, request, std::move(task));
   };
-  return {.judge = [this, &pool, run_job](const host::ResponseSet& set,
-                                          std::span<const host::Sample> samples) {
-    return judge->grade(pool, run_job, set, samples);
-  }};
+  host::AskJudge ask = [this, &pool, run_job](std::vector<Json> chats) {
+    return judge->ask(pool, run_job, std::move(chats));
+  };
+  const auto on_news = [&pool](const std::string& news) { pool.on_news(news); };
+  whole.judge =
+      std::bind_front(host::grade_by_judge, host::Judging{std::move(ask), rubric, on_news});
+  return whole;
 }
 
 Status with_chosen_scorer(const ScorerFlags& flags, ServerAddress& server, bool is_local,

@@ -10,13 +10,14 @@
 #include "client/judge.h"
 #include "client/rescoring.h"
 #include "client/weights_sharing.h"
+#include "eval/files/column_use.h"
 
 namespace muster::cli {
 
 // What --scorer selects: rules, a function or a judge.
 struct ChosenScorer {
-  host::Grading grading;  // Without the judge, which needs a pool.
-  std::optional<client::Judge> judge;
+  host::Grading grading;               // Without the judge, which needs a pool.
+  std::optional<client::Judge> judge;  // One that runs on a pool.
   std::string rubric;
   std::optional<client::ShareOptions> share, cache;  // For the judge's weights, as in RunPlan.
 
@@ -24,7 +25,13 @@ struct ChosenScorer {
   static Result<ChosenScorer> from_flags(const ScorerFlags& flags, const client::RunOptions& run,
                                          const std::string& proxy);
 
-  [[nodiscard]] bool is_automatic() const { return grading.is_automatic() && !judge; }
+  [[nodiscard]] bool has_judge() const { return judge.has_value(); }
+  [[nodiscard]] bool is_automatic() const { return grading.is_automatic() && !has_judge(); }
+
+  // Adds what a judge wants of a file's columns.
+  void add_column_use(eval::files::ColumnUse& use) const;
+  // kUnsupported if a judge would need the targets that the task or file `name` lacks.
+  [[nodiscard]] Status check_needs_no_targets(const std::string& name) const;
 
   // The grading, with a judge that runs on `pool`. `run` has the texts, and is null for a file. The
   // result refers to both, and to this object.

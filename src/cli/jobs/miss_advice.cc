@@ -64,7 +64,24 @@ std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output,
          ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show misses";
 }
 
+bool may_have_gradings(const pb::JobRow& run) {
+  return std::ranges::any_of(run.result().tasks(), [](const pb::TaskResult& task) {
+    return !task.misses().empty() || task.metrics().empty();
+  });
+}
+
 }  // namespace
+
+std::string note_on_leading_grading(client::PoolClient& pool, const pb::JobRow& run) {
+  if (!runs_are_kept() || !may_have_gradings(run)) return "";
+  const auto lists = client::list_gradings(pool, {&run, 1});
+  if (!lists) return "";
+  const auto leading = std::ranges::find_if(lists->front(), &pb::Grading::leads);
+  if (leading == lists->front().end()) return "";
+  return "the earlier grading " + printable(leading->info().scorer()) + " still leads job " +
+         printable(run.job()) + ", so 'muster results', 'jobs' and 'compare' show its score; add " +
+         "--grading " + wire::kDefaultGrading + " to them for this one";
+}
 
 std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
                                 const std::vector<pb::ItemScores>& scores) {
@@ -87,10 +104,7 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
 std::vector<std::string> grading_advice(client::PoolClient& pool, const pb::JobRow& run,
                                         const JobOutput& output) {
   const auto& tasks = run.result().tasks();
-  if (std::ranges::all_of(tasks, [](const pb::TaskResult& task) {
-        return task.misses().empty() && !task.metrics().empty();
-      }))
-    return {};
+  if (!may_have_gradings(run)) return {};
   const auto lists = client::list_gradings(pool, {&run, 1});
   const auto graded = std::ranges::find_if(tasks, &pb::TaskResult::has_grading);
   const bool is_default = graded == tasks.end();

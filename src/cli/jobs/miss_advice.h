@@ -21,4 +21,8 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
 std::vector<std::string> grading_advice(client::PoolClient& pool, const pb::JobRow& run,
                                         const JobOutput& output);
 
+// For a command that shows the job's own scores: that other commands show those of a function or a
+// judge. Empty if no such grading leads.
+std::string note_on_leading_grading(client::PoolClient& pool, const pb::JobRow& run);
+
 }  // namespace muster::cli

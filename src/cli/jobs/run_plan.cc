@@ -142,8 +142,8 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
   MUSTER_TRY_STATUS(client::check_targets_fit(plan.scorer.grading, plan.files));
   for (const eval::TaskData& file : plan.files) {
-    if (plan.scorer.judge && plan.scorer.rubric.empty() && file.scoring.lacks_targets())
-      return fail(client::judge_needs_rubric(file.task));
+    if (file.scoring.lacks_targets())
+      MUSTER_TRY_STATUS(plan.scorer.check_needs_no_targets(file.task));
   }
   if (options.chat.apply_chat_template) {
     MUSTER_TRY_STATUS(
@@ -220,6 +220,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
+  plan.scorer.add_column_use(flags.benchmark.use);
   MUSTER_TRY(TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
   const std::vector<std::string> others =
       take_lm_eval_words(plan.run.lm_eval || flags.needs_lm_eval, words.built_in);

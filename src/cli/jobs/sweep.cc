@@ -312,7 +312,14 @@ Status Sweep::grade_locally(SweepJob& job) {
     MUSTER_TRY_STATUS(client::show_grading(pool_, job.row, output_.kept_grading));
   if (grading.is_automatic() && client::lacks_requested_math(job.row))
     grading.scorer = eval::answers::Scorer::kMath;
-  if (grading.is_automatic()) return {};
+  if (grading.is_automatic()) {
+    const bool is_run_command =
+        output_.grading_leads && output_.kept_grading == wire::kDefaultGrading;
+    if (const std::string note = is_run_command ? note_on_leading_grading(pool_, job.row) : "";
+        !note.empty())
+      view_.say("muster: " + note);
+    return {};
+  }
   if (job.row.state() != pb::JOB_STATE_DONE) {
     view_.say("muster: --scorer was not applied, because job " + job.row.job() +
               " is not done; 'muster score' also scores the answers of such a job");

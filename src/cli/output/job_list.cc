@@ -12,6 +12,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/job_progress.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
 #include "wire/runs/submitters.h"
@@ -63,7 +64,8 @@ std::string scores_cell(const pb::JobRow& row) {
             wire::to_words(scores[i].metric);
     if (scores[i].by_scorer) cell += " and " + wire::to_words(*scores[i].by_scorer);
   }
-  return scores.size() > kMaxShownScores ? cell + ", ..." : cell;
+  if (scores.size() > kMaxShownScores) cell += ", ...";
+  return wire::judge_warning(row.result()).empty() ? cell : "(judge failed) " + cell;
 }
 
 // The command that resumes a run would not survive wrapping, so a terminal only points to it.
@@ -100,6 +102,8 @@ Json main_scores_json(const pb::JobRow& row) {
   for (const auto& [task, metric, by_scorer] : main_scores_of(row)) {
     scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
     if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
+    if (const std::string warning = wire::judge_warning(row.result(), task); !warning.empty())
+      scores.back()["warning"] = warning;
   }
   return scores;
 }

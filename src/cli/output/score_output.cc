@@ -8,6 +8,7 @@
 #include "cli/output/marked_text.h"
 #include "cli/output/table.h"
 #include "wire/results/grades.h"
+#include "wire/results/judge_check.h"
 
 namespace muster::cli {
 namespace {
@@ -64,6 +65,8 @@ Json scored_text_json(const client::ScoredResponses& scored, size_t text) {
             {has_documents ? "doc_id" : "row", set.numbers[set.texts[text].problem]}};
   if (grade.miss() == pb::MISS_NOT_GRADED) line["correct"] = line["score"] = nullptr;
   if (!scored.labels.empty() && scored.labels[text]) line["label"] = *scored.labels[text];
+  if (grade.decided_by() != pb::Grade::ONLY_SCORER) line["decided_by"] = wire::decider_name(grade);
+  if (!scored.judge_warning.empty()) line["warning"] = scored.judge_warning;
   if (has_documents) line["sample"] = set.sample(text);
   if (!scored.model.empty()) line["model"] = scored.model;
   return line;

@@ -12,6 +12,7 @@
 #include "eval/files/layout.h"
 #include "eval/files/messages.h"
 #include "eval/files/own_columns.h"
+#include "eval/files/shown_input.h"
 #include "eval/files/targets.h"
 #include "eval/text.h"
 
@@ -74,6 +75,10 @@ class ResponseTableReader {
       : table_(table), settings_(settings), layout_(std::move(layout)) {}
 
   Result<ResponseTable> read() && {
+    if (settings_.use.has_judge) {
+      hide_guessed_verdicts(table_, settings_, layout_, out_.notes);
+      MUSTER_TRY(shown_, ShownInput::find(table_, settings_, layout_));
+    }
     RowCount skipped;
     rows_ = item_rows(layout_, table_, skipped);
     for (const Row* row : rows_) MUSTER_TRY_STATUS(add_row(*row));
@@ -85,7 +90,9 @@ class ResponseTableReader {
     const std::string warning = std::string("warning: the answer") + kListInTextAdvice;
     table_.report(alternatives_, warning + "; any element is accepted here", out_.notes);
     table_.report(literal_lists_, warning + "; it counts as one answer here", out_.notes);
-    if (!is_self_evident()) out_.notes.push_back(gold_note_ + describe(layout_, table_));
+    Layout described = layout_;
+    if (shown_) shown_->describe(described, out_.notes);
+    if (!is_self_evident()) out_.notes.push_back(gold_note_ + describe(described, table_));
     MUSTER_TRY(out_.columns,
                read_own_columns(table_, rows_, layout_, settings_.use.keeps_all, out_.notes));
     return std::move(out_);
@@ -111,9 +118,10 @@ class ResponseTableReader {
     added.response = *std::move(response);
     if (added.response.empty()) unanswered_.add(row.number);
     for (const Layout::Part& part : layout_.prompt) {
-      added.problem.question += part.text;
+      added.problem.question += part.text_in(row);
       if (part.column) added.problem.question += question_in_cell(row.at(*part.column));
     }
+    if (shown_) added.shown = shown_->messages_of(row, added.problem.question);
     if (!layout_.has_answer) return {};
     auto target = target_of(row, added.response);
     if (!target) return fail(target.error().in(table_.place(row, layout_.answer)));
@@ -208,6 +216,7 @@ class ResponseTableReader {
   const Table& table_;
   const Settings& settings_;
   Layout layout_;
+  std::optional<ShownInput> shown_;
   std::vector<const Row*> rows_;
   RowCount unanswered_, alternatives_, literal_lists_;
   std::string gold_note_;

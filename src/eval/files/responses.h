@@ -17,6 +17,7 @@ struct ResponseRow {
   size_t number = 0;           // As in Row.
   answers::Problem problem{};  // An answer that is the index of a choice becomes its letter.
   std::string response{};
+  Json shown{};  // Only for a judge: the messages that the model saw. See shown_input.h.
 };
 
 struct ResponseTable {

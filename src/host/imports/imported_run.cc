@@ -21,6 +21,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/gradings.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/notes.h"
 #include "wire/score_limits.h"
@@ -148,8 +149,17 @@ GradedSet stored_verdicts(const ImportedTask& task) {
   };
   GradedSet graded;
   graded.info.set_scorer(printable(task.samples.scorer, 100));
-  graded.info.set_kind(task.samples.scorer.starts_with("judge") ? pb::GradingInfo::JUDGE
-                                                                : pb::GradingInfo::FUNCTION);
+  const bool has_rules_first = task.samples.scorer.starts_with(wire::kRulesAndJudge);
+  graded.info.set_kind(has_rules_first || task.samples.scorer.starts_with(wire::kOnlyJudge)
+                           ? pb::GradingInfo::JUDGE
+                           : pb::GradingInfo::FUNCTION);
+  // The samples have it only after a failure, which must not be lost with the results file.
+  if (const Json& check = about.contains("controls") ? about : task.samples.judge_check;
+      !check.is_null()) {
+    graded.judge_check = wire::judge_check_from_json(check);
+    if (graded.judge_check->controls() > 0)
+      graded.notes.push_back(wire::controls_in_words(*graded.judge_check));
+  }
   graded.info.set_version(text("version"));
   graded.info.set_judge(text("judge"));
   graded.info.set_judge_commit(text("judge_commit"));
@@ -166,6 +176,9 @@ GradedSet stored_verdicts(const ImportedTask& task) {
           sampled_number(get_or_null(answer.grade, "score")).value_or(correct == true ? 1 : 0);
       reading.answer = get_string(answer.grade, "answer").value_or("");
       reading.reason = get_string(answer.grade, "reason").value_or("");
+      if (!has_rules_first) continue;
+      const bool is_by_rules = get_or_null(answer.grade, "decided_by") == "rules";
+      graded.deciders.push_back(is_by_rules ? pb::Grade::RULES : pb::Grade::JUDGE);
     }
   }
   return graded;
@@ -175,7 +188,7 @@ GradedSet stored_verdicts(const ImportedTask& task) {
 Status restore_grading(const ImportedTask& task, const eval::TaskData& data, const ResponseSet& set,
                        pb::TaskResult result, pb::ItemScores items, pb::JobResult& graded,
                        ImportedRun& run) {
-  const Grading stored{.judge = [&](const ResponseSet&, std::span<const Sample>) {
+  const Grading stored{.judge = [&](const ResponseSet&, std::span<const Sample>, const GradedSet*) {
     return Result<GradedSet>(stored_verdicts(task));
   }};
   MUSTER_TRY(const TaskGrading applied, grade_task(data, set, stored, result, items));

@@ -224,6 +224,7 @@ class SampleCollector {
     if (documents_.size() == 1) {
       task_.output = sampled_output(item);
       task_.scorer = get_string(get_or_null(line, "muster"), "scorer").value_or("");
+      task_.judge_check = get_or_null(get_or_null(line, "muster"), "judge_check");
       answers_ = document.answers.size();
     }
     if (sampled_output(item) == task_.output && document.answers.size() == answers_) return {};

@@ -34,6 +34,7 @@ struct SampledTask {
   std::vector<std::string> filters;        // Those that extract something from a text.
   std::string scorer;                      // That of muster_acc. Empty: the file names none.
   std::vector<SampledDocument> documents;  // By doc_id. All have equally many answers.
+  Json judge_check{};                      // Null unless the judge has failed its controls.
 };
 
 // Whether the first line of the decoded text is that of a samples file.

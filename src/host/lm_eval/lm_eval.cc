@@ -238,4 +238,14 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
   return {};
 }
 
+Result<Json> describe_chat_template(const LmEvalSettings& settings, const pb::JobRow& job) {
+  MUSTER_TRY(Json request, step_request(settings, job));
+  Json chat = Json::array();
+  for (const char* role : {"user", "assistant", "user"})
+    chat.push_back({{"role", role}, {"content", "Text."}});
+  request["conversations"].push_back(std::move(chat));
+  request["describes_markers"] = true;
+  return run_cached_step(settings, "render", request);
+}
+
 }  // namespace muster::host

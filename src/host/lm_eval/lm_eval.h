@@ -41,4 +41,8 @@ Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed
 Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,
                            std::vector<eval::TaskData>& tasks);
 
+// The reply of the step `render` for a trivial conversation, with the keys special_tokens and
+// think_end (docs/internals/task-protocol.md). An older Python package omits these two.
+Result<Json> describe_chat_template(const LmEvalSettings& settings, const pb::JobRow& job);
+
 }  // namespace muster::host

@@ -106,10 +106,13 @@ Result<GradedSet> grade_by_function(const Grading& grading, const ResponseSet& s
   return graded;
 }
 
-Grader grader_of(const Grading& grading) {
-  if (grading.judge) return grading.judge;
-  return std::bind_front(grading.is_by_rules() ? grade_by_rules : grade_by_function,
-                         std::cref(grading));
+Result<GradedSet> read_samples(const Grading& grading, const ResponseSet& set,
+                               std::span<const Sample> samples) {
+  if (!grading.function.empty()) return grade_by_function(grading, set, samples);
+  if (grading.judge && !grading.has_rules_first) return grading.judge(set, samples, nullptr);
+  MUSTER_TRY(GradedSet by_rules, grade_by_rules(grading, set, samples));
+  if (!grading.judge) return by_rules;
+  return grading.judge(set, samples, &by_rules);
 }
 
 // `values` has one entry per verdict.
@@ -176,12 +179,13 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
     const size_t offset = starts.emplace_back(after_thinking(one.text, set.open_thinking)).offset;
     samples.push_back({&set.problems[one.problem], std::string_view(one.text).substr(offset)});
   }
-  MUSTER_TRY(GradedSet graded, grader_of(grading)(set, samples));
+  MUSTER_TRY(GradedSet graded, read_samples(grading, set, samples));
   for (size_t i = 0; i < samples.size(); ++i) {
     const pb::Miss obstacle =
         starts[i].is_unfinished ? pb::MISS_UNFINISHED_THINKING : set.texts[i].obstacle;
     pb::Grade& grade = graded.grades.emplace_back(
         grade_of_reading(graded.readings[i], obstacle, starts[i].offset));
+    if (!graded.deciders.empty()) grade.set_decided_by(graded.deciders[i]);
     // A function or a judge need not say what it found.
     if (!grading.is_by_rules() && grade.miss() == pb::MISS_NO_ANSWER &&
         !samples[i].response.empty())

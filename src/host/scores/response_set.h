@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
 #include "eval/answers/reading.h"
 #include "eval/thinking.h"
@@ -26,6 +27,14 @@ struct ResponseSet {
     pb::Miss obstacle = pb::MISS_NONE;  // Or MISS_CUT_AT_LIMIT, or MISS_UNFINISHED_THINKING.
   };
 
+  // What a judge needs of a problem beyond its question.
+  struct Source {
+    // What the model saw, as a list of {role, content}. The role "context" is text before the
+    // question. Empty: it is not known.
+    Json messages{};
+    Json columns{};  // The row's cells by name, which a rubric may use.
+  };
+
   std::string name;
   std::string unit = "document";  // What `numbers` count, such as "line".
   std::vector<eval::answers::Problem> problems;
@@ -33,6 +42,7 @@ struct ResponseSet {
   std::vector<Text> texts;
   // Set if the prompts begin the thinking, and the texts still have it.
   const eval::ThinkingFormat* open_thinking = nullptr;
+  std::vector<Source> sources{};  // One per problem, but only if a judge grades the set.
 
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;
@@ -47,21 +57,27 @@ struct GradedSet {
   bool has_votes = true;         // A function need not return the answers that a majority compares.
   std::vector<size_t> ungraded;  // The texts without a verdict. Their score is 0.
   std::vector<std::string> notes;  // They quote no text.
+  std::optional<pb::JudgeCheck> judge_check{};
+  std::vector<pb::Grade::Decider> deciders{};  // Of rules+judge: one per text.
 };
 
-// Rules, a function and a judge all have this form. There is one sample per text of the set,
-// without its thinking. grade_responses() derives the grades from the readings.
-using Grader = std::function<Result<GradedSet>(const ResponseSet&, std::span<const Sample>)>;
+// There is one sample per text of the set, without its thinking. `by_rules` is null, or has the
+// rules' readings, of which only the misses are judged. grade_responses() derives the grades.
+using JudgeGrader = std::function<Result<GradedSet>(const ResponseSet&, std::span<const Sample>,
+                                                    const GradedSet* by_rules)>;
 
 // How to grade. With no scorer, function or judge, the targets decide.
 struct Grading {
   std::optional<eval::answers::Scorer> scorer;
   std::string function;                // FILE.py:NAME. Only the user's own command may set it.
   std::optional<LmEvalSettings> math;  // Where math-verify runs. Absent: search for it.
-  Grader judge;                        // It submits a job, so a client supplies it.
+  JudgeGrader judge;                   // It needs a model, so a client supplies it.
+  bool has_rules_first = false;        // The judge gets only the misses of `scorer`.
 
   [[nodiscard]] bool is_by_rules() const { return function.empty() && !judge; }
   [[nodiscard]] bool is_automatic() const { return !scorer && is_by_rules(); }
+  // Whether rules apply, and a task or a job may still choose which.
+  [[nodiscard]] bool lacks_scorer() const { return !scorer && (is_by_rules() || has_rules_first); }
 };
 
 // Fails unless this machine can apply the grading. It imports the user's function.

@@ -40,6 +40,7 @@ void add_scorer_note(const std::string& text, pb::TaskResult& result, bool is_de
 // The values of muster_acc follow all others.
 void remove_scorer_metrics(pb::TaskResult& result, pb::ItemScores& items) {
   wire::set_notes(wire::without_kind(wire::notes_of(result), pb::Note::SCORER), result);
+  result.clear_judge_check();
   const pb::Metric* first = wire::scorer_metric(result.metrics());
   if (first == nullptr) return;
   const auto kept = static_cast<int>(first->traits().value_index());
@@ -100,12 +101,19 @@ Result<TaskGrading> add_scorer_metrics(const ResponseSet& set, const Grading& gr
     graded.grades[i].set_program(item.grade().program());
     *item.mutable_grade() = std::move(graded.grades[i]);
   }
+  const auto add_own_notes = [&] {
+    for (const std::string& note : graded.notes) add_scorer_note(note, result);
+  };
+  if (graded.judge_check) {
+    *result.mutable_judge_check() = *graded.judge_check;
+    add_own_notes();  // A view with room for one note must show the judge's warning.
+  }
   if (can_disagree) note_disagreements(set, items, graded.info.scorer(), result);
   for (pb::Metric& metric : own.metrics) {
     metric.mutable_traits()->set_value_index(metric.traits().value_index() + first);
     *result.add_metrics() = std::move(metric);
   }
-  for (const std::string& note : graded.notes) add_scorer_note(note, result);
+  if (!graded.judge_check) add_own_notes();
   return TaskGrading{.info = std::move(graded.info), .notes = std::move(graded.notes)};
 }
 
@@ -149,7 +157,7 @@ ResponseSet response_set_of(AnsweredTask answered) {
 
 std::optional<Grading> grading_for(const eval::TaskData& task, const pb::TaskResult& scored,
                                    const ResponseSet& set, Grading grading) {
-  if (grading.is_automatic())
+  if (grading.lacks_scorer())
     grading.scorer =
         eval::answers::to_scorer(get_string(task.config, eval::kScorerKey).value_or(""));
   if (!grading.is_automatic()) return grading;

@@ -7,6 +7,8 @@
 
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
+#include "wire/results/judge_check.h"
+#include "wire/results/notes.h"
 
 namespace muster::wire {
 namespace {
@@ -94,6 +96,10 @@ void add_group_member(const pb::TaskResult& task, pb::TaskResult& sum) {
   sum.set_reused(sum.reused() + task.reused());
   sum.set_tolerance(std::max(sum.tolerance(), task.tolerance()));
   add_misses(task, sum);
+  if (has_failed_controls(task.judge_check()) && !sum.has_judge_check()) {
+    *sum.mutable_judge_check() = task.judge_check();
+    add_notes({make_note(pb::Note::SCORER, judge_warning(task))}, sum);
+  }
   for (const std::string& name : task.numeric_classes()) {
     if (std::ranges::count(sum.numeric_classes(), name) == 0) sum.add_numeric_classes(name);
   }

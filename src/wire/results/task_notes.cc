@@ -14,6 +14,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
@@ -106,13 +107,19 @@ void add_task_notes(const pb::JobResult& result, std::vector<std::string>& lines
 // In a large group, nearly every task has such notes, each with counts of its own.
 void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
   size_t tasks = 0;
-  bool has_metric = false;
+  bool has_metric = false, has_warned = false;
   for (const pb::TaskResult& task : result.tasks()) {
     has_metric |= scorer_metric(task.metrics()) != nullptr;
     Notes notes = notes_of(task);
     std::erase_if(notes, [](const pb::Note& note) { return note.kind() != pb::Note::SCORER; });
-    if (!notes.empty() && ++tasks <= kMaxNamedTasks)
+    const bool is_warning = has_failed_controls(task.judge_check());
+    if (notes.empty() || (++tasks > kMaxNamedTasks && (has_warned || !is_warning))) continue;
+    has_warned |= is_warning;
+    if (task.has_judge_check()) {  // A warning would be lost in a long line.
+      for (const pb::Note& note : notes) lines.push_back(task.task() + ": " + note.text());
+    } else {
       add_note_lines(task.task() + ": ", notes, lines);
+    }
   }
   if (tasks > kMaxNamedTasks) {
     lines.push_back(std::to_string(tasks) +

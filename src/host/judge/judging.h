@@ -1,0 +1,30 @@
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+
+#include "base/result.h"
+#include "host/judge/judge_model.h"
+#include "host/scores/response_set.h"
+
+// Grades responses with a language model, and tests it (docs/reference/answers.md#the-judge).
+namespace muster::host {
+
+struct Judging {
+  AskJudge ask;
+  std::string rubric{};  // May be empty.
+  // Gets what the user should know before the judge has finished. It may quote a reply.
+  std::function<void(const std::string&)> on_news{};
+};
+
+// A JudgeGrader. It asks for the controls and the first texts, and then for the rest. Equal prompts
+// are asked once. kUnsupported: a problem has no target, and there is no rubric. Other errors are
+// those of `judging.ask`.
+Result<GradedSet> grade_by_judge(const Judging& judging, const ResponseSet& set,
+                                 std::span<const Sample> samples, const GradedSet* by_rules);
+
+// The error for questions that a judge could only guess about. `where` names them.
+Error judge_needs_rubric(const std::string& where);
+
+}  // namespace muster::host
