@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/http/url.h"
 #include "base/lower_case.h"
-#include "base/url.h"
 
 namespace muster::dial {
 namespace {

@@ -8,8 +8,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/http/url.h"
 #include "base/lower_case.h"
-#include "base/url.h"
 #include "dial/proxy_rules.h"
 
 namespace muster::io {

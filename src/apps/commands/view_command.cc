@@ -17,8 +17,8 @@
 
 #include "apps/commands/commands.h"
 #include "apps/commands/view_link.h"
+#include "base/http/url.h"
 #include "base/printable.h"
-#include "base/url.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"

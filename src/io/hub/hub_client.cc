@@ -4,8 +4,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/http/url.h"
 #include "base/printable.h"
-#include "base/url.h"
 #include "io/hub/hub_response.h"
 
 namespace muster::io {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/address.h"
+#include "base/http/url.h"
 #include "base/printable.h"
-#include "base/url.h"
 
 namespace muster::io {
 namespace {
