@@ -10,10 +10,10 @@ from muster.engine.cores import CoreShare
 from muster.engine.model.description import describe
 from muster.engine.model.digest import model_digest
 from muster.engine.scoring.encoding import Encoder, Prompt
-from muster.engine.scoring.sequences import Sequence, TokenScores
+from muster.engine.scoring.sequences import ListedScores, Sequence, TokenScores
 
 Task = Sequence | Prompt
-Output = TokenScores | Generation | PoolGeneration
+Output = TokenScores | ListedScores | Generation | PoolGeneration
 Outcomes = dict[Task, Output | EngineError]
 
 

@@ -20,6 +20,7 @@ from muster.engine.scoring.probe import PROBE_TEXT, Probe, probe_tokens
 from muster.engine.scoring.queue import ScoreQueue
 from muster.engine.scoring.scorer import Scorer
 from muster.engine.scoring.sequences import Sequence
+from muster.engine.scoring.token_lists import ListQueue
 
 # Tokens in one forward pass. On a CPU, larger passes spend more on masked attention than they gain in the products.
 _BATCH_TOKENS = {"cpu": 384, "cuda": 2048}
@@ -55,6 +56,7 @@ class Engine(Backend):
         cache_bytes = functools.partial(devices.cache_bytes, self._devices)
         capacity = Capacity(self.batch_tokens, Throttle(1, _MAX_TEXTS[self.device]), cache_bytes)
         self._scores = ScoreQueue(self.scorer, self.batch_tokens, cache_bytes)
+        self._lists = ListQueue(self._network)
         self._texts = Scheduler(self._probe, self.description.tokenizer, self._tolerance, capacity)
         if self.device == "cuda":
             for device in self._devices:
@@ -77,11 +79,13 @@ class Engine(Backend):
         return self._texts.running_texts, self._texts.generated_tokens
 
     def add(self, tasks: list[Task]) -> None:
-        self._scores.add([task for task in tasks if isinstance(task, Sequence)])
+        self._scores.add([task for task in tasks if isinstance(task, Sequence) and not task.lists_tokens])
+        self._lists.add([task for task in tasks if isinstance(task, Sequence) and task.lists_tokens])
         self._texts.add([task for task in tasks if isinstance(task, Prompt)])
 
     def drop(self, tasks: Collection[Task]) -> None:
         self._scores.drop(set(tasks))
+        self._lists.drop(set(tasks))
         self._texts.drop(set(tasks))
 
     def step(self) -> Outcomes:
@@ -89,9 +93,9 @@ class Engine(Backend):
         self._take_cores()
         # Some quantizers' tensor types do not support inference mode.
         with torch.no_grad() if self.description.is_quantized else torch.inference_mode():
-            return self._step(self._scores) | self._step(self._texts)
+            return self._step(self._scores) | self._step(self._lists) | self._step(self._texts)
 
-    def _step(self, work: ScoreQueue | Scheduler) -> Outcomes:
+    def _step(self, work: ScoreQueue | ListQueue | Scheduler) -> Outcomes:
         try:
             return {} if work.is_idle else {task: outcome for task, outcome in work.step()}  # noqa: C416
         except Exception as error:  # Its traceback holds the pass's tensors until this block ends.

@@ -1,14 +1,17 @@
 """Answers a set of items, one batch at a time."""
 
+import hashlib
 import itertools
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
+import numpy as np
+
 from muster.engine.backend import Backend, Output, Task
 from muster.engine.base.errors import NOT_FINITE, Code, EngineError, as_engine_error
-from muster.engine.base.requests import Generation, PoolGeneration, Request, Result
-from muster.engine.scoring.sequences import summarize
+from muster.engine.base.requests import Generation, ListedScore, PoolGeneration, Request, Result
+from muster.engine.scoring.sequences import ListedScores, Sequence, summarize
 
 
 @dataclass(frozen=True)
@@ -19,6 +22,16 @@ class Answer:
     outcome: list[Result] | EngineError
     request: int | None = None
     is_cut: bool = False  # A prompt lost its start to fit the model.
+    input_hash: int = 0
+
+
+def _input_hash(task: Task) -> int:
+    """As docs/internals/engine-protocol.md defines it."""
+    if isinstance(task, Sequence):
+        ids = task.tokens + task.targets[-1:]
+    else:
+        ids = task.tokens[: len(task.tokens) - len(task.prefix)]
+    return int.from_bytes(hashlib.sha256(np.array(ids, "<u4").tobytes()).digest()[:4], "little")
 
 
 class Lease:
@@ -118,8 +131,12 @@ class Lease:
             if outputs and isinstance(outputs[0], Generation | PoolGeneration):
                 results.append(outputs[0])
                 continue
-            score = summarize([output for output in outputs if not isinstance(output, Generation | PoolGeneration)])
+            parts = [output.scores if isinstance(output, ListedScores) else output for output in outputs]
+            score = summarize([part for part in parts if isinstance(part, np.ndarray)])
             if not math.isfinite(score.loglikelihood) or not math.isfinite(score.margin):
                 return Answer(item, EngineError(Code.FAILED, NOT_FINITE), index)
-            results.append(score)
-        return Answer(item, results, is_cut=any(task.is_cut for tasks in self._tasks[item] for task in tasks))
+            lists = [output.token_lists for output in outputs if isinstance(output, ListedScores)]
+            results.append(ListedScore(score, lists[0]) if lists else score)
+        own = [task for tasks in self._tasks[item] for task in tasks]
+        is_cut = any(task.is_cut for task in own)
+        return Answer(item, results, is_cut=is_cut, input_hash=_input_hash(own[0]) if own else 0)

@@ -170,9 +170,9 @@ class _Session:
             return
         results = [to_protocol(result) for result in answer.outcome]
         cut_to = self._engine.description.max_length if self._engine and answer.is_cut else 0
-        fields = {"model_digest": self._digest, "results": results, "cut_to": cut_to, **self._load_fields()}
+        fields = {"model_digest": self._digest, "results": results, "cut_to": cut_to, "input_hash": answer.input_hash}
         try:
-            self._channel.send({"type": "scores", "id": answer.item, **fields})
+            self._channel.send({"type": "scores", "id": answer.item, **fields, **self._load_fields()})
         except EngineError as too_large:
             self._send_failure(answer.item, too_large)
 

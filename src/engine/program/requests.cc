@@ -144,16 +144,20 @@ Result<Request> parse_rolling_request(const Json& fields) {
   return RollingRequest{std::move(text)};
 }
 
+Result<Request> parse_loglikelihood_request(const Json& fields) {
+  LoglikelihoodRequest request;
+  MUSTER_TRY(request.context, get_string(fields, "context"));
+  MUSTER_TRY(request.continuation, get_string(fields, "continuation"));
+  return request;
+}
+
 }  // namespace
 
 Result<Request> parse_score_request(const Json& value) {
   if (value.contains("text") && !value.contains("context") && !value.contains("continuation")) {
     return parse_rolling_request(value);
   }
-  LoglikelihoodRequest request;
-  MUSTER_TRY(request.context, get_string(value, "context"));
-  MUSTER_TRY(request.continuation, get_string(value, "continuation"));
-  return request;
+  return parse_loglikelihood_request(value);
 }
 
 Result<GenerateRequest> parse_generate_request(const Json& value) {
@@ -172,6 +176,12 @@ Result<Request> parse_protocol_request(const Json& value) {
     return LoglikelihoodRequest{value[0].get<std::string>(), value[1].get<std::string>()};
   }
   const auto kind = get_string(value, "kind");
+  if (kind == "loglikelihood") {
+    MUSTER_TRY(Request request, parse_loglikelihood_request(value));
+    MUSTER_TRY(std::get<LoglikelihoodRequest>(request).lists_tokens,
+               flag_field(value, "lists_tokens"));
+    return request;
+  }
   if (kind == "rolling") return parse_rolling_request(value);
   if (kind == "generate") return parse_pool_generate_request(value);
   return fail(Code::kDataLoss,
@@ -215,7 +225,10 @@ Json to_protocol(const Response& response) {
     return fields;
   }
   const auto& score = std::get<Score>(response);
-  return Json::array({score.loglikelihood, score.is_greedy, score.tokens, score.margin});
+  Json row = Json::array({score.loglikelihood, score.is_greedy, score.tokens, score.margin});
+  if (const std::string& lists = score.token_lists; !lists.empty())
+    row.push_back(Json::binary(std::vector<uint8_t>(lists.begin(), lists.end())));
+  return row;
 }
 
 }  // namespace muster::engine

@@ -12,6 +12,7 @@ namespace muster::engine {
 
 struct LoglikelihoodRequest {
   std::string context, continuation;
+  bool lists_tokens = false;
 };
 
 struct RollingRequest {

@@ -92,6 +92,8 @@ void Scheduler::open(const Item& item, const Progress& progress) {
 Status Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request, OpenItem& item) {
   MUSTER_TRY(Window window, encoder_.loglikelihood(request.context, request.continuation));
   item.is_cut |= window.is_cut;
+  if (id.request == 0) item.input_hash = window.hash();
+  window.lists_tokens = request.lists_tokens;
   tasks_.push_back({id, std::move(window)});
   ++item.missing;
   return {};
@@ -99,6 +101,7 @@ Status Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request, Ope
 
 Status Scheduler::enqueue(RequestId id, const RollingRequest& request, OpenItem& item) {
   MUSTER_TRY(std::vector<Window> windows, encoder_.rolling(request.text));
+  if (id.request == 0 && !windows.empty()) item.input_hash = windows.front().hash();
   for (Window& window : windows) tasks_.push_back({id, std::move(window)});
   item.missing += windows.size();
   return {};
@@ -113,6 +116,7 @@ Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem
   MUSTER_TRY(auto prompt, request.fits_context
                               ? encoder_.whole_prompt(request.context)
                               : encoder_.prompt(request.context, request.max_new_tokens));
+  if (id.request == 0) item.input_hash = prompt.hash();
   const int64_t room = spec.max_positions - std::ssize(prompt.tokens);
   MUSTER_TRY(auto stop_rule, StopRule::create(model_->codec(), request, room));
   generator_.add(
@@ -168,7 +172,8 @@ void Scheduler::record(RequestId id, Result<Response> part) {
   } else {
     response = *std::move(part);
   }
-  if (--item.missing == 0) close({id.item, std::move(item.responses), 0, item.is_cut});
+  if (--item.missing == 0)
+    close({id.item, std::move(item.responses), 0, item.is_cut, item.input_hash});
 }
 
 void Scheduler::close(Answer answer) {

@@ -24,6 +24,7 @@ struct Answer {
   Result<std::vector<Response>> responses;  // One per request.
   size_t failed_request = 0;                // The index of the request at fault, after a failure.
   bool is_cut = false;                      // A prompt lost its start to fit the model.
+  uint32_t input_hash = 0;                  // Window::hash() of the first request's first window.
 };
 
 // Answers items of all kinds, one batch at a time. An answer depends only on its own item, and a
@@ -53,6 +54,7 @@ class Scheduler {
     std::vector<Response> responses;
     size_t missing = 0;  // Unfinished windows and generations.
     bool is_cut = false;
+    uint32_t input_hash = 0;
   };
   struct Task {
     RequestId id;

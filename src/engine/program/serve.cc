@@ -158,6 +158,7 @@ class Session {
              {"model_digest", digest_},
              {"results", std::move(results)},
              {"cut_to", answer.is_cut ? model_->predictor().limits().max_positions : 0},
+             {"input_hash", answer.input_hash},
              {"computed_tokens", model_->predictor().computed_tokens() - tokens_at_load_}});
   }
 

@@ -1,8 +1,11 @@
 #include "engine/scoring/encoder.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <utility>
 
+#include "base/digest.h"
 #include "engine/scoring/whitespace.h"
 
 namespace muster::engine {
@@ -21,6 +24,17 @@ bool keep_last(std::vector<TokenId>& ids, size_t count) {
 }
 
 }  // namespace
+
+uint32_t Window::hash() const {
+  static_assert(std::endian::native == std::endian::little);
+  std::vector<TokenId> ids = tokens;
+  if (!targets.empty()) ids.push_back(targets.back());
+  const Digest digest =
+      sha256({reinterpret_cast<const char*>(ids.data()), ids.size() * sizeof(TokenId)});
+  uint32_t start = 0;
+  std::memcpy(&start, digest.bytes.data(), sizeof start);
+  return start;
+}
 
 Result<Window> Encoder::loglikelihood(const std::string& context, const std::string& continuation) {
   MUSTER_TRY(Pair pair, encode_pair(context, continuation));

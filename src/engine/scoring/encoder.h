@@ -15,9 +15,13 @@ namespace muster::engine {
 // The model's input, and the tokens that its last positions are to predict.
 struct Window {
   std::vector<TokenId> tokens, targets;
-  bool is_cut = false;  // The start of the context did not fit.
+  bool is_cut = false;        // The start of the context did not fit.
+  bool lists_tokens = false;  // Its score is to have token lists.
 
   [[nodiscard]] size_t first_output() const { return tokens.size() - targets.size(); }
+  // The first four bytes of the SHA-256 of the tokens and the last target, all as little-endian
+  // 32-bit numbers.
+  [[nodiscard]] uint32_t hash() const;
 };
 
 // Turns requests into tokens with the rules of lm-eval's `hf` backend (docs/reference/scoring.md).

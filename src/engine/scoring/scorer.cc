@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 
 #include "engine/scoring/checked_predictions.h"
+#include "engine/scoring/list_sampler.h"
 
 namespace muster::engine {
 namespace {
@@ -44,16 +46,25 @@ std::vector<Result<Score>> score_windows(Predictor& decoder, std::span<const Win
                                          const std::function<void()>& progress) {
   std::vector<Sequence> sequences;
   sequences.reserve(windows.size());
+  std::map<size_t, ListSampler> samplers;
   for (const Window& window : windows) {
+    if (window.lists_tokens) samplers.emplace(sequences.size(), window);
     sequences.push_back({.tokens = window.tokens,
                          .first_output = static_cast<int64_t>(window.first_output()),
-                         .targets = window.targets});
+                         .targets = window.targets,
+                         .wants_logits = window.lists_tokens});
   }
-  const auto predictions = predict_isolating_faults(decoder, sequences, {progress, nullptr});
+  const auto sample = [&](size_t sequence, size_t output, const Prediction& prediction,
+                          std::span<const float> logits) {
+    samplers.at(sequence).add(output, prediction, logits);
+  };
+  const auto predictions = predict_isolating_faults(decoder, sequences, {progress, sample});
   std::vector<Result<Score>> scores;
   scores.reserve(windows.size());
   for (size_t i = 0; i < windows.size(); ++i) {
     scores.push_back(window_score(windows[i], predictions[i]));
+    if (scores.back() && windows[i].lists_tokens)
+      scores.back()->token_lists = samplers.at(i).encoded();
   }
   return scores;
 }

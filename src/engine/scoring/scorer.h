@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "base/result.h"
@@ -18,6 +19,7 @@ struct Score {
   // The distance, in logits, from changing is_greedy. If that is true, it is the smallest lead of a
   // token over its runner-up. Otherwise it is the largest deficit of a token.
   double margin = 0;
+  std::string token_lists{};  // Encoded, if the window asks for them.
 };
 
 // The score of two parts of a text together. Score{} is the score of no tokens.

@@ -19,6 +19,7 @@ Ending = Literal["end_token", "stop_string", "limit", "context", "segment"]
 class Loglikelihood:
     context: str
     continuation: str
+    lists_tokens: bool = False
 
 
 @dataclass(frozen=True)
@@ -84,6 +85,14 @@ class Score:
 
 
 @dataclass(frozen=True)
+class ListedScore:
+    """The result of a request with `lists_tokens`."""
+
+    score: Score
+    token_lists: bytes
+
+
+@dataclass(frozen=True)
 class Generation:
     """`tokens` counts all generated tokens, including those of the stop string that `text` lacks."""
 
@@ -109,11 +118,13 @@ class PoolGeneration:
 
 
 Request = Loglikelihood | Rolling | Generate
-Result = Score | Generation | PoolGeneration
+Result = Score | ListedScore | Generation | PoolGeneration
 
 
 def to_protocol(result: Result) -> object:
     """A result of a `scores` message."""
+    if isinstance(result, ListedScore):
+        return [*vars(result.score).values(), result.token_lists]
     if isinstance(result, Score):
         return list(vars(result).values())
     fields = {name: value for name, value in vars(result).items() if value is not None}
@@ -245,6 +256,9 @@ def parse_protocol_request(value: object) -> Request:
     match value:
         case [context, continuation]:
             return Loglikelihood(as_text(context, "context"), as_text(continuation, "continuation"))
+        case {"kind": "loglikelihood", "context": context, "continuation": continuation}:
+            lists_tokens = _flag(_as_fields(value), "lists_tokens")
+            return Loglikelihood(as_text(context, "context"), as_text(continuation, "continuation"), lists_tokens)
         case {"kind": "rolling", "text": text}:
             return Rolling(as_text(text, "text"))
         case {"kind": "generate"}:

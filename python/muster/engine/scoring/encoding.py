@@ -77,7 +77,7 @@ class Encoder:
                 f"the continuation has {len(continuation)} tokens, but the model's length is {max_length}",
             )
         tokens = (context + continuation)[:-1]
-        return Sequence(tokens[-max_length:], continuation, len(tokens) > max_length)
+        return Sequence(tokens[-max_length:], continuation, len(tokens) > max_length, request.lists_tokens)
 
     def rolling(self, request: Rolling, max_length: int) -> list[Sequence]:
         """Windows that predict each token once. The last one reaches back for a full context."""

@@ -23,10 +23,19 @@ class Sequence:
     tokens: Tokens
     targets: Tokens
     is_cut: bool = False  # The start of the context did not fit.
+    lists_tokens: bool = False
 
     @property
     def first_scored(self) -> int:
         return len(self.tokens) - len(self.targets)
+
+
+@dataclass(frozen=True, eq=False)
+class ListedScores:
+    """What a sequence with `lists_tokens` yields."""
+
+    scores: TokenScores
+    token_lists: bytes
 
 
 # One element per forward pass: the sequences that it has finished.
