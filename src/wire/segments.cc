@@ -72,6 +72,7 @@ void append_segment(const pb::Response& segment, pb::Response& text) {
   text.mutable_token_ids()->MergeFrom(segment.token_ids());
   text.set_tokens(text.tokens() + segment.tokens());
   text.set_loglikelihood(text.loglikelihood() + segment.loglikelihood());
+  if (text.input_hash() == 0) text.set_input_hash(segment.input_hash());
   text.set_continues(segment.continues() && bytes.size() < kMaxTextBytesSoFar);
   if (text.continues()) return;
   text.set_ending(segment.continues() ? pb::ENDING_LIMIT : segment.ending());

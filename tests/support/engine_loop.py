@@ -29,6 +29,8 @@ def decode(data: bytes, at: int) -> tuple[Any, int]:
         return more, at
     if major == 1:
         return -1 - more, at
+    if major == 2:
+        return data[at : at + more], at + more
     if major == 3:
         return data[at : at + more].decode(), at + more
     if major == 4:
@@ -56,6 +58,8 @@ def encode(value: Any) -> bytes:
         return head(0, value) if value >= 0 else head(1, -1 - value)
     if isinstance(value, float):
         return b"\xfb" + struct.pack(">d", value)
+    if isinstance(value, bytes):
+        return head(2, len(value)) + value
     if isinstance(value, str):
         return head(3, len(value.encode())) + value.encode()
     if isinstance(value, list):

@@ -17,6 +17,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     allocate  the number of bytes that the child fills when it gets an item
     starts    gets a line when a child starts
     swap      if it is there, the real engine's two most likely choices are exchanged in every answer
+    lists     "cut": the real engine's token lists lose a byte; "top": their last position gets another top token
     engines   gets a line with the engine that a child is started as
     native    if it is there, the native engine refuses every model
     kinds     the kinds of request that the native engine reports, separated by spaces
@@ -214,9 +215,13 @@ def answer(message, words):
 
 def pass_answers(engine, worker):
     with contextlib.suppress(OSError, SystemExit):
-        while is_there("swap"):
+        while is_there("swap") or is_there("lists"):
             message = receive(engine)
-            if message["type"] == "scores":
+            if message["type"] == "scores" and is_there("lists"):
+                lists = bytearray(message["results"][0][4])
+                lists[-236] ^= 1
+                message["results"][0][4] = bytes(lists[:-1] if told("lists") == "cut" else lists)
+            elif message["type"] == "scores":
                 first, second = sorted(message["results"], reverse=True)[:2]
                 first[0], second[0] = second[0], first[0]
             send(worker, message)

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/printable.h"
+#include "base/token_lists.h"
 #include "eval/generation_settings.h"
 #include "eval/text.h"
 #include "wire/failure.h"
@@ -69,15 +70,21 @@ bool is_token_count(const Json& value) {
   return value.is_number_unsigned() && value.get<uint64_t>() <= UINT32_MAX;
 }
 
-Result<pb::Response> read_score_row(const Json& row) {
-  const bool is_valid = row.is_array() && row.size() == 4 && row[0].is_number() &&
-                        row[1].is_boolean() && is_token_count(row[2]) && row[3].is_number();
+Result<pb::Response> read_score_row(const Json& row, bool has_lists) {
+  const bool is_valid = row.is_array() && row.size() == (has_lists ? 5U : 4U) &&
+                        row[0].is_number() && row[1].is_boolean() && is_token_count(row[2]) &&
+                        row[3].is_number();
   if (!is_valid) return fail(Code::kFailed, "the engine returned malformed scores");
   pb::Response response;
   response.set_loglikelihood(row[0].get<double>());
   response.set_is_greedy(row[1].get<bool>());
   response.set_tokens(row[2].get<uint32_t>());
   response.set_margin(row[3].get<double>());
+  if (!has_lists) return response;
+  if (row[4].is_binary())
+    response.mutable_token_lists()->assign(row[4].get_binary().begin(), row[4].get_binary().end());
+  if (!are_valid_token_lists(response.token_lists(), response.tokens()))
+    return fail(Code::kFailed, "the engine returned malformed token lists");
   return response;
 }
 
@@ -166,6 +173,11 @@ Json item_message(const roles::ScoreItem& item) {
       requests.push_back(generate_message(request, item.requests));
     } else if (request.kind == eval::Kind::kRolling) {
       requests.push_back({{"kind", "rolling"}, {"text", request.continuation}});
+    } else if (request.lists_tokens) {
+      requests.push_back({{"kind", "loglikelihood"},
+                          {"context", request.context},
+                          {"continuation", request.continuation},
+                          {"lists_tokens", true}});
     } else {
       const bool is_omitted = request.context.size() * unpacked.size() > kMaxRepeatedBytes &&
                               previous != nullptr && *previous == request.context;
@@ -190,7 +202,7 @@ Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& i
     const Json& result = results[scores.responses.size()];
     const bool generates = request.kind() == pb::REQUEST_KIND_GENERATE;
     auto response = generates ? read_generated(result, item, request.generation().max_tokens())
-                              : read_score_row(result);
+                              : read_score_row(result, request.lists_tokens());
     if (!response) return fail(response.error());
     if (!std::isfinite(response->loglikelihood()) || !std::isfinite(response->margin())) {
       return fail(Code::kFailed, "the engine returned a score that is not finite");
@@ -201,6 +213,9 @@ Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& i
   if (is_token_count(cut_to) && !scores.responses.empty()) {
     scores.responses.front().set_cut_to(cut_to.get<uint32_t>());
   }
+  const Json& input_hash = get_or_null(message, "input_hash");
+  if (is_token_count(input_hash) && !scores.responses.empty())
+    scores.responses.front().set_input_hash(input_hash.get<uint32_t>());
   return scores;
 }
 

@@ -21,7 +21,7 @@ class RecordIntakeTest : public SituationStage {
   }
 
   // The storage node "s" feeds an unencrypted answer to item 0.
-  void feed_answer(const std::string& request_digest) {
+  void feed_answer(const std::string& request_digest, const std::string& token_lists = "") {
     pb::GrantTerms terms;
     terms.set_machine(machine_id("worker"));
     terms.set_owner("lab");
@@ -38,6 +38,7 @@ class RecordIntakeTest : public SituationStage {
     response.set_loglikelihood(-3);
     response.set_margin(1);
     response.set_tokens(4);
+    response.set_token_lists(token_lists);
     pb::Feed feed;
     feed.set_view(1);
     feed.set_run(key.run());
@@ -70,6 +71,11 @@ TEST_F(RecordIntakeTest, APlainAnswerIsAVoteThatAllLaterStorageNodesCanRead) {
   state.mutable_view()->add_joiners()->set_machine("t");
   intake.on_view(state.view());
   EXPECT_TRUE(machines.trust.holds_plain_answers("t"));
+}
+
+TEST_F(RecordIntakeTest, TokenListsThatNobodyAskedForAreNoVote) {
+  feed_answer(items[0].digest(), "lists");
+  EXPECT_EQ(items[0].votes.size(), 0U);
 }
 
 TEST_F(RecordIntakeTest, ReportsAnAnswerToOtherRequests) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/probe.h"
+#include "base/token_lists.h"
 #include "roles/coordinator/state/drafts.h"
 #include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/state/voters.h"
@@ -27,6 +28,13 @@ bool is_finite(const pb::Answer& answer) {
 pb::GrantTerms terms_of(const pb::Answer& answer) {
   pb::Record record;
   return record.ParseFromString(answer.grant().body()) ? record.grant() : pb::GrantTerms();
+}
+
+bool has_right_lists(const Item& item, const pb::Answer& answer) {
+  return std::ranges::all_of(answer.responses(), [&](const pb::Response& response) {
+    if (!item.facts->lists_tokens) return response.token_lists().empty();
+    return are_valid_token_lists(response.token_lists(), response.tokens());
+  });
 }
 
 // Whether each response has the form that its kind of request calls for.
@@ -100,7 +108,8 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
   const pb::Answer& answer = opened.record.answer();
   const Item& item = parts_.items[answer.item()];
   const bool fits = answer.request_digest() == item.digest() &&
-                    answer.responses_size() == item.request_count() && is_finite(answer);
+                    answer.responses_size() == item.request_count() && is_finite(answer) &&
+                    has_right_lists(item, answer);
   if (!fits || !has_right_kind(item, answer)) {
     effects.warn(
         "an answer of " + short_id(opened.machine) + " does not match its requests and is ignored",

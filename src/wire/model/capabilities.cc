@@ -34,6 +34,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   for (const int feature : request.features()) {
     require(pb::FEATURE_MANIFEST_SECTIONS, feature == pb::FEATURE_MANIFEST_SECTIONS, needs);
     require(pb::FEATURE_NO_TARGETS, feature == pb::FEATURE_NO_TARGETS, needs);
+    require(pb::FEATURE_TOKEN_LISTS, feature == pb::FEATURE_TOKEN_LISTS, needs);
   }
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);
@@ -66,7 +67,7 @@ bool has_engine_feature(const EngineSpec& engine, int feature) {
   }
   return !engine.is_for_generation ||
          (feature != pb::FEATURE_PICKLE && feature != pb::FEATURE_ADAPTER &&
-          feature != pb::FEATURE_GGUF_FILE);
+          feature != pb::FEATURE_GGUF_FILE && feature != pb::FEATURE_TOKEN_LISTS);
 }
 
 }  // namespace

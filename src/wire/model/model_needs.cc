@@ -21,6 +21,7 @@ std::string describe_need(const Needs& needs, const pb::ModelPin& model) {
   if (needs.features[pb::FEATURE_ANY_CHECKPOINT])
     return std::string(compat::native_obstacle(model));
   if (needs.features[pb::FEATURE_PICKLE]) return "the weights are in pickle format";
+  if (needs.features[pb::FEATURE_TOKEN_LISTS]) return "the job measures the KL divergence";
   return needs.family.empty() ? "" : "its model type is " + needs.family;
 }
 

@@ -42,6 +42,18 @@ TEST(ModelNeeds, OnlyWhatRelease1AcceptedMayReachIt) {
   EXPECT_TRUE(needs_release_2(pin));
 }
 
+TEST(ModelNeeds, TokenListsNeedAnEngineAndAServerThatHaveThem) {
+  pb::ModelPin pin = pin_of(1, "float32");
+  pin.add_features(pb::FEATURE_TOKEN_LISTS);
+  for (const EngineSpec& engine : kEngines) {
+    EXPECT_EQ(supports(offer_of(engine).capabilities(), needs_of(pin)), !engine.is_for_generation)
+        << engine.name;
+  }
+  pb::JobRequest request;
+  request.add_features(pb::FEATURE_TOKEN_LISTS);
+  EXPECT_TRUE(needs_of(request).features[pb::FEATURE_TOKEN_LISTS]);
+}
+
 TEST(ModelNeeds, AnObstacleOfRelease1DoesNotStopTheNativeEngine) {
   pb::ModelPin pin = pin_of(1, "float32");
   pin.set_native_obstacle(compat::kNotForRelease1);

@@ -100,6 +100,9 @@ Status check_page_requests(const PackedRequests& requests) {
                                   "the item", "requests"));
   for (const pb::Request& request : requests) {
     MUSTER_TRY_STATUS(check_page_request(request));
+    if (request.lists_tokens() &&
+        (requests.size() > 1 || request.kind() != pb::REQUEST_KIND_LOGLIKELIHOOD))
+      return refuse_item("token lists belong to an item with one loglikelihood request");
     if (requests.size() > 1 && request.kind() != pb::REQUEST_KIND_LOGLIKELIHOOD) {
       return refuse_item("an item with a rolling or generating request can have no other request");
     }

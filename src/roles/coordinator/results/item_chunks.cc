@@ -24,7 +24,8 @@ size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
   const size_t later_segments = tokens == 0 ? 0 : (tokens - 1) / kSegmentTokens;
   const size_t generated = std::min(kMostText, tokens * kTextPerToken) + tokens * kOfTokenId +
                            later_segments * (kMostText + kVotes * (kOfVote + kOfNumber));
-  return kOfItem + scoring.metrics.size() * kOfNumber + requests * kOfResponse + generated +
+  const size_t lists = item.facts->lists_tokens ? wire::kMaxGeneratedBytes : 0;
+  return lists + kOfItem + scoring.metrics.size() * kOfNumber + requests * kOfResponse + generated +
          kVotes * (kOfVote + requests * kOfNumber);
 }
 

@@ -5,11 +5,14 @@
 
 #include "base/check.h"
 #include "base/engines.h"
+#include "base/printable.h"
+#include "base/token_lists.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/results/sampling.h"
 #include "roles/coordinator/results/thinking_notes.h"
 #include "roles/coordinator/state/judging.h"
+#include "roles/coordinator/state/list_votes.h"
 #include "wire/records/run_key.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/note_parts.h"
@@ -51,6 +54,26 @@ void add_note(const std::string& note, pb::TaskResult& out) {
   wire::add_notes({wire::make_note(pb::Note::OTHER, note)}, out);
 }
 
+// A machine that shifts log-probabilities by d changes a KL divergence by up to about d^2 / 2.
+void add_token_lists(std::span<const Item> items, const std::string& dtype, pb::TaskResult& out) {
+  constexpr double kSmallDivergence = 1e-3;  // About that of 8-bit weights.
+  bool is_checked = false;
+  for (const Item& item : items) {
+    if (!item.facts->lists_tokens || !item.is_settled()) continue;
+    is_checked = is_checked || item.votes_at_settling > 1;
+    const size_t positions =
+        std::min<size_t>(item.value.responses.front().tokens(), kMaxListedPositions);
+    out.set_listed_tokens(out.listed_tokens() + static_cast<int64_t>(positions));
+  }
+  const double allowed = allowed_list_distance(out.tolerance());
+  const bool is_packed = dtype == kPackedDtype;
+  if (!is_checked || (!is_packed && allowed * allowed / 2 < kSmallDivergence)) return;
+  add_note(
+      "the cross-check is weak: its tolerance for " + (is_packed ? "llama.cpp" : dtype) +
+          " is far above a small KL divergence, so a dishonest machine could change this figure",
+      out);
+}
+
 // The value may come from an older worker, which does not report a cut.
 uint32_t prompt_cut_to(const Item& item) {
   if (!item.is_settled()) return 0;
@@ -90,6 +113,18 @@ pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
   return wire::make_note(pb::Note::CHAT_TEMPLATE,
                          "the model has a chat template, which this run does not use; for an "
                          "instruct model, add --apply_chat_template");
+}
+
+std::string note_on_split_markers(const pb::ModelPin& model, const FrozenTask& task) {
+  std::string markers;
+  for (const std::string& marker : model.tokenizer_traits().split_markers())
+    markers.append(markers.empty() ? "" : ", ").append(printable(marker));
+  if (markers.empty() ||
+      task.scoring.external.value_or(task.scoring.output) == eval::Output::kRolling)
+    return "";
+  return "the file does not mark " + markers +
+         " of its chat template as special, so chat prompts may get other tokens than in training "
+         "(convert the model again)";
 }
 
 std::string note_on_full_contexts(std::span<const Item> items) {
@@ -247,9 +282,11 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   add_cuts(own, row.model(), added);
   add_sampling(row, own, added);
   add_note(note_on_contests(own), added);
+  add_note(note_on_split_markers(row.model(), task), added);
   add_note(note_on_unanswered(items), added);
   add_tolerance(own, task.scoring, added);
   add_note(note_on_ties(added, row.model().dtype()), added);
+  add_token_lists(own, row.model().dtype(), added);
   const bool generates =
       task.scoring.output == eval::Output::kGenerate || std::ranges::any_of(own, &Item::generates);
   wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/check.h"
+#include "roles/coordinator/state/list_votes.h"
 #include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
@@ -35,6 +36,8 @@ double logprob_distance(const pb::Response& a, const pb::Response& b) {
 
 // The sum of a long text can be guessed within its tolerance. Single values cannot.
 bool has_close_logprobs(const pb::Response& a, const pb::Response& b, double tolerance) {
+  if (list_distance(a.token_lists(), b.token_lists()) > allowed_list_distance(tolerance))
+    return false;
   const double per_token =
       std::max(TextCheck::kDifferencePerToken * tolerance, TextCheck::kMinNatsPerToken);
   return logprob_distance(a, b) <= TextCheck::kBaseDifference * tolerance +
@@ -51,6 +54,7 @@ bool agree_nearly(const pb::Response& a, const pb::Response& b, double tolerance
 }
 
 bool agree_exactly(const pb::Response& a, const pb::Response& b) {
+  if (a.token_lists() != b.token_lists()) return false;
   if (!has_same_ending(a, b) || logprob_distance(a, b) > 0) return false;
   return has_same_tokens(a, b) && a.loglikelihood() == b.loglikelihood() &&
          (is_generation(a) || (a.is_greedy() == b.is_greedy() && a.margin() == b.margin()));
@@ -71,6 +75,16 @@ std::string generation_difference(const pb::Response& odd, const pb::Response& o
     return text;
   }
   std::snprintf(text, sizeof text, "the same text with log-likelihood %.9g, others %.9g",
+                odd.loglikelihood(), others.loglikelihood());
+  return text;
+}
+
+std::string list_difference(const pb::Response& odd, const pb::Response& others) {
+  const double distance = list_distance(odd.token_lists(), others.token_lists());
+  if (std::isinf(distance)) return "token lists of another text";
+  char text[128];
+  std::snprintf(text, sizeof text,
+                "token lists that differ by %.3g nats; log-likelihood %.9g, others %.9g", distance,
                 odd.loglikelihood(), others.loglikelihood());
   return text;
 }
@@ -168,6 +182,8 @@ std::string difference(const Vote& odd_vote, const Vote& other_votes) {
   const auto odd = odd_vote.responses.whole(), others = other_votes.responses.whole();
   if (odd.size() != others.size()) return "it returned a different number of answers";
   if (odd.size() == 1 && is_generation(odd[0])) return generation_difference(odd[0], others[0]);
+  if (odd.size() == 1 && odd[0].token_lists() != others[0].token_lists())
+    return list_difference(odd[0], others[0]);
   size_t most = 0;
   double largest = -1;
   for (size_t i = 0; i < odd.size(); ++i) {
