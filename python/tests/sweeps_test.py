@@ -1,9 +1,11 @@
 """muster.sweep, with the real programs."""
 
+import os
+
 import pytest
 
 import muster
-from tests.support.programs import NEOX
+from tests.support.programs import MODELS, NEOX
 
 QUESTIONS = [{"question": f"{n} + 1?", "choices": [str(n + 1), "no"], "answer": str(n + 1)} for n in range(10, 13)]
 OPTIONS = {"questions": QUESTIONS, "gold_format": "text", "redundancy": 1, "quiet": True}
@@ -25,6 +27,19 @@ def test_a_sweep_ranks_the_runs_that_single_calls_give(loopback):
     assert row["score"] == last["questions"]["acc_norm"].value
     assert row["difference"] == row["score"] - base["score"]
     assert r"Q: {question}\nA:" in str(ranking)
+
+
+def test_a_sweep_and_a_comparison_have_the_divergence(loopback):
+    loopback.start_pool([[]])
+    options = {"limit": 3, "redundancy": 1, "quiet": True}
+    ranking = muster.sweep([NEOX, os.path.join(MODELS, "pythia-14m")], "kl_divergence", **options)
+    base, row = ranking.rows
+    assert base["kl"] is None
+    assert row["kl"] > 1
+    assert "Same top token" in str(ranking)
+    assert muster.compare(base["job"], row["job"])["kl_divergence"].kl == row["kl"]
+    with pytest.raises(muster.UsageError, match="nothing to rank"):
+        muster.sweep(NEOX, "kl_divergence", **options)
 
 
 @pytest.mark.parametrize("vary", [{}, {"prompt": "{question}"}, {"prompt": []}, {"limit": [1, 2]}])

@@ -4,6 +4,7 @@
 
 #include "client/outage.h"
 #include "eval/generation_settings.h"
+#include "eval/tasks/kl_divergence.h"
 #include "eval/thinking.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
@@ -58,6 +59,8 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
     request.add_features(pb::FEATURE_LONG_GENERATION);
   if (std::ranges::any_of(tasks, &eval::Scoring::lacks_targets, &eval::TaskData::scoring))
     request.add_features(pb::FEATURE_NO_TARGETS);
+  if (std::ranges::any_of(tasks, eval::is_divergence_task))
+    request.add_features(pb::FEATURE_TOKEN_LISTS);
   if (job.has_sections) request.add_features(pb::FEATURE_MANIFEST_SECTIONS);
   return job;
 }

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "results/model_distance.h"
 #include "results/results_file.h"
 #include "wire/model/model_label.h"
 #include "wire/runs/submitters.h"
@@ -47,6 +48,7 @@ Json comparison_json(const TaskComparison& one) {
   if (one.score_a && one.score_b)
     json.update({{"score_a", *one.score_a}, {"score_b", *one.score_b}});
   if (one.changed_texts) json["changed_texts"] = *one.changed_texts;
+  if (one.divergence) json.update(divergence_json(one.divergence));
   if (!one.result) return json;
   json["by_loglikelihood"] = one.by_loglikelihood;
   const eval::Comparison& result = *one.result;

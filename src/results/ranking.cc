@@ -7,18 +7,16 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "results/model_distance.h"
 #include "results/run_settings.h"
 #include "results/setup_differences.h"
+#include "wire/results/document_count.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::results {
 namespace {
 
 using RankedRows = std::vector<Ranking::Row>;
-
-bool has_quantized_weights(const pb::ModelPin& model) {
-  return !model.options().gguf_file().empty() || !model.quantization().empty();
-}
 
 bool has_same_weights(const pb::ModelPin& a, const pb::ModelPin& b) {
   return a.commit() == b.commit() && a.bytes() == b.bytes() &&
@@ -92,6 +90,7 @@ std::vector<Ranking::Task> unpaired_tasks(std::span<const RankedRun> runs, wire:
         return row.job == run.job() && row.run == run.run();
       };
       if (std::ranges::any_of(rows, is_same_run)) continue;
+      const pb::JobRow& first = runs[runs[index].first_part.value_or(index)].row;
       rows.push_back({.index = index,
                       .model = runs[index].model,
                       .job = run.job(),
@@ -100,7 +99,9 @@ std::vector<Ranking::Task> unpaired_tasks(std::span<const RankedRun> runs, wire:
                       .run = run.run(),
                       .bytes = run.model().bytes(),
                       .score = std::move(score),
-                      .is_baseline = is_new});
+                      .is_baseline = is_new,
+                      .first_job = first.job(),
+                      .first_run = first.run()});
     }
   }
   for (Ranking::Task& task : tasks) set_row_variants(runs, task.rows);
@@ -110,11 +111,15 @@ std::vector<Ranking::Task> unpaired_tasks(std::span<const RankedRun> runs, wire:
 Status add_paired_difference(const MainScore& baseline,
                              const std::vector<TaskComparison>& comparisons, Ranking::Row& row) {
   const Error no_mean{Code::kUnsupported, "the score is not a mean of stored per-document values"};
+  row.has_other_inputs = std::ranges::any_of(
+      comparisons, [](const TaskComparison& one) { return one.other_inputs > 0; });
   const auto found = std::ranges::find(comparisons, baseline.task.task(), &TaskComparison::task);
   if (found == comparisons.end()) return fail(no_mean);
+  if (found->tokens_differ) return fail(Code::kInvalidArgument, found->obstacle);
   if (!found->same_items)
     return fail(Code::kFailed, "the items differ; 'muster compare' pairs the common ones");
   if (!found->result) return fail(Code::kFailed, found->obstacle);
+  row.divergence = found->divergence;
   const double base = baseline.metric.value(), score = row.score.metric.value();
   const double difference = score - base;
   const auto convert = [&](double value) { return in_score_units(value, *found, base); };
@@ -172,7 +177,7 @@ void check_quantized_rows(std::span<const RankedRun> runs, const RankedRows& row
     });
     const Ranking::Row& reference = alike == rows.end() ? baseline : *alike;
     const std::string differences =
-        setup_differences(runs[reference.index].row, runs[row.index].row);
+        setup_differences(runs[reference.index].row, runs[row.index].row, row.has_other_inputs);
     if (differences.empty()) continue;
     warnings.add(row, "not only the weights differ from " + baseline.model + ", but also " +
                           differences + ". That can look like a loss from quantization");
@@ -227,12 +232,39 @@ const Ranking::Row& Ranking::Task::baseline() const {
   return *std::ranges::find_if(rows, &Row::is_baseline);
 }
 
+std::vector<std::string> Ranking::notes_on(const Task& task) const {
+  const std::vector<Row>& rows = task.rows;
+  if (task.measures_divergence()) {
+    const auto is_bound = [](const Row& row) {
+      return row.divergence && row.divergence->is_lower_bound;
+    };
+    if (std::ranges::none_of(rows, is_bound)) return {};
+    return {
+        "A model with ≥ is too far from the baseline for an estimate, so its figure is a lower "
+        "bound."};
+  }
+  const auto may_be_equal = [](const Row& row) {
+    return row.is_baseline || (row.interval && row.interval->low <= 0 && row.interval->high >= 0);
+  };
+  if (rows.size() < 2 || !std::ranges::all_of(rows, may_be_equal)) return {};
+  std::vector<std::string> all{"Every interval includes 0, so these " +
+                               std::to_string(wire::document_count(task.baseline().score.task)) +
+                               " items cannot tell any run from the baseline."};
+  if (is_quantized && task.baseline().variant.empty() &&
+      std::ranges::none_of(tasks, &Task::measures_divergence))
+    all.emplace_back("To choose a file, use more questions or --tasks kl_divergence.");
+  return all;
+}
+
 Json Ranking::json() const {
   Json out{{"tasks", Json::array()}, {"warnings", warnings}};
   for (const Task& task : tasks) {
     Json entry{
         {"task", task.name}, {"metric", task.metric}, {"higher_is_better", !task.lower_is_better}};
-    for (const Row& row : task.rows) entry["models"].push_back(ranked_row_json(row));
+    for (const Row& row : task.rows) {
+      Json& added = entry["models"].emplace_back(ranked_row_json(row));
+      if (task.measures_divergence()) added.update(divergence_json(row.divergence));
+    }
     out["tasks"].push_back(std::move(entry));
   }
   return out;
@@ -242,12 +274,30 @@ Json Ranking::quantization_json() const {
   Ranking paired = *this;
   std::erase_if(paired.tasks, [](const Task& task) { return task.rows.size() < 2; });
   for (Task& task : paired.tasks) sort_by_size(task.rows);
-  return paired.json();
+  Json out = paired.json();
+  // Here, `job` is the model's first job, as in the summary's `models`.
+  for (size_t task = 0; task < paired.tasks.size(); ++task) {
+    for (size_t i = 0; i < paired.tasks[task].rows.size(); ++i) {
+      const Row& row = paired.tasks[task].rows[i];
+      out["tasks"][task]["models"][i].update({{"job", row.first_job},
+                                              {"run", row.first_run},
+                                              {"task_job", row.job},
+                                              {"task_run", row.run}});
+    }
+  }
+  return out;
 }
 
 bool has_quantized_model(std::span<const RankedRun> runs) {
   return std::ranges::any_of(runs.subspan(std::min<size_t>(1, runs.size())), [](const auto& run) {
     return run.row.has_result() && has_quantized_weights(run.row.model());
+  });
+}
+
+bool has_divergence(std::span<const RankedRun> runs) {
+  return any_later_task(runs, [](const pb::JobRow&, const pb::TaskResult& of_a, const pb::JobRow&,
+                                 const pb::TaskResult& of_b) {
+    return of_a.listed_tokens() > 0 && of_b.listed_tokens() > 0;
   });
 }
 
@@ -294,12 +344,17 @@ Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::L
       const Status paired = pairs.at(key).and_then([&](const std::vector<TaskComparison>& tasks) {
         return add_paired_difference(baseline.score, tasks, row);
       });
-      if (!paired) warnings.add(row, task.name + " was not compared: " + paired.error().message);
+      if (paired) continue;
+      const std::string why = task.name + " was not compared: " + paired.error().message;
+      warnings.add(row, why);
+      if (task.measures_divergence() && paired.error().code == Code::kInvalidArgument &&
+          ranking.refusal.empty())
+        ranking.refusal = row.model + ": " + why;
     }
     if (ranking.is_quantized) check_quantized_rows(runs, task.rows, warnings);
     if (!baseline.variant.empty()) {
       sort_by_score(task);
-    } else if (ranking.is_quantized) {
+    } else if (ranking.is_quantized || task.measures_divergence()) {
       sort_by_size(task.rows);
     }
   }

@@ -27,6 +27,8 @@ inline constexpr const char* kVariedSettings[] = {"system_instruction", "prompt"
 struct RankedRun {
   std::string model;  // As it is shown.
   pb::JobRow row;     // Only one that is done gets rows.
+  // If its model has several jobs in the sweep, the index of the first.
+  std::optional<size_t> first_part{};
 };
 
 struct Ranking {
@@ -45,6 +47,10 @@ struct Ranking {
     std::optional<eval::Interval> interval{};    // At 95%.
     std::optional<eval::PairedCounts> counts{};  // Only if each document is right or wrong.
     std::optional<double> changed{};  // The share of documents with another generated text.
+    std::optional<eval::Divergence> divergence{};  // From the baseline.
+    bool has_other_inputs = false;                 // Equal prompts got other tokens than there.
+    std::string first_job{};                       // Of its model, like `first_run`.
+    uint32_t first_run = 0;
 
     // The share of documents that went from right to wrong, or from wrong to right.
     [[nodiscard]] std::optional<double> flipped() const;
@@ -57,13 +63,21 @@ struct Ranking {
     std::vector<Row> rows{};
 
     [[nodiscard]] const Row& baseline() const;
+    // Its rows are compared by their divergence instead of their scores.
+    [[nodiscard]] bool measures_divergence() const {
+      return baseline().score.task.listed_tokens() > 0;
+    }
   };
 
   std::vector<Task> tasks;
   bool is_quantized = false;  // As has_quantized_model().
   // What differs besides the weights, and why a run has no difference. Not yet printable().
   std::vector<std::string> warnings{};
+  // The first warning about a model that has no KL divergence because its tokens differ, or empty.
+  std::string refusal{};
 
+  // What the reader of a task's table must know about its differences, in whole sentences.
+  [[nodiscard]] std::vector<std::string> notes_on(const Task& task) const;
   // docs/reference/result-files.md describes both formats.
   [[nodiscard]] Json json() const;
   [[nodiscard]] Json quantization_json() const;
@@ -71,6 +85,9 @@ struct Ranking {
 
 // Whether a run after the first has a GGUF file, or a config.json that names a quantization method.
 bool has_quantized_model(std::span<const RankedRun> runs);
+
+// Whether two runs have token lists of one task.
+bool has_divergence(std::span<const RankedRun> runs);
 
 // Whether two runs of one task differ in one of kVariedSettings.
 bool has_variants(std::span<const RankedRun> runs);

@@ -130,6 +130,17 @@ TEST(SetupDifferences, NamesOnlyWhatBothRunsRecord) {
             "7 instead of 2)");
 }
 
+TEST(SetupDifferences, NamesOtherTokensAndPositions) {
+  pb::JobRow a = run_of_size(1, "1", 1).row;
+  a.mutable_model()->mutable_tokenizer_traits()->set_rope_base(100'000.001);
+  pb::JobRow b = a;
+  b.mutable_model()->mutable_tokenizer_traits()->set_rope_base(100'000.001F);
+  EXPECT_EQ(setup_differences(a, b), "");
+  b.mutable_model()->mutable_tokenizer_traits()->set_rope_base(10'000);
+  EXPECT_EQ(setup_differences(a, b, /*has_other_inputs=*/true),
+            "the token ids of the same prompts and the RoPE base (10000 instead of 100000)");
+}
+
 TEST(SetupDifferences, IgnoresSamplingSettingsOfGreedyRuns) {
   pb::JobRow a = run_of_size(1, "1", 1).row, b = a;
   a.mutable_result()->mutable_tasks(0)->mutable_generation()->set_top_k(20);

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/printable.h"
 #include "results/score_interval.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::results {
 namespace {
@@ -25,6 +27,26 @@ Json viewed_row_json(const Ranking::Row& row, bool with_size, bool with_differen
           {"difference_interval", with_differences ? bounds_json(row.interval) : Json()},
           {"flipped", paired(row.flipped())},
           {"changed", paired(row.changed)}};
+}
+
+Json viewed_divergence_json(const Ranking::Row& row) {
+  if (!row.divergence) return nullptr;
+  return {{"model", printable(row.model)},
+          {"value", row.divergence->mean},
+          {"interval", bounds_json(row.divergence->interval)},
+          {"is_lower_bound", row.divergence->is_lower_bound},
+          {"same_top_token", row.divergence->same_top_token},
+          {"tokens", row.divergence->tokens}};
+}
+
+// They say whether a pool's check was weak.
+std::set<std::string> notes_of_rows(const Ranking::Task& task) {
+  std::set<std::string> notes;
+  for (const Ranking::Row& row : task.rows) {
+    if (const std::string note = wire::actionable_note(row.score.task); !note.empty())
+      notes.insert("Note: " + printable(note, 1000));
+  }
+  return notes;
 }
 
 }  // namespace
@@ -53,24 +75,21 @@ Json score_bounds_json(const MainScore& score) {
   return bounds_json(interval->wide);
 }
 
-std::string undecided_note(const Ranking::Task& task) {
-  const auto may_be_equal = [](const Ranking::Row& row) {
-    return row.is_baseline || (row.interval && row.interval->low <= 0 && row.interval->high >= 0);
-  };
-  if (task.rows.size() < 2 || !std::ranges::all_of(task.rows, may_be_equal)) return "";
-  return "Every interval includes 0, so these " +
-         std::to_string(wire::document_count(task.baseline().score.task)) +
-         " items cannot tell any run from the baseline.";
-}
-
 Json ranked_tasks_json(const Ranking& ranking, bool with_differences) {
   Json tasks = Json::array();
   for (const Ranking::Task& task : ranking.tasks) {
-    Json rows = Json::array(), notes = Json::array();
-    for (const Ranking::Row& row : task.rows)
-      rows.push_back(viewed_row_json(row, ranking.is_quantized, with_differences));
-    if (std::string note = undecided_note(task); with_differences && !note.empty())
-      notes.push_back(std::move(note));
+    const bool is_kl = task.measures_divergence() && task.rows.size() > 1;
+    Json rows = Json::array();
+    for (const Ranking::Row& row : task.rows) {
+      rows.push_back(viewed_row_json(row, ranking.is_quantized || is_kl, with_differences));
+      if (is_kl) rows.back()["divergence"] = viewed_divergence_json(row);
+    }
+    Json notes = Json::array();
+    for (const std::string& note : ranking.notes_on(task)) {
+      if (with_differences || is_kl) notes.push_back(note);
+    }
+    for (const std::string& note : is_kl ? notes_of_rows(task) : std::set<std::string>())
+      notes.push_back(note);
     tasks.push_back({{"task", task.name},
                      {"metric", task.metric},
                      {"higher_is_better", !task.lower_is_better},

@@ -22,9 +22,6 @@ Json bounds_json(const std::optional<eval::Interval>& interval);
 // bound.
 Json score_bounds_json(const MainScore& score);
 
-// Empty unless each other run has an interval that includes 0.
-std::string undecided_note(const Ranking::Task& task);
-
 // An array of the schema RankedTask in docs/openapi.json. Without `with_differences`, each row has
 // only its own run's figures.
 Json ranked_tasks_json(const Ranking& ranking, bool with_differences);

@@ -9,7 +9,9 @@
 #include "base/printable.h"
 #include "eval/metric.h"
 #include "eval/statistics/holm.h"
+#include "results/model_distance.h"
 #include "results/run_settings.h"
+#include "results/setup_differences.h"
 #include "wire/pages/run_items.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
@@ -202,6 +204,12 @@ class RunComparer {
                    out.settings_difference);
     }
     out.lacks_targets = has_no_targets(a.result) || has_no_targets(b.result);
+    if (const Status measured = measure_models(a, b, out); !measured) {
+      out.obstacle = measured.error().message;
+      out.tokens_differ = measured.error().code == Code::kInvalidArgument;
+      out.is_unread = measured.error().code == Code::kUnsupported;
+      return out;
+    }
     auto values = paired_values(a, b, out);
     const auto result = values.and_then(test_values);
     if (!result) {
@@ -327,6 +335,32 @@ class RunComparer {
     if ((is_paired && !has_import) || !sources_.questions) return;
     if (const Status paired = pair_by_question(a, b, out); !paired && !is_paired)
       out.obstacle = paired.error().message;
+  }
+
+  [[nodiscard]] Status measure_models(const ComparedTask& a, const ComparedTask& b,
+                                      TaskComparison& out) const {
+    if (!sources_.answers) return {};
+    const AnswerReaders answers{sources_.answers(a.run, a.result),
+                                sources_.answers(b.run, b.result)};
+    const bool in_a = a.result.listed_tokens() > 0, in_b = b.result.listed_tokens() > 0;
+    if (in_a && in_b) {
+      const auto pair = [&](size_t index) { return out.pair(index); };
+      // Token ids are a part of the texts.
+      const auto may_read = [&] {
+        return sources_.questions && sources_.questions(a.run, a.result) &&
+               sources_.questions(b.run, b.result);
+      };
+      MUSTER_TRY(out.divergence,
+                 read_divergence(answers, static_cast<size_t>(out.common), pair, may_read));
+    } else if (in_a || in_b) {
+      add_sentence(std::string("Run ") + (in_a ? "B" : "A") +
+                       " has no token lists, so there is no KL divergence.",
+                   out.settings_difference);
+    } else if (has_quantized_weights(a.run.row.model()) ||
+               has_quantized_weights(b.run.row.model())) {
+      out.other_inputs = count_other_inputs(answers).value_or(0);
+    }
+    return {};
   }
 
   // As CompareSources::metric, for one task.
@@ -482,6 +516,21 @@ std::string about_loglikelihoods(double difference, double p) {
          chance_of(p) + ".";
 }
 
+std::string about_divergence(const eval::Divergence& divergence) {
+  std::string text = std::string("the KL divergence of B from A is ") +
+                     (divergence.is_lower_bound ? "at least " : "") +
+                     divergence_number(divergence.mean) + " nats per token";
+  if (const auto& interval = divergence.interval) {
+    text += " (95% interval " + divergence_number(interval->low) + " to " +
+            divergence_number(interval->high) + ")";
+  }
+  char share[32];
+  std::snprintf(share, sizeof share, "%.1f%%", 100 * divergence.same_top_token);
+  return text + ", and their top token is the same at " + share + " of " +
+         in_thousands(divergence.tokens) + " positions." +
+         (divergence.is_lower_bound ? " The models are too far apart for an estimate." : "");
+}
+
 std::string about_counts(const eval::PairedCounts& counts, double p) {
   const int64_t more = counts.only_b - counts.only_a;
   if (more == 0 && counts.only_a == 0) return "A and B have the same correct answers.";
@@ -590,6 +639,7 @@ std::string sentence_of(const TaskComparison& comparison) {
                              ? "On the same " + counted(comparison.common) + ", "
                              : "On the " + counted(comparison.common) + " that both answered, ";
   const double p = comparison.p_adjusted;
+  if (comparison.divergence) return on + about_divergence(*comparison.divergence);
   if (comparison.by_loglikelihood)
     return on + about_loglikelihoods(comparison.result->difference, p);
   const std::string warning =

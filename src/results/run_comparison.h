@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "eval/statistics/comparison.h"
+#include "eval/statistics/divergence.h"
 #include "eval/task_data.h"
 #include "results/question_pairs.h"
 #include "wire/pb.h"
+#include "wire/results/item_cursor.h"
 #include "wire/results/leading_metric.h"
 #include "wire/results/metric_traits.h"
 
@@ -66,6 +68,11 @@ struct TaskComparison {
   // such as BLEU has these without a `result`.
   std::optional<double> score_a{}, score_b{};
   std::string judge_warning{};  // Set if the metric is by a judge that has failed its controls.
+  // Of B from A, if both runs have token lists. If their tokens differ, `obstacle` says where.
+  std::optional<eval::Divergence> divergence{};
+  bool tokens_differ = false;
+  // As count_other_inputs(). It is counted only if a model is quantized.
+  int64_t other_inputs = 0;
 
   // index < common.
   [[nodiscard]] DocumentPair pair(size_t index) const {
@@ -92,6 +99,9 @@ struct CompareSources {
   // differently are not compared. If only one has a scorer, lm-eval's metric is used, and the
   // result says so.
   wire::Lead lead = wire::Lead::kLmEval;
+  // Reads a task's results, at least without their texts. The arguments outlive the reader. Without
+  // it, there is no `divergence` and no count of `other_inputs`.
+  std::function<wire::ChunkReader(const RunItems& run, const pb::TaskResult& task)> answers{};
 };
 
 // Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their

@@ -1,7 +1,9 @@
 #include "results/setup_differences.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <cstdio>
 #include <set>
 #include <tuple>
 #include <vector>
@@ -22,6 +24,33 @@ std::string added_bos_text(const pb::ModelPin& model) {
 std::string bos_id_text(const pb::ModelPin& model) {
   const pb::TokenizerTraits& traits = model.tokenizer_traits();
   return traits.has_bos_token() ? std::to_string(traits.bos_token()) : "";
+}
+
+std::string added_eos_text(const pb::ModelPin& model) {
+  const pb::TokenizerTraits& traits = model.tokenizer_traits();
+  if (!traits.has_adds_eos()) return "";
+  // add_bos_token=False turns off all special tokens.
+  const bool is_off = model.options().has_add_bos_token() && !model.options().add_bos_token();
+  return traits.adds_eos() && !is_off ? "added" : "not added";
+}
+
+// With the digits that float32 keeps.
+std::string rope_number_text(bool is_known, double value) {
+  std::array<char, 32> text{};
+  if (is_known)
+    std::snprintf(text.data(), text.size(), "%.7g",
+                  double{static_cast<float>(std::clamp(value, -1e30, 1e30))});
+  return text.data();
+}
+
+std::string rope_base_text(const pb::ModelPin& model) {
+  return rope_number_text(model.tokenizer_traits().has_rope_base(),
+                          model.tokenizer_traits().rope_base());
+}
+
+std::string rope_factor_text(const pb::ModelPin& model) {
+  return rope_number_text(model.tokenizer_traits().has_rope_factor(),
+                          model.tokenizer_traits().rope_factor());
 }
 
 std::string end_tokens_text(const pb::ModelPin& model) {
@@ -82,7 +111,12 @@ std::set<std::string> task_setup_differences(const pb::JobRow& baseline, const p
 
 }  // namespace
 
-std::string setup_differences(const pb::JobRow& baseline, const pb::JobRow& run) {
+bool has_quantized_weights(const pb::ModelPin& model) {
+  return !model.options().gguf_file().empty() || !model.quantization().empty();
+}
+
+std::string setup_differences(const pb::JobRow& baseline, const pb::JobRow& run,
+                              bool has_other_inputs) {
   std::vector<std::string> found;
   if (has_other_template(baseline.model(), run.model())) found.emplace_back("the chat template");
   const auto compare = [&](const std::string& what, std::string (*text_of)(const pb::ModelPin&)) {
@@ -90,8 +124,14 @@ std::string setup_differences(const pb::JobRow& baseline, const pb::JobRow& run)
     if (!expected.empty() && !actual.empty() && expected != actual)
       found.push_back(what + " (" + actual + " instead of " + expected + ")");
   };
+  const size_t before_tokens = found.size();
   compare("the BOS token", added_bos_text);
   compare("the BOS token's id", bos_id_text);
+  compare("the EOS token after each text", added_eos_text);
+  if (has_other_inputs && found.size() == before_tokens)
+    found.emplace_back("the token ids of the same prompts");
+  compare("the RoPE base", rope_base_text);
+  compare("the RoPE scaling", rope_factor_text);
   if (end_tokens_matter(baseline, run)) compare("the end tokens", end_tokens_text);
   for (const std::string& one : task_setup_differences(baseline, run)) found.push_back(one);
   std::string text;

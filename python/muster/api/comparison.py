@@ -17,7 +17,8 @@ class TaskComparison:
     """`difference` is B's score minus A's on their common `items`. `p_value` is adjusted for the number of tasks.
 
     They are None if the task has no scores to compare, and `summary` then says why. `score_a` and `score_b` are the
-    runs' scores on those items, and `left_out_a` and `left_out_b` count their other items.
+    runs' scores on those items, and `left_out_a` and `left_out_b` count their other items. `kl` is the KL divergence
+    of B from A, if the task measures it.
     """
 
     metric: str
@@ -30,6 +31,10 @@ class TaskComparison:
     score_b: float | None = None
     left_out_a: int = 0
     left_out_b: int = 0
+    kl: float | None = None
+    kl_interval: tuple[float, float] | None = None
+    kl_is_lower_bound: bool = False
+    same_top_token: float | None = None
 
 
 @dataclass(frozen=True)
@@ -154,6 +159,10 @@ def _task_comparison(task: Row) -> TaskComparison:
         score_b=task.get("score_b"),
         left_out_a=task["left_out_a"],
         left_out_b=task["left_out_b"],
+        kl=task.get("kl"),
+        kl_interval=None if task.get("kl_low") is None else (task["kl_low"], task["kl_high"]),
+        kl_is_lower_bound=task.get("kl_is_lower_bound", False),
+        same_top_token=task.get("same_top_token"),
     )
 
 

@@ -83,7 +83,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     share_weights: bool
     share_with: Sequence[str] | None
 
-    task_type: Literal["multiple_choice", "exact_match", "perplexity"] | None
+    task_type: Literal["multiple_choice", "exact_match", "perplexity", "kl_divergence"] | None
     prompt: str | None
     system_column: str | None
     sheet: str | None

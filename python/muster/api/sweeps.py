@@ -29,15 +29,17 @@ class Ranking:
         return self.table
 
     def _repr_html_(self) -> str:
-        keys = ("task", "model", "variant", "score", "difference", "low", "high")
-        return html_table("", map(str.capitalize, keys), ([row[key] for key in keys] for row in self.rows))
+        keys = ["task", "model", "variant", "score", "difference", "low", "high"]
+        if any("kl" in row for row in self.rows):
+            keys += ["bytes", "kl", "kl_low", "kl_high", "kl_is_lower_bound", "same_top_token"]
+        return html_table("", map(str.capitalize, keys), ([row.get(key) for key in keys] for row in self.rows))
 
 
 def sweep(
     models: StrPath | Sequence[StrPath],
     tasks: Tasks = None,
     *,
-    vary: Mapping[str, Iterable[object]],
+    vary: Mapping[str, Iterable[object]] | None = None,
     questions: Questions = None,
     quiet: bool = False,
     **options: Unpack[RunOptions],
@@ -45,19 +47,24 @@ def sweep(
     """Evaluates each model with each combination of the values in `vary`, and compares them with the first.
 
     The keys of `vary` are "system_instruction", "prompt", "num_fewshot" and "gen_kwargs". The value None stands for the
-    default. The other arguments are those of `run`.
+    default. Without `vary`, the later models must be quantized, or `tasks` must have "kl_divergence". The other
+    arguments are those of `run`.
     """
-    if not vary:
+    if vary is not None and not vary:
         raise UsageError("vary is empty; give a setting and its values, such as {'num_fewshot': [0, 5]}")
     with with_questions(tasks, questions) as named:
-        output = check_job(call("run", sweep_arguments(models, named, vary, options), quiet))
-    (summary,) = output.events("summary")
+        output = check_job(call("run", sweep_arguments(models, named, vary or {}, options), quiet))
+    summary = next(iter(output.events("summary")), None)
+    if summary is None or "ranking" not in summary:
+        raise UsageError("there is nothing to rank; give vary, quantized models, or two models with kl_divergence")
     rows = [
         {"task": task["task"], "metric": task["metric"], **row, "job": _job_id(row)}
         for task in summary["ranking"]["tasks"]
         for row in task["models"]
     ]
-    runs = [{"model": run["model"], "variant": run["variant"], "job": _job_id(run)} for run in summary["models"]]
+    runs = [
+        {"model": run["model"], "variant": run.get("variant", {}), "job": _job_id(run)} for run in summary["models"]
+    ]
     return Ranking(rows, runs, tuple(output.warnings), summary["table"].rstrip("\n"))
 
 

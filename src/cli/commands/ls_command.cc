@@ -12,6 +12,7 @@
 #include "cli/jobs/task_names.h"
 #include "cli/output/table.h"
 #include "client/local_tasks.h"
+#include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 
@@ -28,6 +29,7 @@ struct TaskListing {
   std::vector<const eval::Group*> groups;
   std::vector<const eval::Task*> tasks;
   std::vector<std::pair<std::string, std::string>> of_lm_eval;  // The kind and the name.
+  bool has_divergence = false;  // It is no task of lm-eval, so it has no line of JSON.
 };
 
 void print_groups_table(const TaskListing& listing) {
@@ -58,7 +60,14 @@ void print_listing(const TaskListing& listing) {
   if (!listing.groups.empty() && !listing.tasks.empty()) std::printf("\n");
   if (!listing.tasks.empty()) print_tasks_table(listing);
   const bool has_table = !listing.groups.empty() || !listing.tasks.empty();
-  if (has_table && !listing.of_lm_eval.empty()) std::printf("\nlm-eval also has:\n");
+  if (listing.has_divergence) {
+    std::printf(
+        "%s%s measures how far each further model is from the first, such as a GGUF file from its "
+        "original.\n",
+        has_table ? "\n" : "", eval::kDivergenceTask);
+  }
+  if ((has_table || listing.has_divergence) && !listing.of_lm_eval.empty())
+    std::printf("\nlm-eval also has:\n");
   for (const auto& entry : listing.of_lm_eval) std::puts(printable(entry.second).c_str());
 }
 
@@ -89,6 +98,8 @@ Status print_listing_json(const TaskListing& listing) {
 }
 
 void add_built_in_matches(const ListOptions& options, TaskListing& listing) {
+  listing.has_divergence = !options.json && options.what == "tasks" &&
+                           contains_loosely(eval::kDivergenceTask, options.word);
   for (const eval::Group& group : eval::groups()) {
     if (options.what != "subtasks" && contains_loosely(group.name, options.word))
       listing.groups.push_back(&group);
@@ -130,7 +141,7 @@ Status list_catalog(ListOptions options) {
     if (!searched) print_run_note("searched only the built-in tasks: " + searched.error().message);
   }
   if (listing.groups.empty() && listing.tasks.empty() && listing.of_lm_eval.empty() &&
-      !options.word.empty()) {
+      !listing.has_divergence && !options.word.empty()) {
     return fail(Code::kNotFound, "no task matches '" + options.word + "'; try a shorter word");
   }
   if (options.json) return print_listing_json(listing);

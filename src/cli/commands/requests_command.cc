@@ -148,6 +148,9 @@ Status print_requests(const RequestsOptions& options) {
     MUSTER_TRY_STATUS(print_built_in_requests(options, words.built_in, task_options));
   }
   std::ranges::for_each(files, print_task_requests);
+  MUSTER_TRY(const auto texts,
+             load_divergence_tasks(words.divergence, options.benchmark, options.run.limit));
+  std::ranges::for_each(texts, print_task_requests);
   return {};
 }
 

@@ -1,7 +1,13 @@
 #include "cli/flags/benchmark_flags.h"
 
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
 #include "cli/output/run_note.h"
 #include "client/benchmark_file.h"
+#include "eval/tasks/kl_divergence.h"
+#include "eval/tasks/kl_texts.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -40,11 +46,16 @@ std::string with_line_breaks(const std::string& text) {
   return result;
 }
 
-void add_table_flags(CLI::App& command, Json& settings) {
+void add_table_flags(CLI::App& command, Json& settings, bool runs_models) {
+  std::vector<std::string> types{"multiple_choice", "exact_match", "perplexity"};
+  if (runs_models) types.emplace_back(eval::kDivergenceTask);
   add_text_setting(command, settings, "task_type", "TYPE",
-                   "What the file measures, if its columns leave that open: multiple_choice, "
-                   "exact_match or perplexity")
-      ->check(CLI::IsMember({"multiple_choice", "exact_match", "perplexity"}));
+                   runs_models
+                       ? "What the file measures, if its columns leave that open: multiple_choice, "
+                         "exact_match, perplexity or kl_divergence"
+                       : "What the file measures, if its columns leave that open: multiple_choice, "
+                         "exact_match or perplexity")
+      ->check(CLI::IsMember(types));
   add_text_setting(command, settings, "prompt", "TEXT",
                    "The prompt, with {column} placeholders and \\n for a line break")
       ->transform(with_line_breaks);
@@ -79,7 +90,7 @@ void add_table_flags(CLI::App& command, Json& settings) {
 
 void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
   Json& settings = flags.settings;
-  add_table_flags(command, settings);
+  add_table_flags(command, settings, /*runs_models=*/true);
   add_text_setting(command, settings, "system_column", "COLUMN",
                    "The column with each row's system message, or '' for none");
   command
@@ -103,20 +114,32 @@ void add_response_flags(CLI::App& command, client::ResponseFormat& format) {
                   "The column with the model's response")
       ->type_name("COLUMN")
       ->group(kBenchmarkGroup);
-  add_table_flags(command, format.settings);
+  add_table_flags(command, format.settings, /*runs_models=*/false);
 }
 
 Result<TaskWords> split_task_words(const std::vector<std::string>& words,
                                    const BenchmarkFlags& flags) {
   TaskWords split;
+  const bool has_texts = get_or_null(flags.settings, "task_type") == eval::kDivergenceTask;
   for (const std::string& word : words) {
-    (client::names_benchmark_file(word) ? split.files : split.built_in).push_back(word);
+    const bool is_file = client::names_benchmark_file(word);
+    if (is_file ? has_texts : word == eval::kDivergenceTask) {
+      if (std::ranges::count(split.divergence, word) == 0) split.divergence.push_back(word);
+    } else {
+      (is_file ? split.files : split.built_in).push_back(word);
+    }
+  }
+  if (has_texts && !flags.use.named.empty()) {
+    return fail(
+        Code::kInvalidArgument,
+        "--group_by and --keep_columns do not apply to a KL divergence; use a file for each group");
   }
   if (split.files.empty() && !flags.use.named.empty()) {
     return fail(Code::kInvalidArgument,
                 "--group_by and --keep_columns apply only to a benchmark file; remove the flag");
   }
-  if (!split.files.empty() || flags.settings.empty()) return split;
+  if (std::ranges::any_of(words, client::names_benchmark_file) || flags.settings.empty())
+    return split;
   return fail(Code::kInvalidArgument, "--" + flags.settings.begin().key() +
                                           " applies only to a benchmark file; remove the flag");
 }
@@ -135,6 +158,29 @@ Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files
   MUSTER_TRY(auto benchmarks, client::read_benchmarks(files, flags.settings, options, flags.use));
   for (const std::string& note : benchmarks.notes) print_run_note(note);
   return benchmarks;
+}
+
+Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std::string>& words,
+                                                          BenchmarkFlags flags,
+                                                          std::optional<double> limit) {
+  flags.settings["task_type"] = "perplexity";
+  flags.use = {};
+  std::vector<eval::TaskData> tasks;
+  for (const std::string& word : words) {
+    if (word == eval::kDivergenceTask) {
+      MUSTER_TRY(tasks.emplace_back(),
+                 eval::build_divergence_task(word, eval::default_divergence_texts(), limit));
+      continue;
+    }
+    MUSTER_TRY(const client::Benchmarks read, load_benchmarks({word}, flags, {}));
+    std::vector<std::string> texts;
+    for (const eval::Item& item : read.tasks.front().items) texts.push_back(item.target);
+    const std::vector<std::string_view> views(texts.begin(), texts.end());
+    auto task = eval::build_divergence_task(read.tasks.front().task, views, limit);
+    if (!task) return fail(task.error().in(word));
+    tasks.push_back(*std::move(task));
+  }
+  return tasks;
 }
 
 }  // namespace muster::cli

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ void add_response_flags(CLI::App& command, client::ResponseFormat& format);
 // The words of --tasks, by what they name.
 struct TaskWords {
   std::vector<std::string> files, built_in;
+  std::vector<std::string> divergence;  // kl_divergence, and the files with that --task_type.
 };
 
 // kInvalidArgument if a flag for benchmark files was given and no word names a file.
@@ -43,5 +45,10 @@ eval::TaskOptions task_options_of(const client::RunOptions& run);
 Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files,
                                            const BenchmarkFlags& flags,
                                            const eval::TaskOptions& options);
+
+// The tasks of TaskWords::divergence. It also reports how their files were read.
+Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std::string>& words,
+                                                          BenchmarkFlags flags,
+                                                          std::optional<double> limit);
 
 }  // namespace muster::cli

@@ -11,6 +11,7 @@
 #include "cli/flags/key_values.h"
 #include "client/benchmark_file.h"
 #include "eval/generation_kwargs.h"
+#include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "wire/job_options.h"
@@ -29,7 +30,8 @@ TaskNeeds needs_of_tasks(const client::RunOptions& run) {
   if (!selection || run.lm_eval) {
     const bool uses_lm_eval =
         run.tasks.empty() || !std::ranges::all_of(run.tasks, [&](const std::string& word) {
-          return client::names_benchmark_file(word) || (!run.lm_eval && eval::select_tasks({word}));
+          return client::names_benchmark_file(word) || word == eval::kDivergenceTask ||
+                 (!run.lm_eval && eval::select_tasks({word}));
         });
     return {run.num_fewshot != 0 || !run.options.task_fewshot().empty(), true, true, uses_lm_eval};
   }

@@ -59,7 +59,8 @@ results::CompareSources readable_sources(const std::string& metric, wire::Lead l
             return fail(data.error());
           },
           .with_groups = true,
-          .lead = lead};
+          .lead = lead,
+          .answers = compared_chunks};
 }
 
 }  // namespace

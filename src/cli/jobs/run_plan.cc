@@ -13,6 +13,7 @@
 #include "client/benchmark_file.h"
 #include "client/option_check.h"
 #include "eval/model_name.h"
+#include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "results/column_scores.h"
@@ -51,7 +52,11 @@ Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
     return fail(Code::kInvalidArgument, "one of the names after --llm_name is empty");
   }
   if (flags.lm_eval.llm_name.empty()) words = {run.model};
-  MUSTER_TRY(ModelList list, list_models(words, flags.revisions, !flags.vary.empty()));
+  const bool has_baseline =
+      !flags.vary.empty() ||
+      std::ranges::count(run.tasks, std::string_view(eval::kDivergenceTask)) > 0 ||
+      get_or_null(flags.benchmark.settings, "task_type") == eval::kDivergenceTask;
+  MUSTER_TRY(ModelList list, list_models(words, flags.revisions, has_baseline));
   std::ranges::for_each(list.notes, print_run_note);
   return std::move(list.models);
 }
@@ -153,6 +158,17 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   return plan;
 }
 
+// The job has no option but --limit, so that every command finds it again.
+Result<RunPlan> plan_divergence(const RunFlags& flags, const std::vector<std::string>& words,
+                                RunPlan plan) {
+  MUSTER_TRY(plan.files, load_divergence_tasks(words, flags.benchmark, plan.run.limit));
+  plan.run.tasks.clear();
+  plan.run.options.Clear();
+  plan.run.num_fewshot.reset();
+  plan.run.lm_eval = false;
+  return plan;
+}
+
 Status assign_task_fewshot(const client::RunOptions& run, TaskSources sources,
                            std::vector<RunPlan>& plans) {
   for (const RunPlan& plan : plans) {
@@ -235,6 +251,12 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   }
   if (!words.files.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
+  }
+  if (!words.divergence.empty()) {
+    if (plans.empty() &&
+        (plan.run.options.lm_eval().apply_chat_template() || plan.run.num_fewshot > 0))
+      print_run_note("a KL divergence uses neither a chat template nor few-shot examples");
+    MUSTER_TRY(plans.emplace_back(), plan_divergence(flags, words.divergence, plan));
   }
   MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, {words.built_in, others, words.files}, plans));
   drop_unused_generation_options(plans);

@@ -51,8 +51,8 @@ struct RunPlan {
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.
 //
-// Built-in tasks, lm-eval's tasks and files get a plan each, in that order, because a job is ranked
-// only if the pool built all its tasks. Their jobs are those of separate commands.
+// Built-in tasks, lm-eval's tasks, files and KL divergences get a plan each, in that order, because
+// a job is ranked only if the pool built all its tasks. Their jobs are those of separate commands.
 Result<std::vector<RunPlan>> plan_run(RunFlags flags);
 
 struct PinnedJob {

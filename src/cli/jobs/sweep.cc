@@ -130,6 +130,17 @@ std::string how_to_compare_answers(const std::vector<SweepJob>& jobs) {
          ids.front() + " " + ids.back() + invocation().pool_flags + " --show changed";
 }
 
+// Empty unless the run has token lists.
+std::string how_to_get_divergence(const pb::JobRow& run) {
+  const auto has_lists = [](const pb::TaskResult& task) { return task.listed_tokens() > 0; };
+  if (std::ranges::none_of(run.result().tasks(), has_lists)) return "";
+  const std::string advice =
+      "a KL divergence needs two models: name the original first, and the others after it";
+  if (!runs_are_kept()) return advice;
+  return advice + ". This run is reused then. For another such run: muster compare " + run.job() +
+         " OTHER" + invocation().pool_flags;
+}
+
 // The jobs as one. A job that is not prepared yet counts as the largest with the same tasks.
 pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
   std::vector<int64_t> largest(jobs.back().part + 1);
@@ -522,6 +533,10 @@ void Sweep::print_model_results() {
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
     for (const std::string& advice : grading_advice(pool_, job.row, output_)) view_.say(advice);
+    if (const std::string advice = how_to_get_divergence(job.row); !advice.empty()) {
+      view_.say(advice);
+      invocation().has_named_next_step = true;
+    }
     if (job.row.state() == pb::JOB_STATE_DONE && !invocation().hides_pool())
       view_.say(summary_line(job.row, job.page));
   }
@@ -576,12 +591,15 @@ Status Sweep::print_summary() {
     if (!link.empty()) view_.say("plot of the scores over the steps: " + link);
   }
   if (ranking) {
-    for (const std::string& warning : ranking->warnings) view_.say("muster: warning: " + warning);
+    for (const std::string& warning : ranking->warnings) {
+      if (warning != ranking->refusal || !written) view_.say("muster: warning: " + warning);
+    }
   }
   const bool is_for_programs = output_.json || !output_.output_path.empty();
   if (const std::string warning = summary.metric_warning();
       is_for_programs && output_.lead == wire::Lead::kScorer && !warning.empty())
     view_.say("muster: warning: " + warning);
+  if (written && ranking && !ranking->refusal.empty()) return fail(Code::kFailed, ranking->refusal);
   return written;
 }
 

@@ -7,41 +7,14 @@
 #include "cli/jobs/pool_comparison.h"
 #include "cli/output/results.h"
 #include "client/outage.h"
-#include "results/answer_pairs.h"
+#include "results/ranking_pairs.h"
 
 namespace muster::cli {
-namespace {
-
-// Sets `changed_texts` of the tasks that generate text and have a row in the ranking.
-Result<std::vector<results::TaskComparison>> with_changed_texts(
-    SweepReader& reader, const std::vector<results::RankedRun>& runs, size_t a, size_t b,
-    wire::Lead lead) {
-  MUSTER_TRY(auto tasks, reader.compare(a, b, lead));
-  for (const results::MainScore& score : results::leading_scores(runs[a].row, lead)) {
-    const auto one = std::ranges::find(tasks, score.task.task(), &results::TaskComparison::task);
-    if (one == tasks.end() || one->is_group || !one->result ||
-        eval::to_output(score.task.output_type()) != eval::Output::kGenerate)
-      continue;
-    auto of_a = reader.answers(a, one->task), of_b = reader.answers(b, one->task);
-    if (!of_a || !of_b) continue;  // Not everyone who sees the scores may read the texts.
-    one->changed_texts = 0;
-    MUSTER_TRY_STATUS(results::read_answer_pairs(
-        *one, *std::move(of_a), *std::move(of_b), results::PairFilter::kAll,
-        [&](const results::AnswerPair& pair) {
-          const auto text = &results::AnswerRow::response;
-          if (!std::ranges::equal(pair.a.samples, pair.b.samples, {}, text, text))
-            ++*one->changed_texts;
-        }));
-  }
-  return tasks;
-}
-
-}  // namespace
 
 std::vector<results::RankedRun> SweepReader::runs() const {
   std::vector<results::RankedRun> runs;
   for (const SweepJob& job : jobs_) {
-    runs.push_back({job.model, with_shown_notes(job.row)});
+    runs.push_back({job.model, with_shown_notes(job.row), runs.size() - job.part});
     if (job.variant.is_null()) continue;
     // This user has typed the settings, even if the server is too old to record or mark them.
     runs.back().row.set_shows_private_options(true);
@@ -82,13 +55,16 @@ std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
   SweepReader reader(pool, jobs);
   const std::vector<results::RankedRun> runs = reader.runs();
   const bool is_quantized = results::has_quantized_model(runs);
-  if (!is_quantized && jobs.front().variant.is_null() && !results::has_variants(runs))
+  if (!is_quantized && jobs.front().variant.is_null() && !results::has_variants(runs) &&
+      !results::has_divergence(runs))
     return std::nullopt;
   const auto is_done = [](const SweepJob& job) { return job.row.state() == pb::JOB_STATE_DONE; };
   if (std::ranges::all_of(jobs.first(jobs.back().part + 1), is_done)) {
-    return results::rank_runs(
-        runs, [&](size_t a, size_t b) { return with_changed_texts(reader, runs, a, b, lead); },
-        lead);
+    const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b, lead); };
+    const auto answers = [&](size_t job, const std::string& task) {
+      return reader.answers(job, task);
+    };
+    return results::rank_runs(runs, results::with_answer_figures(runs, pair, answers, lead), lead);
   }
   return results::Ranking{
       .tasks = {},

@@ -105,7 +105,7 @@ std::string comparison_paragraph(const results::TaskComparison& one, bool are_ma
   std::string text = compared_line(one.task + label + ": " + results::sentence_of(one));
   if (!one.settings_difference.empty()) text += "  " + one.settings_difference + "\n";
   if (one.reported) text += "  This uses reported scores, which the pool has not checked.\n";
-  if (!one.result) return text;
+  if (!one.result || one.divergence) return text;
   text += difference_line(one, are_many);
   if (one.metric.empty()) return text;
   return text + "  metric: " + printable(one.metric) +

@@ -14,6 +14,7 @@
 #include "cli/output/ranking_labels.h"
 #include "cli/output/table.h"
 #include "eval/text.h"
+#include "results/model_distance.h"
 #include "wire/results/document_count.h"
 #include "wire/results/task_notes.h"
 
@@ -39,6 +40,8 @@ std::string share_text(std::optional<double> share) {
 }
 
 std::string cost_title(const CostTask& task) {
+  if (task.measures_divergence())
+    return printable(task.name) + ": nats per token (lower is closer)";
   return printable(task.name + ": " + task.metric) +
          (task.lower_is_better ? " (lower is better)" : "");
 }
@@ -51,6 +54,20 @@ size_t widest_label(const std::vector<std::string>& labels) {
   size_t columns = 0;
   for (const std::string& label : labels) columns = std::max(columns, label_columns(label));
   return columns;
+}
+
+// The plots show a divergence in the place of the difference.
+CostTask as_plotted(CostTask task) {
+  if (!task.measures_divergence()) return task;
+  for (CostRow& row : task.rows) {
+    row.difference = row.divergence ? std::optional(row.divergence->mean) : std::nullopt;
+    row.interval = row.divergence ? row.divergence->interval : std::nullopt;
+  }
+  return task;
+}
+
+std::string plotted_text(const CostTask& task, double value) {
+  return task.measures_divergence() ? results::divergence_number(value) : signed_cost(value);
 }
 
 // The range of a task's differences and intervals. It includes 0.
@@ -71,8 +88,24 @@ struct DifferenceAxis {
   }
 };
 
-// The columns to the right of the labels. One whose cells are all empty is left out.
-std::vector<TextColumn> figure_columns(const CostTask& task, bool with_sizes) {
+std::vector<TextColumn> divergence_columns(const CostTask& task) {
+  std::vector<TextColumn> columns = {
+      {"dtype"}, {"Size"}, {"KL"}, {"95% interval"}, {"Same top token"}};
+  for (const CostRow& row : task.rows) {
+    const auto& own = row.divergence;
+    const char* gap = row.is_baseline ? "baseline" : "N/A";
+    const std::array<std::string, 5> cells = {
+        row.dtype, format_bytes(row.bytes), own ? results::divergence_text(*own) : gap,
+        own && own->interval ? results::divergence_number(own->interval->low) + " to " +
+                                   results::divergence_number(own->interval->high)
+                             : "",
+        own ? share_text(own->same_top_token) : ""};
+    for (size_t i = 0; i < cells.size(); ++i) columns[i].cells.push_back(cells.at(i));
+  }
+  return columns;
+}
+
+std::vector<TextColumn> score_columns(const CostTask& task, bool with_sizes) {
   std::vector<TextColumn> columns = {{"dtype"},        {"Size"},    {"Score"},  {"Difference"},
                                      {"95% interval"}, {"Flipped"}, {"Changed"}};
   for (const CostRow& row : task.rows) {
@@ -88,13 +121,14 @@ std::vector<TextColumn> figure_columns(const CostTask& task, bool with_sizes) {
         share_text(row.changed)};
     for (size_t i = 0; i < cells.size(); ++i) columns[i].cells.push_back(cells.at(i));
   }
-  std::erase_if(columns, [](const TextColumn& column) { return widest_label(column.cells) == 0; });
   return columns;
 }
 
 std::string cost_table(const CostTask& task, bool with_sizes) {
   constexpr size_t kMaxTableWidth = 100, kMinLabelWidth = 24, kMinFileWidth = 40;
-  std::vector<TextColumn> figures = figure_columns(task, with_sizes);
+  std::vector<TextColumn> figures =
+      task.measures_divergence() ? divergence_columns(task) : score_columns(task, with_sizes);
+  std::erase_if(figures, [](const TextColumn& column) { return widest_label(column.cells) == 0; });
   const TextColumn runs{"Run", run_labels(task)};
   size_t used = 2 + runs.width();  // Each column also has a border.
   for (const TextColumn& column : figures) used += column.width() + 1;
@@ -139,30 +173,21 @@ std::string cost_text_plot(const CostTask& task) {
     lines += '\n';
   }
   if (lines.empty()) return "";
-  const std::string low = signed_cost(axis.low), high = signed_cost(axis.high);
-  return "\nDifference from the baseline (│)\n" + lines + std::string(label_width, ' ') + low +
+  const std::string low = plotted_text(task, axis.low), high = plotted_text(task, axis.high);
+  return std::string(task.measures_divergence() ? "\nKL divergence" : "\nDifference") +
+         " from the baseline (│)\n" + lines + std::string(label_width, ' ') + low +
          std::string(kLastCell + 1 - low.size() - high.size(), ' ') + high + "\n";
 }
 
-// Empty unless each other run has an interval that includes 0.
-std::string undecided_note(const CostTask& task) {
-  const auto may_be_equal = [](const CostRow& row) {
-    return row.is_baseline || (row.interval && row.interval->low <= 0 && row.interval->high >= 0);
-  };
-  if (task.rows.size() < 2 || !std::ranges::all_of(task.rows, may_be_equal)) return "";
-  return "Every interval includes 0, so these " +
-         std::to_string(wire::document_count(task.baseline().score.task)) +
-         " items cannot tell any run from the baseline.\n";
-}
-
 // A note that several runs share is given once.
-std::string cost_notes(const CostTask& task) {
+std::string cost_notes(const results::Ranking& ranking, const CostTask& task) {
   const std::vector<std::string> labels = run_labels(task);
   std::map<std::string, std::vector<std::string>> labels_by_note;
   for (size_t i = 0; i < labels.size(); ++i)
     labels_by_note[wire::actionable_note(task.rows[i].score.task)].push_back(labels[i]);
   labels_by_note.erase("");
-  std::string lines = undecided_note(task);
+  std::string lines;
+  for (const std::string& note : ranking.notes_on(task)) lines += note + '\n';
   for (const auto& [note, runs] : labels_by_note) {
     std::string names;
     for (const std::string& run : runs) names.append(names.empty() ? "" : ", ").append(run);
@@ -183,8 +208,10 @@ class CostDrawing {
     text(kMargin, cost_title(task), "title");
     y_ += kLine;
     text(left_, "File size", "dim");
-    text(left_ + kScoreEnd, "Score", "dim end");
-    text(left_ + kAxisStart, "Difference, with its 95% interval", "dim");
+    const bool is_kl = task.measures_divergence();
+    text(left_ + kScoreEnd, is_kl ? "Same top" : "Score", "dim end");
+    text(left_ + kAxisStart,
+         std::string(is_kl ? "KL divergence" : "Difference") + ", with its 95% interval", "dim");
     const double most_flipped =
         std::ranges::max(task.rows, {}, &CostRow::flipped).flipped().value_or(-1);
     if (most_flipped >= 0) text(left_ + kFlippedStart, "Flipped answers", "dim");
@@ -197,7 +224,9 @@ class CostDrawing {
       text(kMargin, labels[i]);
       bar(left_, static_cast<double>(row.bytes), static_cast<double>(largest),
           format_bytes(row.bytes));
-      text(left_ + kScoreEnd, cost_number(row.score.metric.value()), "end");
+      if (row.divergence)
+        text(left_ + kScoreEnd, share_text(row.divergence->same_top_token), "end");
+      if (!is_kl) text(left_ + kScoreEnd, cost_number(row.score.metric.value()), "end");
       difference(row, axis, row.is_baseline ? "baseline" : "N/A");
       if (row.counts)
         bar(left_ + kFlippedStart, *row.flipped(), most_flipped, share_text(row.flipped()));
@@ -205,8 +234,8 @@ class CostDrawing {
     y_ += kLine / 2;
     box(left_ + kAxisStart, kAxisLength, 1, "axis");
     y_ += kLine / 2;
-    text(left_ + kAxisStart, signed_cost(axis.low), "dim");
-    text(left_ + kAxisStart + kAxisLength, signed_cost(axis.high), "dim end");
+    text(left_ + kAxisStart, plotted_text(task, axis.low), "dim");
+    text(left_ + kAxisStart + kAxisLength, plotted_text(task, axis.high), "dim end");
     y_ += kLine / 2;
   }
 
@@ -271,7 +300,9 @@ class CostDrawing {
       box(x(row.interval->low), x(row.interval->high) - x(row.interval->low), 2, "data");
     body_ +=
         "<circle class='data' r='4'" + number("cx", x(*row.difference)) + number("cy", y_) + "/>\n";
-    text(left_ + kDifferenceEnd, signed_cost(*row.difference), "end");
+    text(left_ + kDifferenceEnd,
+         row.divergence ? results::divergence_text(*row.divergence) : signed_cost(*row.difference),
+         "end");
   }
 
   const int left_;  // Where the names of the models end.
@@ -286,11 +317,14 @@ std::string ranking_text(const results::Ranking& ranking) {
   for (const CostTask& task : ranking.tasks) {
     const bool is_one_file = std::ranges::all_of(
         task.rows, [&](const CostRow& row) { return row.model == task.rows.front().model; });
+    const pb::TaskResult& own = task.baseline().score.task;
+    const bool is_kl = task.measures_divergence();
     text += (text.empty() ? "" : "\n") + cost_title(task) + ", " +
-            std::to_string(wire::document_count(task.baseline().score.task)) + " items" +
+            std::to_string(wire::document_count(own)) +
+            (is_kl ? " texts with " + std::to_string(own.listed_tokens()) + " tokens" : " items") +
             (is_one_file ? ", " + printable(task.rows.front().model) : "") + "\n" +
-            cost_table(task, ranking.is_quantized && !is_one_file) + cost_text_plot(task) +
-            cost_notes(task);
+            cost_table(task, (ranking.is_quantized || is_kl) && !is_one_file) +
+            cost_text_plot(as_plotted(task)) + cost_notes(ranking, task);
   }
   return text;
 }
@@ -300,7 +334,7 @@ std::string ranking_svg(const results::Ranking& ranking) {
   for (const CostTask& task : ranking.tasks)
     label_width = std::max(label_width, widest_label(plot_labels(task)));
   CostDrawing drawing(label_width);
-  for (const CostTask& task : ranking.tasks) drawing.add_task(task);
+  for (const CostTask& task : ranking.tasks) drawing.add_task(as_plotted(task));
   for (const std::string& warning : ranking.warnings) drawing.add_paragraph("Warning: " + warning);
   return drawing.svg();
 }

@@ -45,7 +45,10 @@ std::string choices_defect(const Scoring& scoring, const Item& item) {
 std::string item_defect(const Scoring& scoring, const Item& item) {
   if (item.requests.empty()) return "it has no requests";
   if (scoring.output == Output::kUnscored) return "";
-  const Kind kind = request_kind_of(scoring.output);
+  // A text with token lists is scored like a rolling one, but after a context.
+  const bool is_listed_text =
+      scoring.output == Output::kRolling && item.requests.front().lists_tokens;
+  const Kind kind = is_listed_text ? Kind::kLoglikelihood : request_kind_of(scoring.output);
   if (std::any_of(item.requests.begin(), item.requests.end(),
                   [&](const Request& request) { return request.kind != kind; })) {
     return "a request does not fit the output type " + std::string(to_string(scoring.output));

@@ -303,6 +303,7 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
                        .cache_values_per_token = cache_values_of(config)};
   summary.vocabulary_size = vocabulary_size_of(config);
   summarize_tokenizer(reader, headers, summary);
+  if (summary.tokenizer_traits) add_position_traits(config, *summary.tokenizer_traits);
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);
   for (const std::string& name : layout.files) summary.bytes += reader.sizes.at(name);

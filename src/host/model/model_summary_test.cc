@@ -319,7 +319,7 @@ TEST(GgufModel, HasTheTokenizerTraitsOfItsOriginal) {
                                                {"tokenizer.ggml.eos_token_id", 2},
                                                {"tokenizer.chat_template", "t\n"}}));
   const auto original = summarize(
-      {{"config.json", R"({"model_type":"llama"})"},
+      {{"config.json", R"({"model_type":"llama","rope_theta":1e4})"},
        {"pytorch_model.bin", ""},
        {"tokenizer_config.json", R"({"chat_template":"t","bos_token":"<s>","eos_token":"<e>"})"},
        {"tokenizer.json", R"({"added_tokens":[{"id":1,"content":"<s>"},{"id":2,"content":"<e>"}],)"

@@ -1,7 +1,9 @@
 #include "host/model/tokenizer_traits.h"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
+#include <cmath>
 #include <optional>
 #include <set>
 
@@ -75,6 +77,53 @@ bool gguf_adds_bos(const GgufHeader& header) {
   return kind == "llama" || std::ranges::count(kPreTokenizersWithBos, std::string_view(pre)) > 0;
 }
 
+// Such as "<|im_start|>" and "[INST]".
+bool looks_like_marker(std::string_view token) {
+  constexpr size_t kMinBytes = 5, kMaxBytes = 64;
+  if (token.size() < kMinBytes || token.size() > kMaxBytes) return false;
+  const bool is_in_capitals =
+      token.find_first_not_of("[]/_ABCDEFGHIJKLMNOPQRSTUVWXYZ") == token.npos;
+  return (token.starts_with('<') && token.ends_with('>')) ||
+         (token.starts_with('[') && token.ends_with(']') && is_in_capitals);
+}
+
+// llama.cpp splits an ordinary token's text unless a merge joins it again.
+void add_split_markers(const GgufHeader& header, pb::TokenizerTraits& traits) {
+  constexpr int kMaxMarkers = 4;
+  constexpr size_t kMaxCandidates = 1000;
+  constexpr uint8_t kOrdinaryToken = 1;
+  const std::string text = header.text("tokenizer.chat_template");
+  std::set<std::string> markers;
+  size_t candidates = 0;
+  for (size_t id = 0; id < header.tokens.size() && candidates < kMaxCandidates; ++id) {
+    const std::string& token = header.tokens[id];
+    if (header.token_types[id] != kOrdinaryToken || !looks_like_marker(token)) continue;
+    ++candidates;
+    if (is_utf8(token) && text.find(token) != std::string::npos) markers.insert(token);
+  }
+  for (size_t i = 0; !markers.empty() && i < header.merges.size(); ++i)
+    markers.erase(eval::replace_all(header.merges[i], " ", ""));
+  for (const std::string& marker : markers) {
+    if (traits.split_markers_size() < kMaxMarkers) traits.add_split_markers(marker);
+  }
+}
+
+std::optional<double> gguf_float(const GgufHeader& header, const std::string& key) {
+  const auto bits = header.number(key);
+  if (!bits || *bits > UINT32_MAX) return std::nullopt;
+  const auto value = std::bit_cast<float>(static_cast<uint32_t>(*bits));
+  return std::isfinite(value) ? std::optional<double>(value) : std::nullopt;
+}
+
+// With llama.cpp's defaults.
+void add_gguf_positions(const GgufHeader& header, pb::TokenizerTraits& traits) {
+  const std::string rope = header.text("general.architecture") + ".rope.";
+  traits.set_rope_base(gguf_float(header, rope + "freq_base").value_or(10'000));
+  const double factor = gguf_float(header, rope + "scaling.factor")
+                            .value_or(gguf_float(header, rope + "scale_linear").value_or(0));
+  traits.set_rope_factor(factor == 0 || header.text(rope + "scaling.type") == "none" ? 1 : factor);
+}
+
 pb::TokenizerTraits make_tokenizer_traits(const std::string& chat_template,
                                           const std::set<uint32_t>& end_tokens) {
   pb::TokenizerTraits traits;
@@ -128,6 +177,12 @@ bool prepends_special_token(const Json& processor) {
          (pieces.is_array() && !pieces.empty() && pieces.front().contains("SpecialToken"));
 }
 
+bool appends_special_token(const Json& processor) {
+  const Json& pieces = get_or_null(processor, "single");
+  return processor.contains("sep") ||
+         (pieces.is_array() && pieces.size() > 1 && pieces.back().contains("SpecialToken"));
+}
+
 }  // namespace
 
 pb::TokenizerTraits gguf_tokenizer_traits(const GgufHeader& header) {
@@ -135,6 +190,9 @@ pb::TokenizerTraits gguf_tokenizer_traits(const GgufHeader& header) {
       make_tokenizer_traits(header.text("tokenizer.chat_template"), gguf_end_tokens(header));
   traits.set_adds_bos(gguf_adds_bos(header));
   if (const auto id = header.token_id("bos"); id && traits.adds_bos()) traits.set_bos_token(*id);
+  traits.set_adds_eos(header.number("tokenizer.ggml.add_eos_token").value_or(0) != 0);
+  add_split_markers(header, traits);
+  add_gguf_positions(header, traits);
   return traits;
 }
 
@@ -151,12 +209,32 @@ pb::TokenizerTraits tokenizer_traits_of(const Json& settings, const std::string&
     const Json& steps = get_or_null(processor, "processors");
     traits.set_adds_bos(prepends_special_token(processor) ||
                         std::any_of(steps.begin(), steps.end(), prepends_special_token));
+    traits.set_adds_eos(appends_special_token(processor) ||
+                        std::any_of(steps.begin(), steps.end(), appends_special_token));
   } else if (const auto flag = get_bool(settings, "add_bos_token")) {
     traits.set_adds_bos(*flag);
   }
   if (const auto id = named_token_id("bos_token", settings, tokenizer); id && traits.adds_bos())
     traits.set_bos_token(*id);
   return traits;
+}
+
+void add_position_traits(const Json& config, pb::TokenizerTraits& traits) {
+  const Json& own = config.contains("text_config") ? config["text_config"] : config;
+  const Json& rope =
+      own.contains("rope_parameters") ? own["rope_parameters"] : get_or_null(own, "rope_scaling");
+  const std::string type =
+      get_string(rope, "rope_type").value_or(get_string(rope, "type").value_or("default"));
+  if (type == "dynamic") return;  // The converter may fold it into the base.
+  auto base = get_number(rope, "rope_theta");
+  if (!base) base = get_number(own, "rope_theta");
+  if (!base) return;
+  traits.set_rope_base(*base);
+  // A GGUF file has the other types' factors in a tensor.
+  if (type == "default") traits.set_rope_factor(1);
+  if (const auto factor = get_number(rope, "factor");
+      factor && (type == "linear" || type == "yarn"))
+    traits.set_rope_factor(*factor);
 }
 
 }  // namespace muster::host

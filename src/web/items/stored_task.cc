@@ -19,11 +19,14 @@ namespace {
 constexpr size_t kMaxComparedValues = 10'000, kMaxComparedBytes = 32u << 20;
 // Results are read without their texts, and take about 250 bytes each.
 constexpr size_t kMaxComparedResultBytes = size_t{64} << 20U;
+// Enough for the token lists of 16 runs on the default texts, each paired with the first.
+constexpr size_t kMaxComparedChunkBytes = size_t{80} << 20U;
 constexpr size_t kMaxGroupedBytes = size_t{64} << 20U;
 
 struct ReadBudget {
   size_t values = kMaxComparedValues, bytes = kMaxComparedBytes;
   size_t result_bytes = kMaxComparedResultBytes, question_bytes = kMaxComparedBytes;
+  size_t chunk_bytes = kMaxComparedChunkBytes;
 };
 
 // A page has a shared context once, but in memory each request has its own copy.
@@ -81,6 +84,19 @@ Result<std::vector<double>> read_compared_values(io::Archive& archive, const pb:
   return values;
 }
 
+Result<pb::ItemChunk> read_compared_chunk(io::Archive& archive, const pb::JobRow& run,
+                                          const std::string& task, uint32_t item,
+                                          ReadBudget& budget) {
+  if (budget.chunk_bytes == 0)
+    return fail(Code::kUnsupported, "only 'muster compare' reads this many answers");
+  PackedResults stored(archive, run, task);
+  MUSTER_TRY(const io::PackedItems* found, stored.seek(item));
+  if (found == nullptr) return fail(Code::kNotFound, "an item's answers are not stored");
+  MUSTER_TRY(const pb::ItemChunk* chunk, stored.without_texts());
+  budget.chunk_bytes -= std::min(budget.chunk_bytes, stored.bytes_read());
+  return *chunk;
+}
+
 }  // namespace
 
 Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
@@ -135,6 +151,12 @@ results::CompareSources compare_sources(
                 read_stored_task(archive, run.row, task.task(), static_cast<size_t>(task.items()),
                                  budget_of(task).question_bytes, task.task_digest()));
             return results::read_questions(data, task, run.row.request().prompt_template());
+          },
+          .answers = [&archive, budget_of](const results::RunItems& run,
+                                           const pb::TaskResult& task) -> wire::ChunkReader {
+            return [&archive, &run, &task, budget_of](uint32_t item) {
+              return read_compared_chunk(archive, run.row, task.task(), item, budget_of(task));
+            };
           }};
 }
 

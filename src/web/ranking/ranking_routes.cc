@@ -7,6 +7,7 @@
 
 #include "results/ranking_pairs.h"
 #include "results/ranking_view.h"
+#include "results/setup_differences.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/http/json_reply.h"
@@ -70,8 +71,7 @@ void put_baseline_first(const RankingQuery& query, std::vector<RunToRank>& runs)
   std::ranges::stable_sort(runs, {},
                            [](const RunToRank& run) { return run.items.row.accepted_at_ms(); });
   const auto is_quantized = [](const RunToRank& run) {
-    const pb::ModelPin& model = run.items.row.model();
-    return !model.options().gguf_file().empty() || !model.quantization().empty();
+    return results::has_quantized_weights(run.items.row.model());
   };
   auto first = runs.begin();
   if (query.baseline) {

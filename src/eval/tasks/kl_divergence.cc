@@ -1,0 +1,106 @@
+#include "eval/tasks/kl_divergence.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "eval/few_shot.h"
+#include "eval/tasks/task.h"
+#include "eval/text.h"
+
+namespace muster::eval {
+namespace {
+
+// English of this length has about 140 tokens, which all get a list.
+constexpr size_t kPieceBytes = 600, kMaxPieceBytes = 700, kMaxFirstWordBytes = 40;
+// Each takes about 35 kB for each model and vote.
+constexpr int64_t kMaxDivergenceItems = 4096;
+constexpr std::string_view kPieceSpaces = " \t\r\n";
+
+struct TextPiece {
+  std::string_view context, continuation;
+};
+
+size_t character_start(std::string_view text, size_t at) {
+  while (at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U) --at;
+  return at;
+}
+
+// A piece ends before white space, where tokenizers split too, if its second half has any.
+size_t piece_length(std::string_view text) {
+  if (text.size() <= kMaxPieceBytes) return text.size();
+  const size_t space = text.find_last_of(kPieceSpaces, kPieceBytes);
+  const size_t last = space == text.npos ? space : text.find_last_not_of(kPieceSpaces, space);
+  return last != text.npos && last >= kPieceBytes / 2 ? last + 1
+                                                      : character_start(text, kPieceBytes);
+}
+
+// Returns whether the text has any.
+bool add_text_pieces(std::string_view text, std::vector<TextPiece>& pieces) {
+  const size_t before = pieces.size();
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(kPieceSpaces)));
+  size_t word = text.find_first_of(kPieceSpaces);
+  if (word > kMaxFirstWordBytes) {  // A script without spaces.
+    if (text.size() <= kMaxFirstWordBytes) return false;
+    word = character_start(text, kMaxFirstWordBytes / 4);
+  }
+  std::string_view context = text.substr(0, word);
+  for (text.remove_prefix(word); !text.empty(); text.remove_prefix(context.size())) {
+    const std::string_view own = text.substr(0, piece_length(text));
+    if (!strip(context).empty() && !strip(own).empty()) pieces.push_back({context, own});
+    context = own;
+  }
+  return pieces.size() > before;
+}
+
+Item item_of_piece(const TextPiece& piece, size_t number) {
+  const std::string context(piece.context), scored(piece.continuation);
+  return {.doc_id = static_cast<int64_t>(number),
+          .requests = {{.context = context, .continuation = scored, .lists_tokens = true}},
+          .doc = {{"context", context}, {"text", scored}},
+          .target = scored,
+          .words = count_words(scored),
+          .bytes = std::ssize(scored)};
+}
+
+}  // namespace
+
+Result<TaskData> build_divergence_task(const std::string& name,
+                                       std::span<const std::string_view> texts,
+                                       std::optional<double> limit) {
+  std::vector<TextPiece> pieces;
+  size_t skipped = 0;
+  for (const std::string_view text : texts) skipped += add_text_pieces(text, pieces) ? 0 : 1;
+  if (pieces.empty()) return fail(Code::kUnsupported, "no text has more than one word");
+  const int64_t count = limited(std::ssize(pieces), limit);
+  if (count > kMaxDivergenceItems) {
+    return fail(Code::kUnsupported, "its texts make " + std::to_string(count) +
+                                        " items, and the limit for a KL divergence is " +
+                                        std::to_string(kMaxDivergenceItems) +
+                                        "; a few hundred are enough, so pass --limit 500");
+  }
+  Task task{.name = name, .version = "1.0"};
+  task.scoring = {.output = Output::kRolling,
+                  .metrics = {{.name = "bits_per_byte",
+                               .measure = Measure::kLoglikelihood,
+                               .aggregation = Aggregation::kBitsPerByte,
+                               .is_main = true}}};
+  task.config = {{"doc_to_text", "context"}, {"doc_to_target", "text"}};
+  TaskData data{.task = name,
+                .version = task.version,
+                .documents = std::ssize(pieces),
+                .scoring = task.scoring};
+  if (skipped > 0) data.note = "texts of one word were left out: " + std::to_string(skipped);
+  for (size_t i = 0; std::cmp_less(i, count); ++i)
+    data.items.push_back(item_of_piece(pieces[i], i));
+  MUSTER_TRY(data.config, task_config(task, {.limit = limit}));
+  return data;
+}
+
+bool is_divergence_task(const TaskData& task) {
+  if (task.items.empty()) return false;
+  const Item first = task.items.read(0, Detail::kScoring);
+  return !first.requests.empty() && first.requests.front().lists_tokens;
+}
+
+}  // namespace muster::eval
