@@ -56,6 +56,14 @@ export function ranking(query: URLSearchParams): Reply {
       difference: paired(gain), difference_interval: paired({ low: gain - 0.21, high: gain + 0.21 }), flipped: paired(gain + 0.08), changed: is_own ? paired(0.4 + gain) : null,
     };
   });
+  if (task === 'wikitext') {  // It stands for a KL divergence.
+    const measured = rows.map((row, index): fx.Schemas['RankedRow'] => {
+      const value = 0.001 * 5 ** index, is_lower_bound = index === rows.length - 1;
+      const divergence = { model: `./q/model-Q${9 - index}_0.gguf`, value, interval: is_lower_bound ? null : { low: 0.9 * value, high: 1.1 * value }, is_lower_bound, same_top_token: 1 - 0.1 * index, tokens: 7400 };
+      return { ...row, bytes: 270e6 / (index + 1), flipped: null, divergence: index === 0 ? null : divergence };
+    });
+    return ok({ runs, tasks: [{ task, metric: 'bits_per_byte', higher_is_better: false, rows: measured, notes: [] }], warnings: [] });
+  }
   const notes = [`Every interval includes 0, so these ${n} items cannot tell any run from the baseline.`];
   return ok({ runs, tasks: [{ task, metric: 'acc', higher_is_better: true, rows, notes }], warnings: is_own ? ['./runA/checkpoint-1000: not only the weights differ, but also the chat template'] : [] });
 }

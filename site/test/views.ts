@@ -22,6 +22,7 @@ export const kViews: View[] = [
   { name: 'start-keys', url: '/', does: async (page) => page.keyboard.press('?') },
   { name: 'viewer', url: '/viewer/', pool: 'user=lender' },
   { name: 'viewer-selected', url: '/viewer/', pool: 'user=lender', does: async (page) => { for (const i of [0, 3]) await page.getByRole('checkbox').nth(i).check(); } },
+  { name: 'viewer-divergence', url: '/viewer/?rank=wikitext', pool: 'user=lender' },
   { name: 'viewer-ranking', url: '/viewer/?rank=own_questions', pool: 'user=lender', does: async (page) => { await page.getByLabel('Baseline of the ranking').selectOption({ index: 1 }); } },
   { name: 'viewer-empty', url: '/viewer/', pool: 'user=lender&jobs=none' },
   { name: 'viewer-unfinished', url: '/viewer/jobs?state=cancelled', pool: 'user=lender&unfinished=interrupted' },

@@ -4858,7 +4858,7 @@ export interface components {
             index: number;
             /** @description The settings in which the rows differ. May be empty. */
             variant: string;
-            /** @description The size of the weights. Null unless a model is quantized. */
+            /** @description The size of the weights. Null unless a model is quantized or the task measures a KL divergence. */
             bytes: number | null;
             /** @description The score. */
             value: number | null;
@@ -4874,6 +4874,20 @@ export interface components {
             flipped: number | null;
             /** @description The share of documents with another generated text. */
             changed: number | null;
+            /** @description The KL divergence from the baseline. Absent unless the task measures it. */
+            divergence?: {
+                /** @description The model's name or path. */
+                model: string;
+                /** @description In nats per token. */
+                value: number;
+                interval: components["schemas"]["Bounds"];
+                /** @description Whether the models are too far apart for an estimate. */
+                is_lower_bound: boolean;
+                /** @description The share of positions at which both models prefer the same token. */
+                same_top_token: number;
+                /** @description The number of positions. */
+                tokens: number;
+            } | null;
         };
         /** @description A 95 % confidence interval, or null if it is not known. */
         Bounds: {
