@@ -3,10 +3,10 @@
   import type { Schemas } from '../../lib/api.ts';
   import { decimal_bytes } from '../../lib/format.ts';
   import { axis_of, place, ticks } from '../../lib/scale.ts';
-  import { decades, distinct_names, kLeastDivergence } from './divergence.ts';
+  import { decades, distinct_names, kLeastDivergence, label_heights } from './divergence.ts';
   let { rows }: { rows: Schemas['RankedRow'][] } = $props();
 
-  const kLeft = 64, kRight = 12, kTop = 24, kBottom = 44, kTickWidth = 96, kHeight = 280;  // Pixels.
+  const kLeft = 64, kRight = 12, kTop = 24, kBottom = 44, kTickWidth = 72, kLetter = 7, kHeight = 280;  // Pixels.
   let width = $state(0);
   const points = $derived(rows.flatMap(({ index, bytes, divergence }) => (divergence && bytes !== null ? [{ index, bytes, ...divergence }] : [])));
   const names = $derived(distinct_names(points.map((point) => point.model)));
@@ -15,6 +15,7 @@
   const levels = $derived(Array.from({ length: powers.high - powers.low + 1 }, (_, i) => powers.low + i));
   const x = (bytes: number) => kLeft + place(sizes, bytes) * (width - kLeft - kRight);
   const y = (value: number) => kTop + (1 - place(powers, Math.log10(Math.max(value, kLeastDivergence)))) * (kHeight - kTop - kBottom);
+  const heights = $derived(label_heights(points.map((point) => ({ x: x(point.bytes), y: y(point.value) })), kLetter * Math.max(...names.map((name) => name.length + 2))));
 </script>
 
 {#if points.length > 0}
@@ -27,7 +28,7 @@
           <text x={kLeft - 8} y={y(10 ** level) + 4} text-anchor="end">{(10 ** level).toFixed(Math.max(0, -level))}</text>
         {/each}
         <line class="axis" x1={kLeft} x2={width - kRight} y1={kHeight - kBottom} y2={kHeight - kBottom} />
-        {#each ticks(sizes, Math.max(2, Math.floor((width - kLeft) / kTickWidth))) as tick (tick)}
+        {#each ticks(sizes, Math.max(3, Math.floor((width - kLeft) / kTickWidth))) as tick (tick)}
           <line class="axis" x1={x(tick)} x2={x(tick)} y1={kHeight - kBottom} y2={kHeight - kBottom + 4} />
           <text x={x(tick)} y={kHeight - kBottom + 18} text-anchor={x(tick) > width - 40 ? 'end' : 'middle'}>{decimal_bytes(tick)}</text>
         {/each}
@@ -37,7 +38,7 @@
           {@const side = at > (kLeft + width) / 2 ? -1 : 1}
           {#if point.interval}<line class="whisker" x1={at} x2={at} y1={y(point.interval.low)} y2={y(point.interval.high)} />{/if}
           <circle class={point.is_lower_bound ? 'hollow' : 'dot'} cx={at} cy={y(point.value)} r="3.5" />
-          <text class="name" x={at + 8 * side} y={y(point.value) + 4} text-anchor={side < 0 ? 'end' : 'start'}>{names[i]}</text>
+          <text class="name" x={at + 8 * side} y={heights[i]! + 4} text-anchor={side < 0 ? 'end' : 'start'}>{names[i]}</text>
         {/each}
       {/if}
     </svg>
