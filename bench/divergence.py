@@ -38,17 +38,18 @@ def lists_of(engine: Engine, texts: Pairs, lease: int) -> list[Lists]:
 
 def measure_accuracy(files: dict[str, Path], texts: Pairs, folder: Path) -> bool:
     """The full divergence comes from libllama alone, with the float32 file as the original."""
-    command = [MUSTER, "run", "--local", "--tasks=kl_divergence", "--json", "--llm_name", ORIGINAL, *files.values()]
+    command = [MUSTER, "run", "--local", "--tasks=kl_divergence", f"--limit={len(texts)}", "--json"]
+    command += ["--llm_name", str(ORIGINAL), *map(str, files.values())]
     environment = os.environ | WITH_LLAMA | {"XDG_STATE_HOME": str(folder)}
-    output = subprocess.run(list(map(str, command)), stdout=subprocess.PIPE, env=environment, check=True).stdout
+    output = subprocess.run(command, stdout=subprocess.PIPE, env=environment, check=True).stdout
     summary = json.loads(output.splitlines()[-1])
     print(summary["table"])
     rows = {Path(row["model"]).stem: row for row in summary["ranking"]["tasks"][0]["models"]}
-    stored = sum(path.stat().st_size for path in folder.rglob("*.db"))
+    stored = sum(path.stat().st_size for path in folder.rglob("runs.db*") if path.is_file())
     print(f"{stored / len(rows) / rows[TYPES[0]]['kl_tokens']:.0f} bytes of database per token and model")
     with Engine(files["Q4_0"], threads=2) as engine:  # It supplies only the tokens.
         all_lists = lists_of(engine, texts, len(texts))
-    original, others = WholeLogits(SMOL_F32, 2), {name: WholeLogits(path, 2) for name, path in files.items()}
+    original, others = WholeLogits(SMOL_F32), {name: WholeLogits(path) for name, path in files.items()}
     values: dict[str, list[float]] = {name: [] for name in files}
     for lists in all_lists:
         baseline = original.logprobs(lists)
@@ -62,7 +63,7 @@ def measure_accuracy(files: dict[str, Path], texts: Pairs, folder: Path) -> bool
 
 
 def measure_time(files: dict[str, Path], texts: Pairs, _folder: Path) -> bool:
-    """Two engines take turns on 16 texts: one lists tokens, and one computes a perplexity."""
+    """An engine with one thread lists the texts' tokens, and then computes their perplexity."""
 
     def seconds(engine: Engine, requests: list[Any]) -> float:
         def used() -> float:
@@ -73,11 +74,10 @@ def measure_time(files: dict[str, Path], texts: Pairs, _folder: Path) -> bool:
         return used() - before
 
     for model in (ORIGINAL, files["Q4_K_M"]):
-        with Engine(model) as lister, Engine(model) as plain:
-            with_lists = without = 0.0
-            for own in (texts[:8], texts[8:16]):
-                with_lists += seconds(lister, [listing(*pair) for pair in own])
-                without += seconds(plain, [{"kind": "rolling", "text": "".join(pair)} for pair in own])
+        with Engine(model) as engine:
+            engine.ask([listing("A", " first text builds the table of noise.")])
+            with_lists = seconds(engine, [listing(*pair) for pair in texts])
+            without = seconds(engine, [{"kind": "rolling", "text": "".join(pair)} for pair in texts])
         print(f"{model.name}: {with_lists:.1f} CPU s against {without:.1f}; ratio {with_lists / without:.2f}")
     return True
 
@@ -134,11 +134,13 @@ def main() -> int:
     parts = {"accuracy": measure_accuracy, "time": measure_time, "votes": measure_votes}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("part", nargs="?", choices=parts, help="default: all")
-    chosen = parser.parse_args().part
+    parser.add_argument("--texts", type=int, default=64, choices=range(3, 65), metavar="N", help="from 3 to 64")
+    options = parser.parse_args()
+    texts = default_texts()[: options.texts]
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         files = {kind: quantize(SMOL_F32, folder / f"{kind}.gguf", kind) for kind in TYPES}
-        passed = [run(files, default_texts(), folder) for part, run in parts.items() if chosen in (None, part)]
+        passed = [run(files, texts, folder) for part, run in parts.items() if options.part in (None, part)]
     return int(not all(passed))
 
 

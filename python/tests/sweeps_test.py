@@ -35,7 +35,8 @@ def test_a_sweep_and_a_comparison_have_the_divergence(loopback):
     ranking = muster.sweep([NEOX, os.path.join(MODELS, "pythia-14m")], "kl_divergence", **options)
     base, row = ranking.rows
     assert base["kl"] is None
-    assert row["kl"] > 1
+    assert row["kl"] > 0
+    assert row["kl_is_lower_bound"]
     assert "Same top token" in str(ranking)
     assert muster.compare(base["job"], row["job"])["kl_divergence"].kl == row["kl"]
     with pytest.raises(muster.UsageError, match="nothing to rank"):
