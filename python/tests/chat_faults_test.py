@@ -85,6 +85,8 @@ def test_the_note_on_the_date_names_the_argument_that_fixes_it() -> None:
 def test_an_argument_fixes_the_clock_of_a_template() -> None:
     template = "{% set today = strftime_now('%d %B %Y') %}{{ today }}" + HEADERS
     assert render(template, [USER], True, {"strftime_now": "2019-03-04"}).startswith("04 March 2019<|head|>")
+    guarded = "\n  {% if strftime_now is defined %}{{ 'On ' + strftime_now('%-d.%m. 1%%d') }}{% endif %}"
+    assert render(guarded, [USER], True, {"strftime_now": "2019-03-04"}) == "\nOn 4.03. 1%d"
     assert notes_on(template, [USER], strftime_now="2019-03-04") == ""
 
 

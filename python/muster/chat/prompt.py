@@ -8,6 +8,8 @@ from jinja2.exceptions import SecurityError, TemplateError
 
 Messages = list[dict[str, str]]
 
+_DATE_CODES = [f"%{code}" for code in (*"aAbBcdDeFHIjmMpRSTuUwWxXyYzZ", "-d", "-m", "-H", "-I")]
+
 
 class Prompt(str):
     """A rendered conversation. lm-eval passes it on as a request's context, which thus keeps its messages."""
@@ -27,8 +29,8 @@ def render_prompt(
     Without a generation prompt the last message is continued, unless the argument is None. It is then finished.
     An argument `strftime_now` such as "2025-01-01" replaces the clock behind the template's function of that name.
     """
-    if isinstance(today := arguments.get("strftime_now"), str):
-        arguments = arguments | {"strftime_now": lambda form: datetime.fromisoformat(today).strftime(form)}
+    if isinstance(arguments.get("strftime_now"), str):
+        arguments = _with_fixed_clock(tokenizer, arguments)
     continues = add_generation_prompt is not None and not add_generation_prompt
     ending = {"add_generation_prompt": bool(add_generation_prompt), "continue_final_message": continues}
     try:
@@ -41,6 +43,19 @@ def render_prompt(
         return render_prompt(tokenizer, others, add_generation_prompt, arguments, note)
     prompt.messages = messages
     return prompt
+
+
+def _with_fixed_clock(tokenizer: Any, arguments: dict[str, Any]) -> dict[str, Any]:
+    """transformers passes no function to a template, so a macro before it takes the function's place."""
+    others = {name: value for name, value in arguments.items() if name != "strftime_now"}
+    template = tokenizer.get_chat_template(arguments.get("chat_template"), arguments.get("tools"))
+    if "strftime_now" not in template:
+        return others
+    now = datetime.fromisoformat(arguments["strftime_now"])
+    filters = "".join(f"|replace('{code}', '{now.strftime(code)}')" for code in _DATE_CODES)
+    parts = f"{{% for part in format.split('%%') %}}{{{{ '' if loop.first else '%' }}}}{{{{ part{filters} }}}}"
+    macro = f"{{% macro strftime_now(format) %}}{parts}{{% endfor %}}{{% endmacro %}}\n"
+    return others | {"chat_template": macro + template}
 
 
 def awaits_thinking(prompt: str, think_end_token: str | int | None, is_enabled: bool) -> bool:
