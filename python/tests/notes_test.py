@@ -116,6 +116,18 @@ def test_an_old_mistral_tokenizer(native, tmp_path):
     assert "fix_mistral_regex" in common_note(native, tmp_path)
 
 
+def test_both_engines_hash_an_input_alike(native, llama):
+    requests = [["ab", "cd"], ["ab", "ce"], {"kind": "rolling", "text": "a" * 600}, generation(context="xy")]
+    native.load(llama)
+    expected = [answer["input_hash"] for answer in answers(native, requests)]
+    engine, hashes = tiny.load(llama), {}
+    lease = Lease({item: [parse_protocol_request(request)] for item, request in enumerate(requests)})
+    while not lease.is_finished:
+        hashes |= {answer.item: answer.input_hash for answer in lease.step(engine)}
+    assert hashes == dict(enumerate(expected))
+    assert len(set(expected)) == len(requests)
+
+
 def test_a_prompt_is_cut_from_one_token_too_many(native, llama):
     # The model has 512 positions. The tokenizer adds one token, and each letter is another.
     requests = [["a" * 511, "b"], ["a" * 512, "b"], {"kind": "rolling", "text": "a" * 600}]
