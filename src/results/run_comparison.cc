@@ -442,7 +442,7 @@ class RunComparer {
       return fail(Code::kFailed, name + " is an estimate for the whole task; use its raw mean");
     }
     if (!traits.has_value_index()) {
-      return fail(Code::kFailed, "an earlier release stored no values of " + name);
+      return fail(Code::kFailed, "a run does not have each answer's value of " + name);
     }
     if (!sources_.values) return fail(Code::kFailed, "only 'muster compare' tests " + name);
     return sources_.values(side.run, task, traits.value_index(), count);
