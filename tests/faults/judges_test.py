@@ -75,7 +75,9 @@ class Judges(ChatPoolTest):
         self.succeed("results", "own", "--html", self.path("report.html"))
         for file in (Path(self.path("report.html")), *Path(self.path("out")).glob("*/*.json*")):
             self.assertIn(FAILED, file.read_text(), file)
-        about = self.lines("results", "own")[-1]["results"]["muster"]["grading"]["capitals"]
+        done = self.lines("results", "own")[-1]
+        self.assertEqual([FAILED in note for note in done["notes"]][:2], [True, False], "a page shows the first note")
+        about = done["results"]["muster"]["grading"]["capitals"]
         self.assertEqual((about["controls"], about["failed_controls"], about["passed"]), (8, 4, False))
 
         for baseline in ("own", self.path("out")):

@@ -104,17 +104,29 @@ void add_task_notes(const pb::JobResult& result, std::vector<std::string>& lines
   }
 }
 
+// They come first, because a page shows only the first line until the reader asks for more.
+void add_judge_warnings(const pb::JobResult& result, std::vector<std::string>& lines) {
+  size_t tasks = 0;
+  for (const pb::TaskResult& task : result.tasks()) {
+    if (has_failed_controls(task.judge_check()) && ++tasks <= kMaxNamedTasks)
+      lines.push_back(task.task() + ": " + judge_warning(task));
+  }
+  if (tasks > kMaxNamedTasks)
+    lines.push_back("warning: the judge failed the controls of " + std::to_string(tasks) +
+                    " tasks");
+}
+
 // In a large group, nearly every task has such notes, each with counts of its own.
 void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
   size_t tasks = 0;
-  bool has_metric = false, has_warned = false;
+  bool has_metric = false;
   for (const pb::TaskResult& task : result.tasks()) {
     has_metric |= scorer_metric(task.metrics()) != nullptr;
     Notes notes = notes_of(task);
-    std::erase_if(notes, [](const pb::Note& note) { return note.kind() != pb::Note::SCORER; });
-    const bool is_warning = has_failed_controls(task.judge_check());
-    if (notes.empty() || (++tasks > kMaxNamedTasks && (has_warned || !is_warning))) continue;
-    has_warned |= is_warning;
+    std::erase_if(notes, [warning = judge_warning(task)](const pb::Note& note) {
+      return note.kind() != pb::Note::SCORER || note.text() == warning;
+    });
+    if (notes.empty() || ++tasks > kMaxNamedTasks) continue;
     if (task.has_judge_check()) {  // A warning would be lost in a long line.
       for (const pb::Note& note : notes) lines.push_back(task.task() + ": " + note.text());
     } else {
@@ -268,6 +280,7 @@ std::string actionable_note(const pb::TaskResult& task) {
 
 std::vector<std::string> result_notes(const pb::JobResult& result) {
   std::vector<std::string> lines;
+  add_judge_warnings(result, lines);
   add_note_lines("", notes_of(result), lines);
   add_partial_notes(result, lines);
   for (const pb::TaskResult& task : counted_entries(result)) {
