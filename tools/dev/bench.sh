@@ -4,7 +4,7 @@
 #: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
 #: bench agreement     honest engines that compute differently, and cheats: [choices | texts | gguf] --model NAME --dtype D --items N --texts N
 #: bench divergence    the task kl_divergence against all logits, its CPU time and storage, and its votes: [accuracy | time | votes] --texts N
-#: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE
+#: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE --judge MODEL
 #: bench pairing       the CPU time and memory of muster compare on shuffled answers: --sizes A,B
 #: bench steps         the Python time and the waits for the device in a step of 256 texts, for both Python engines: --steps N --engine E
 #: bench pool          jobs per second that a server finishes, on SQLite and PostgreSQL, also with crashes: JOBS WINDOW
