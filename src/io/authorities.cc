@@ -3,6 +3,8 @@
 #include <curl/curl.h>
 #include <unistd.h>
 
+#include <cstdlib>
+
 namespace muster::io {
 namespace {
 
@@ -20,6 +22,19 @@ Authorities with_system_defaults(const Authorities& named) {
 }
 
 }  // namespace
+
+Authorities authorities_of_environment() {
+  Authorities named;
+  for (const char* name : {"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}) {
+    const char* file = std::getenv(name);
+    if (file != nullptr && named.file.empty()) named.file = file;
+  }
+  if (const char* directory = std::getenv("SSL_CERT_DIR")) named.directory = directory;
+  std::error_code error;
+  // Python's requests accepts a directory as its bundle.
+  if (std::filesystem::is_directory(named.file, error)) return {"", named.file};
+  return named;
+}
 
 Authorities system_authorities(const Path& root) {
   const auto bundles = {

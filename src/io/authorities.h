@@ -15,6 +15,9 @@ struct Authorities {
 // Where the distribution below `root` keeps its authorities. A part that it lacks is empty.
 Authorities system_authorities(const Path& root = "/");
 
+// The authorities that SSL_CERT_FILE, SSL_CERT_DIR and the variables of Python and curl name.
+Authorities authorities_of_environment();
+
 // Replaces the paths that were compiled into libcurl, which fit only the system that built it.
 // `curl` is an easy handle.
 void trust_authorities(const Authorities& named, void* curl);

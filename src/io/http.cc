@@ -21,7 +21,9 @@ size_t pass_on(char* data, size_t size, size_t count, void* user) {
 }
 
 size_t note_header(char* data, size_t size, size_t count, void* user) {
+  constexpr size_t kMaxHeaders = 256;
   auto& head = *static_cast<HttpHead*>(user);
+  if (head.headers.size() > kMaxHeaders) return 0;
   const std::string_view line(data, size * count);
   if (line.starts_with("HTTP/")) {  // Each redirect begins another response.
     head = {};
@@ -59,7 +61,7 @@ std::string never_proxied() {
   return exempt == "*" ? exempt : exempt + ",localhost,127.0.0.0/8,::1";
 }
 
-Error not_got(const HttpGet& request, CURLcode outcome, CURL* curl) {
+Error not_got(const HttpRequest& request, CURLcode outcome, CURL* curl) {
   long connected = 0;  // What a proxy answered to CONNECT.
   curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &connected);
   const bool is_refused = connected != 0 && connected / 100 != 2;
@@ -86,7 +88,8 @@ CURLcode perform_verified(const Authorities& authorities, CURL* curl,
   return curl_easy_perform(curl);
 }
 
-Result<int> get_with_handle(const HttpGet& request, CURL* curl, std::atomic<bool>& needs_bundle) {
+Result<int> send_with_handle(const HttpRequest& request, CURL* curl,
+                             std::atomic<bool>& needs_bundle) {
   curl_slist* list = nullptr;
   for (const std::string& header : request.headers) list = curl_slist_append(list, header.c_str());
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(list, curl_slist_free_all);
@@ -96,12 +99,19 @@ Result<int> get_with_handle(const HttpGet& request, CURL* curl, std::atomic<bool
   curl_easy_setopt(curl, CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
   curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(curl, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
+  curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, request.follows_redirects ? 1L : 0L);
   curl_easy_setopt(curl, CURLOPT_MAXREDIRS, 5L);
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, 15L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1000L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, 60L);
+  if (!request.may_be_slow) {
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1000L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, 60L);
+  }
+  if (request.body) {
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
+                     static_cast<curl_off_t>(request.body->size()));
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.body->data());
+  }
   if (!request.proxy.empty()) {
     const bool is_none = request.proxy == dial::kNoProxy;
     curl_easy_setopt(curl, CURLOPT_PROXY, is_none ? "" : request.proxy.c_str());
@@ -137,12 +147,12 @@ Result<int> get_with_handle(const HttpGet& request, CURL* curl, std::atomic<bool
 
 }  // namespace
 
-Result<int> http_get(const HttpGet& request) { return HttpSession().get(request); }
+Result<int> http_get(const HttpRequest& request) { return HttpSession().send(request); }
 
-Result<int> HttpSession::get(const HttpGet& request) {
+Result<int> HttpSession::send(const HttpRequest& request) {
   Handle handle = take_handle();
   if (!handle) return fail(Code::kFailed, "cannot initialize libcurl");
-  Result<int> status = get_with_handle(request, handle.get(), needs_bundle_);
+  Result<int> status = send_with_handle(request, handle.get(), needs_bundle_);
   curl_easy_reset(handle.get());  // The options point into the request.
   // After a timeout, libcurl would use a stalled HTTP/2 connection again.
   if (status || status.error().code == Code::kDisk) {

@@ -28,9 +28,9 @@ struct HttpHead {
   }
 };
 
-// One HTTP GET (libcurl): redirects followed, the Authorization header kept to the first host. No
-// proxy is for loopback, nor for what no_proxy lists.
-struct HttpGet {
+// One HTTP request (libcurl). A redirect gets the Authorization header only on the first host. No
+// proxy is used for loopback, nor for what no_proxy lists.
+struct HttpRequest {
   std::string url;
   std::vector<std::string> headers;
   // Gets the body piece by piece; false stops the transfer, with kDisk.
@@ -40,19 +40,22 @@ struct HttpGet {
   std::string proxy;  // For all of it; "none": no proxy; empty: as the variables say (libcurl).
   std::optional<std::chrono::milliseconds> deadline;  // For all of it, however it dribbles.
   Authorities authorities;
-  HttpHead* head = nullptr;  // If set, it is complete before the sink is first called.
+  HttpHead* head = nullptr;           // If set, it is complete before the sink is first called.
+  std::optional<std::string> body{};  // With one, it is a POST, and otherwise a GET.
+  bool follows_redirects = true;
+  bool may_be_slow = false;  // Only `stopped` and `deadline` end a slow transfer.
 };
 
 // Returns the status code, 200 or not; the sink has then seen that answer's body. kTryLater when
 // the host cannot be reached, gives less than 1 kB/s for 60 s, does not end by the deadline, or
 // cuts the connection short.
-Result<int> http_get(const HttpGet& request);
+Result<int> http_get(const HttpRequest& request);
 
 // Makes requests as http_get() does, and keeps their connections open for the next ones. A new TLS
 // connection costs more than a small request. Thread-safe; concurrent requests share no connection.
 class HttpSession {
  public:
-  Result<int> get(const HttpGet& request);
+  Result<int> send(const HttpRequest& request);
 
  private:
   using Handle = std::unique_ptr<void, void (*)(void*)>;  // Of libcurl; it owns its connections.

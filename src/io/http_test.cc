@@ -98,12 +98,12 @@ TEST(HttpSessions, RequestsShareAConnectionButNoHeadersAndSurviveItsEnd) {
       }
     });
     HttpSession session;
-    HttpGet request{.url = "http://127.0.0.1:" + std::to_string(server.port),
-                    .headers = {"Authorization: Bearer secret"},
-                    .sink = [](std::string_view) { return true; },
-                    .deadline = std::chrono::seconds(60)};
+    HttpRequest request{.url = "http://127.0.0.1:" + std::to_string(server.port),
+                        .headers = {"Authorization: Bearer secret"},
+                        .sink = [](std::string_view) { return true; },
+                        .deadline = std::chrono::seconds(60)};
     for (int i = 0; i < 3; ++i) {
-      EXPECT_EQ(session.get(request), 200);
+      EXPECT_EQ(session.send(request), 200);
       request.headers.clear();
     }
   }

@@ -14,7 +14,7 @@ constexpr std::chrono::seconds kPatience{4};  // Less than whoever runs it as a 
 
 Result<std::string> ask(const std::string& url) {
   std::string body;
-  io::HttpGet get{.url = url, .deadline = kPatience};
+  io::HttpRequest get{.url = url, .deadline = kPatience};
   get.sink = [&](std::string_view bytes) {
     body += bytes;
     return body.size() <= kMostAnswer;

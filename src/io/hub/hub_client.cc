@@ -38,11 +38,11 @@ Result<HttpHead> HubClient::send(const Request& request, const std::string& toke
                                  const HubCall& call) const {
   HttpHead head;
   bool was_ended = false;
-  HttpGet http{.url = request.url,
-               .stopped = call.fetch.stopped,
-               .proxy = settings_.proxy,
-               .authorities = settings_.authorities,
-               .head = &head};
+  HttpRequest http{.url = request.url,
+                   .stopped = call.fetch.stopped,
+                   .proxy = settings_.proxy,
+                   .authorities = settings_.authorities,
+                   .head = &head};
   if (!token.empty()) http.headers.push_back("Authorization: Bearer " + token);
   if (!request.range.empty()) http.headers.push_back("Range: " + request.range);
   if (request.is_lookup) http.deadline = settings_.lookup_deadline;
@@ -50,7 +50,7 @@ Result<HttpHead> HubClient::send(const Request& request, const std::string& toke
     was_ended = !has_content(head) || !request.sink(head, piece);
     return !was_ended;
   };
-  if (const auto status = session_->get(http); !status && !was_ended) return fail(status.error());
+  if (const auto status = session_->send(http); !status && !was_ended) return fail(status.error());
   return head;
 }
 

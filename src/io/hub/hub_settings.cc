@@ -84,15 +84,6 @@ Status read_token(const Path& home, HubSettings& settings) {
               "token again");
 }
 
-Authorities read_authorities() {
-  Authorities named{first_of({"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}),
-                    variable("SSL_CERT_DIR")};
-  std::error_code error;
-  // Python's requests accepts a directory as its bundle.
-  if (std::filesystem::is_directory(named.file, error)) return {"", named.file};
-  return named;
-}
-
 }  // namespace
 
 std::string HubSettings::current_token() const {
@@ -133,7 +124,7 @@ Result<HubSettings> HubSettings::from_environment() {
   if (settings.endpoint.empty()) settings.endpoint = "https://huggingface.co";
   while (settings.endpoint.ends_with('/')) settings.endpoint.pop_back();
   MUSTER_TRY_STATUS(read_token(home, settings));
-  settings.authorities = read_authorities();
+  settings.authorities = authorities_of_environment();
   settings.offline = is_true(first_of({"HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"}));
   settings.data_sets_offline = is_true(variable("HF_DATASETS_OFFLINE"));
   settings.no_links = is_true(variable("HF_HUB_DISABLE_SYMLINKS"));

@@ -22,7 +22,7 @@ struct HubSettings {
   // HF_HUB_CACHE, else HUGGINGFACE_HUB_CACHE, else $HF_HOME/hub, where HF_HOME is
   // $XDG_CACHE_HOME/huggingface, else ~/.cache/huggingface, unless set.
   Path cache;
-  std::string proxy;               // Set by the caller, for HttpGet (io/http.h).
+  std::string proxy;               // Set by the caller, for HttpRequest (io/http.h).
   bool offline = false;            // HF_HUB_OFFLINE, else TRANSFORMERS_OFFLINE.
   bool data_sets_offline = false;  // HF_DATASETS_OFFLINE: models may still be fetched.
   bool no_links = false;           // HF_HUB_DISABLE_SYMLINKS: snapshots hold copies.
