@@ -12,6 +12,7 @@
 #include "eval/metric.h"
 #include "eval/tasks/task.h"
 #include "host/imports/imported_metrics.h"
+#include "host/imports/item_chunks.h"
 #include "host/scores/group_results.h"
 #include "host/scores/task_grades.h"
 #include "wire/bounds.h"
@@ -30,9 +31,6 @@ namespace muster::host {
 namespace {
 
 // As in the chunks of a coordinator.
-constexpr int kImportedChunkItems = 256;
-constexpr size_t kImportedChunkBytes = size_t{512} << 10;
-
 const Json& entry_of_task(const ImportedTask& task, const char* section) {
   return get_or_null(get_or_null(*task.results, section), task.samples.name);
 }
@@ -208,32 +206,17 @@ Status restore_grading(const ImportedTask& task, const eval::TaskData& data, con
 
 std::vector<pb::ItemChunk> imported_chunks(SampledTask& samples, const pb::TaskResult& result,
                                            const pb::ItemScores& scores) {
-  std::vector<pb::ItemChunk> chunks;
-  size_t bytes = 0;
-  int index = 0;
+  std::vector<pb::ItemResult> items;
   for (SampledDocument& document : samples.documents) {
     for (SampledAnswer& answer : document.answers) {
       pb::ItemResult item;
       item.set_marks(wire::item_mark::kSettled);
       for (pb::Response& response : answer.responses) *item.add_responses() = std::move(response);
-      wire::merge_scores(scores.items(index), item);
-      const size_t size = item.ByteSizeLong();
-      if (chunks.empty() || chunks.back().results_size() == kImportedChunkItems ||
-          bytes + size > kImportedChunkBytes) {
-        pb::ItemChunk& chunk = chunks.emplace_back();
-        chunk.set_task(result.task());
-        chunk.set_chunk(static_cast<uint32_t>(chunks.size() - 1));
-        chunk.set_first(static_cast<uint32_t>(index));
-        chunk.set_items(static_cast<uint32_t>(result.items()));
-        chunk.set_task_digest(result.task_digest());
-        bytes = 0;
-      }
-      bytes += size;
-      *chunks.back().add_results() = std::move(item);
-      ++index;
+      wire::merge_scores(scores.items(static_cast<int>(items.size())), item);
+      items.push_back(std::move(item));
     }
   }
-  return chunks;
+  return chunks_of(result, std::move(items));
 }
 
 // muster leads tinyMMLU with `acc`, which lm-eval does not report for it.
