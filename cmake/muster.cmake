@@ -93,7 +93,7 @@ function(muster_library name)
   endif()
   if(name STREQUAL cli)
     muster_precompile(muster_${name} programs)
-  elseif(name MATCHES "^(compat|wire|results|identity|roles|host|sim|io|client|web)")
+  elseif(name MATCHES "^(compat|wire|results|identity|roles|host|sim|io|client|served|web)")
     muster_precompile(muster_${name} messages)
   endif()
   # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.

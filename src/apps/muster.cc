@@ -83,7 +83,7 @@ int main(int argc, char** argv) {
   muster::cli::Commands commands;
   muster::apps::find_gguf_models_on_hub(app);
   muster::cli::add_run_command(app, commands, muster::apps::download_from_hub,
-                               muster::apps::pin_on_hub);
+                               muster::apps::pin_on_hub, muster::apps::keep_imported_run);
   muster::cli::add_serve_command(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ask_commands(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ls_command(app, commands);

@@ -13,16 +13,6 @@
 namespace muster::client {
 namespace {
 
-host::LmEvalSettings local_settings(const LocalLmEval& options) {
-  const char* data_dir = std::getenv("MUSTER_DATA_DIR");
-  return {.program = host::find_lm_eval(),
-          .data_dir = expanded(data_dir != nullptr && options.data_dir.empty() ? data_dir
-                                                                               : options.data_dir),
-          .include_path = expanded(options.include_path),
-          .proxy = options.proxy,
-          .confirm_run_unsafe_code = options.confirm_run_unsafe_code};
-}
-
 pb::JobRow unsubmitted_job(const pb::JobRequest& request) {
   pb::JobRow job;
   *job.mutable_request() = request;
@@ -46,7 +36,7 @@ void copy_hub_commits(const pb::ModelPin& pinned, pb::ModelPin& model) {
 Status render_file_prompts(const LocalLmEval& options, const pb::JobRequest& request,
                            std::vector<eval::TaskData>& files) {
   pb::JobRow job = unsubmitted_job(request);
-  host::LmEvalSettings settings = local_settings(options);
+  host::LmEvalSettings settings = lm_eval_settings(options);
   if (options.caches_prompts) settings.reply_cache = host::user_reply_cache();
   if (options.pin) {  // If this fails, the child or the coordinator reports why.
     if (const auto pinned = options.pin(request, options.proxy)) {
@@ -60,6 +50,16 @@ Status render_file_prompts(const LocalLmEval& options, const pb::JobRequest& req
 
 }  // namespace
 
+host::LmEvalSettings lm_eval_settings(const LocalLmEval& options) {
+  const char* data_dir = std::getenv("MUSTER_DATA_DIR");
+  return {.program = host::find_lm_eval(),
+          .data_dir = expanded(data_dir != nullptr && options.data_dir.empty() ? data_dir
+                                                                               : options.data_dir),
+          .include_path = expanded(options.include_path),
+          .proxy = options.proxy,
+          .confirm_run_unsafe_code = options.confirm_run_unsafe_code};
+}
+
 Status check_has_lm_eval(const std::string& reason) {
   if (!host::find_lm_eval().empty()) return {};
   return fail(Code::kUnsupported,
@@ -68,13 +68,13 @@ Status check_has_lm_eval(const std::string& reason) {
 
 Result<Json> list_local_tasks(const LocalLmEval& options) {
   MUSTER_TRY_STATUS(check_has_lm_eval("only lm-eval knows its tasks"));
-  return host::list_lm_eval_tasks(local_settings(options));
+  return host::list_lm_eval_tasks(lm_eval_settings(options));
 }
 
 Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options,
                                                       pb::JobRequest& request) {
   pb::JobRow job = unsubmitted_job(request);
-  auto tasks = host::build_lm_eval_tasks(local_settings(options), job);
+  auto tasks = host::build_lm_eval_tasks(lm_eval_settings(options), job);
   request = job.request();
   return tasks;
 }
@@ -90,7 +90,7 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
 }
 
 Result<Json> describe_template(const LocalLmEval& options, const pb::JobRequest& request) {
-  return host::describe_chat_template(local_settings(options), unsubmitted_job(request));
+  return host::describe_chat_template(lm_eval_settings(options), unsubmitted_job(request));
 }
 
 Result<ScoredRun> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
@@ -99,7 +99,7 @@ Result<ScoredRun> score_local_tasks(PoolClient& pool, const LocalLmEval& options
       wire::scores_of(row).tasks().empty())
     return ScoredRun{.row = row};
   MUSTER_TRY_STATUS(check_has_lm_eval("job " + row.job() + " is scored by its submitter"));
-  auto scored = score_and_report(pool, local_settings(options), row);
+  auto scored = score_and_report(pool, lm_eval_settings(options), row);
   if (scored) return scored;
   return fail(scored.error().code,
               scored.error().message + ". Job " + row.job() +

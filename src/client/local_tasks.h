@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "eval/task_data.h"
+#include "host/lm_eval/task_process.h"
 #include "wire/pb.h"
 
 // Tasks that are built on the researcher's machine and then uploaded.
@@ -30,6 +31,8 @@ struct LocalLmEval {
   std::function<void(pb::ModelPin)>
       before_rendering;  // Gets the result of `pin` if Python must run.
 };
+
+host::LmEvalSettings lm_eval_settings(const LocalLmEval& options);
 
 // kUnsupported, with `reason` and the command that installs it, if lm-eval is not installed.
 Status check_has_lm_eval(const std::string& reason);

@@ -24,9 +24,32 @@
 namespace muster::results {
 namespace {
 
+std::string backend_of(const pb::JobRow& row) {
+  return row.model().has_served() ? row.model().served().backend() : "hf";
+}
+
+Json about_server(const pb::JobRow& row) {
+  const pb::ServedModel& served = row.model().served();
+  const auto& dropped = served.dropped_settings();
+  Json tokens = Json::object();
+  for (const pb::TaskResult& task : wire::scores_of(row).tasks()) {
+    tokens[task.task()] = {{"prompt", task.usage().prompt_tokens()},
+                           {"generated", task.usage().generated_tokens()},
+                           {"uncounted_answers", task.usage().uncounted_answers()}};
+  }
+  return {{"base_url", served.url()},
+          {"server", served.server()},
+          {"version", served.version()},
+          {"reported_name", served.reported_name()},
+          {"settings",
+           parse_json(served.settings(), served.settings().size()).value_or(Json::object())},
+          {"dropped_settings", std::vector<std::string>(dropped.begin(), dropped.end())},
+          {"tokens", std::move(tokens)}};
+}
+
 Json run_config(const pb::JobRow& row, const TypedNames& names) {
   const pb::JobRequest& request = row.request();
-  Json config{{"model", "hf"},
+  Json config{{"model", backend_of(row)},
               {"model_args", model_args(row)},
               {"model_num_parameters", row.model().parameters()},
               {"model_dtype", row.model().dtype()},
@@ -150,6 +173,7 @@ Json about_muster(const pb::JobRow& row) {
              {"settings", run_settings(row.request())},
              {"uploaded", wire::route_of(row).is_upload()}};
   if (row.is_imported()) about["imported"] = true;
+  if (row.model().has_served()) about["served"] = about_server(row);
   for (const auto& task : row.result().tasks()) {
     if (task.has_grading()) about["grading"][task.task()] = wire::grading_json(task.grading());
     if (task.has_judge_check()) about["grading"][task.task()].update(wire::judge_check_json(task));
@@ -173,6 +197,10 @@ std::string option_args(const pb::ModelOptions& options) {
 
 std::string model_args(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
+  if (model.has_served()) {
+    return "model=" + model.name() + ",base_url=" + model.served().url() +
+           (model.revision().empty() ? "" : ",revision=" + model.revision());
+  }
   std::string args =
       "pretrained=" + (model.path().empty() ? model.name() : wire::checkpoint_path(model.path()));
   if (row.is_imported()) return args;  // Its files may not tell the rest.
@@ -219,7 +247,7 @@ Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& co
   out["date"] = static_cast<double>(row.accepted_at_ms()) / 1000.0;
   add_environment(row, out);
   out["task_hashes"] = Json::object();
-  out["model_source"] = "hf";
+  out["model_source"] = backend_of(row);
   out["model_name"] = names.result_name();
   out["model_name_sanitized"] = folder_name(names.result_name());
   add_chat_settings(row.request(), configs, out);

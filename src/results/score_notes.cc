@@ -66,6 +66,7 @@ std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult ta
   wire::set_notes(std::move(notes), task);
   task.clear_misses();
   task.clear_reused();
+  task.clear_usage();
   std::vector<std::string> lines = score_notes(run, task);
   std::erase(lines, wire::kAboutScorerMetric);
   return lines;

@@ -27,7 +27,11 @@ Route route_of(const pb::JobRequest& request) { return derive_route(request, fal
 Route route_of(const pb::JobRow& run) {
   const auto& tasks = run.result().tasks();
   const auto is_reported = [](const pb::TaskResult& task) { return task.reported(); };
-  return derive_route(run.request(), false, std::any_of(tasks.begin(), tasks.end(), is_reported));
+  Route route =
+      derive_route(run.request(), false, std::any_of(tasks.begin(), tasks.end(), is_reported));
+  if (run.model().has_served() && route.scored_by == ScoredBy::kClient)
+    route.scored_by = ScoredBy::kCollector;
+  return route;
 }
 
 // A client joins the results of built-in tasks and of files under the request of the former.

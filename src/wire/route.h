@@ -15,10 +15,11 @@ enum class BuiltBy : uint8_t {
 
 // Who turns the answers into scores.
 enum class ScoredBy : uint8_t {
-  kPool,      // The coordinator, with each task's eval::Scoring. That of `ask` has no metrics.
-  kLmEval,    // lm-eval on the coordinator.
-  kClient,    // lm-eval on the submitter's machine, which `muster run` starts.
-  kReporter,  // Another program, such as the plugin. This is known only once it has reported.
+  kPool,       // The coordinator, with each task's eval::Scoring. That of `ask` has no metrics.
+  kLmEval,     // lm-eval on the coordinator.
+  kClient,     // lm-eval on the submitter's machine, which `muster run` starts.
+  kReporter,   // Another program, such as the plugin. This is known only once it has reported.
+  kCollector,  // lm-eval in the command that asked a served model, before it kept the run.
 };
 
 // When a job gets its items.
@@ -43,7 +44,9 @@ struct Route {
   // Whether the job's coordinator must have lm-eval.
   [[nodiscard]] bool needs_lm_eval() const { return built_by == BuiltBy::kLmEval; }
   // Whether both the questions and the expected answers are the submitter's own.
-  [[nodiscard]] bool is_own_benchmark() const { return is_upload() && !is_reported; }
+  [[nodiscard]] bool is_own_benchmark() const {
+    return is_upload() && !is_reported && scored_by != ScoredBy::kCollector;
+  }
 
   // Whether items arrive while the job runs. They are then in the row's appended pages instead of
   // the manifest, only the server knows their number, and their kinds and sizes are not declared.

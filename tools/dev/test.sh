@@ -11,6 +11,7 @@
 #: test faults         faults known from similar tools: unusual files, busy machines, addresses
 #: test models         the transformers engine: many architectures, lm-eval's values, bad files, its protocol
 #: test serve          muster serve, with the package openai, inspect_ai and lm-eval as its clients
+#: test served         served models and judges: on mocks, muster serve, Ollama and llama-server; needs micromamba
 #: test clients        muster serve with six further harnesses (three of them install PyTorch)
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, and its values against transformers; --sanitize has its fuzz corpora
@@ -181,6 +182,7 @@ test_selected() {  # PATTERN PRESET...
   for need in $needs; do
     case $need in
       environment) setup_tests; setup_transformers_tests; continue ;;
+      chat_servers) setup_chat_servers; continue ;;
       llama) setup_llama_tests; continue ;;
       engine_*) setup_models ;;
       programs | muster | web_test) setup_pages ;;
@@ -215,6 +217,7 @@ cmd_test() {
     website) names='website|^web\.|^system\.(accounts|contract|items|tutorial|journey)' ;;
     mailer) names='[Mm]ail|Smtp|^io_database.OnPostgres' ;;
     serve) names='^serve\.' ;;
+    served) names='^served[._]' ;;
     models) names='^models\.' ;;
     engine) names=$ENGINE_TESTS ;;
   esac

@@ -19,6 +19,7 @@ from muster.api.options import (
     Tasks,
     WaitOptions,
     flags,
+    is_kept_locally,
     run_arguments,
     take_deferred_grading,
 )
@@ -42,13 +43,14 @@ def run(
 ) -> Result:
     """Evaluates a Hub model or a directory, and waits for the result. The options are the flags of `muster run`.
 
+    With `backend="local-chat-completions"`, `model` is a name on the server that `model_args` has as `base_url`.
     `questions` are rows or a DataFrame with the columns of a benchmark file. They become the task "questions".
 
     Messages and progress go to sys.stderr unless `quiet`. After a KeyboardInterrupt, a job on a standing pool keeps
     running, and the same call attaches to it. A run with `local` or `slurm` is kept on this machine, unless `no_keep`.
     """
     location = flags({name: value for name, value in options.items() if name in ConnectionOptions.__annotations__})
-    if options.get("local") or options.get("slurm"):
+    if is_kept_locally(options):
         location = flags({"local": True, "no_keep": options.get("no_keep")})
     with with_questions(tasks, questions) as named:
         output = check_job(call("run", run_arguments(model, named, options), quiet), location=location)

@@ -44,6 +44,7 @@ class WaitOptions(OutputOptions, GroupingOptions, total=False):
     rubric: str | None
     rubric_file: StrPath | None
     judge_args: Mapping[str, object] | str | None
+    send_restricted_texts: bool
     grading: str | None
     lead: bool
     share_weights: bool
@@ -71,6 +72,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     rubric: str | None
     rubric_file: StrPath | None
     judge_args: Mapping[str, object] | str | None
+    send_restricted_texts: bool
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
     score_locally: bool
@@ -103,6 +105,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
 class RunOptions(SubmitOptions, OutputOptions, total=False):
     """The options of `run`. `sbatch_args` are the words after `--`."""
 
+    backend: Literal["hf", "local-chat-completions", "openai-chat-completions"] | None  # The flag --model.
     local: bool
     no_keep: bool
     device: str | None
@@ -110,6 +113,11 @@ class RunOptions(SubmitOptions, OutputOptions, total=False):
     slurm_address: str | None
     idle_exit: str | None
     sbatch_args: Sequence[str] | str | None
+
+
+def is_kept_locally(options: Mapping[str, object]) -> bool:
+    """Whether `muster run` keeps its run on this machine instead of a standing pool."""
+    return bool(options.get("local") or options.get("slurm")) or str(options.get("backend")).endswith("-completions")
 
 
 def run_arguments(model: StrPath, tasks: Tasks, options: Mapping[str, object]) -> list[str]:
@@ -134,6 +142,7 @@ def sweep_arguments(
             raise UsageError(f"vary[{name!r}] must be a list of values")
         varied += [f"{name}={'' if value is None else ','.join(_words(name, value))}" for value in values]
     named = {"llm_name": models, "tasks": tasks, "vary": varied or None, **options}
+    named["model"] = named.pop("backend", None)
     sbatch = named.pop("sbatch_args", None)
     if not sbatch:
         return flags(named)
@@ -166,6 +175,7 @@ def take_deferred_grading(options: SubmitOptions) -> WaitOptions:
             "scorer": f"{kind}:{os.path.abspath(folder)}" if os.path.exists(folder) else scorer,
             "rubric": options.pop("rubric", None),
             "judge_args": options.pop("judge_args", None),
+            "send_restricted_texts": options.pop("send_restricted_texts", False),
             "rubric_file": os.path.abspath(os.path.expanduser(file)) if file else None,
             "share_weights": options.get("share_weights", False),
             "share_with": options.get("share_with"),

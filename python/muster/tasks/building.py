@@ -9,6 +9,7 @@ from typing import Any
 
 from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
+from muster.chat.prompt import Messages
 from muster.chat.tokens import TurnEnd
 from muster.tasks import sandbox
 from muster.tasks.answers import is_sampled
@@ -22,11 +23,23 @@ _MAX_TEMPLATE_BYTES = 32 << 10
 _MAX_FILE_BYTES = 16 << 30  # The most that a job can hold.
 
 
+class _Chat(str):
+    """The context of a served model's request: its messages as JSON, as in lm-eval."""
+
+    messages: Messages
+
+    @classmethod
+    def of(cls, messages: Messages, add_generation_prompt: bool = True) -> "_Chat":
+        chat = cls(json.dumps(messages, ensure_ascii=False))
+        chat.messages = messages
+        return chat
+
+
 def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, Any]]:
     """Returns the description of each task."""
     selection = Selection(request, scratch)
-    template = ChatTemplate(request) if request.apply_chat_template else None
-    tasks, _ = selection.build(template, selection.tasks)
+    template = ChatTemplate(request) if request.apply_chat_template and not request.sends_messages else None
+    tasks, _ = selection.build(_Chat.of if request.sends_messages else template, selection.tasks)
     descriptions: list[dict[str, Any]] = []
     with items_file.open("wb") as output:
         for name, task in tasks:

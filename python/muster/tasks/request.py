@@ -51,6 +51,7 @@ class Request:
     confirm_run_unsafe_code: bool = False
     stock_only: bool = False
     sample_lines: bool = False
+    sends_messages: bool = False
     memory_bytes: int = 0
     conversations: list[list[dict[str, str]]] = field(default_factory=list)
     parts: list[dict[str, Any]] = field(default_factory=list)

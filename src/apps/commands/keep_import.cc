@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include "cli/local/kept_runs.h"
+#include "cli/local/local_run.h"
 #include "io/database/kept/run_store.h"
 #include "io/unix_time.h"
 #include "wire/bounds.h"
@@ -15,8 +16,8 @@ Result<pb::JobRow> keep_imported_run(const client::ImportedRun& run, const std::
   pb::JobRow row = run.row;
   row.mutable_request()->set_manifest(pages.manifest);
   if (pages.has_sections) row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
-  row.set_accepted_at_ms(io::unix_ms_now());
-  row.set_ended_at_ms(row.accepted_at_ms());
+  row.set_ended_at_ms(io::unix_ms_now());
+  if (row.accepted_at_ms() == 0) row.set_accepted_at_ms(row.ended_at_ms());
   pb::Submitter& submitter = *row.add_submitters();
   submitter.set_name(name);
   submitter.set_named_at_ms(row.accepted_at_ms());
@@ -30,7 +31,7 @@ Result<pb::JobRow> keep_imported_run(const client::ImportedRun& run, const std::
                                           " on is too long to be kept; the limit is 1 MiB");
     }
   }
-  const Path file = cli::kept_runs_file();
+  const Path file = cli::own_store_file();
   const auto mark_as_used = [&] {
     const Descriptor created(
         ::open(cli::used_store_marker(file).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));

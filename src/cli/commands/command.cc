@@ -11,6 +11,7 @@
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/pasted.h"
+#include "cli/local/reply_journals.h"
 #include "cli/output/help.h"
 #include "cli/output/invocation.h"
 #include "cli/output/shell_word.h"
@@ -126,8 +127,9 @@ int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
   invocation() = invocation_of(**command);
   warn_of_repeated_flags(**command);
   const Status status = commands.at(app.get_subcommands().front()->get_name())();
-  if (status) return told(all_printed());
-  return told(status);
+  if (!status) return told(status);
+  remove_reply_journals();
+  return told(all_printed());
 }
 
 }  // namespace muster::cli

@@ -7,6 +7,7 @@
 
 #include "cli/flags/job_flags.h"
 #include "cli/flags/scorer_flag.h"
+#include "cli/flags/served_args.h"
 #include "cli/flags/verdict_flags.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_plan.h"
@@ -14,6 +15,7 @@
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/variants.h"
 #include "cli/local/local_run.h"
+#include "cli/output/invocation.h"
 
 namespace muster::cli {
 namespace {
@@ -57,19 +59,34 @@ Status run_job(const RunCommandOptions& options) {
   Status done = options.detach ? submit_and_detach(pool, plans, options.json)
                                : run_sweep(pool, plans, output_of(options, plans.front()));
   // A wrong name is the more useful error, because trying again later would not help.
-  if (!done && done.error().code == Code::kUnavailable) {
+  if (!done && done.error().code == Code::kUnavailable && !plans.front().served) {
     for (const RunPlan& plan : plans) MUSTER_TRY_STATUS(check_task_names_offline(plan));
   }
   return done;
 }
 
+Status run_served_model(const CLI::App& command, RunCommandOptions& options,
+                        const LocalRunTarget& target) {
+  for (const std::string flag : {"--ip", "--port", "--token_file", "--insecure", "--detach",
+                                 "--slurm", "--share_weights", "--redundancy", "--revisions"}) {
+    if (command.count(flag) == 0) continue;
+    return fail(Code::kInvalidArgument,
+                "this machine asks a served model, and no pool takes part; remove " + flag);
+  }
+  invocation().is_local = true;
+  invocation().pool_flags = " --local";
+  return submit_beside_local_pool(target, options.scorer.needs_pool(),
+                                  [&] { return run_job(options); });
+}
+
 }  // namespace
 
 void add_run_command(CLI::App& app, Commands& commands, client::HubDownload download,
-                     client::HubPin pin) {
+                     client::HubPin pin, client::KeepImportedRun keep) {
   auto options = std::make_shared<RunCommandOptions>();
   options->share.download = std::move(download);
   options->lm_eval.chat.local.pin = std::move(pin);
+  options->keep = std::move(keep);
   auto* command = app.add_subcommand(
       "run", "Evaluate a model on this machine or a pool, and print the results");
   add_lm_eval_flags(*command, options->lm_eval, options->run);
@@ -105,6 +122,12 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   commands["run"] = [options, command] {
     const LocalRunTarget target{options->server, options->run, options->lm_eval,
                                 options->share_weights, true};
+    // A key among the arguments must be refused before a local pool records the command.
+    LmEvalFlags checked = options->lm_eval;
+    client::RunOptions unused;
+    const auto served = take_served_flags(checked, unused, options->scorer.judge_args);
+    if (!served) return Status(fail(served.error()));
+    if (*served) return run_served_model(*command, *options, target);
     const auto submit = [&] { return run_job(*options); };
     if (options->slurm.workers == 0) return submit_to_chosen_pool(*command, target, "", submit);
     options->fill_cache = true;

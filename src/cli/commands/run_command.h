@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cli/commands/command.h"
+#include "client/imported_files.h"
 #include "client/local_tasks.h"
 #include "client/weights_sharing.h"
 
@@ -8,6 +9,6 @@ namespace muster::cli {
 
 // Adds `muster run`. `download` fetches Hub models for --share_weights.
 void add_run_command(CLI::App& app, Commands& commands, client::HubDownload download,
-                     client::HubPin pin = {});
+                     client::HubPin pin = {}, client::KeepImportedRun keep = nullptr);
 
 }  // namespace muster::cli

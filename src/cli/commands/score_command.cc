@@ -161,7 +161,7 @@ Status score_file_texts(const ScoreOptions& options, const std::string& path,
     take(scored);
     return {};
   };
-  if (!scorer.judge) return score(scorer.grading);
+  if (!scorer.judge) return score(scorer.without_pool(nullptr));
   MUSTER_TRY(const auto access, options.server.access_of_person());
   client::PoolClient pool(access);
   return score(scorer.on(pool, nullptr));
@@ -196,7 +196,7 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
   };
   client::ResponseFormat format = options.format;
   scorer.add_column_use(format.use);
-  format.use.needs_no_targets = scorer.judge || !scorer.grading.is_by_rules();
+  format.use.needs_no_targets = scorer.has_judge() || !scorer.grading.is_by_rules();
   MUSTER_TRY(const client::ImportedRun run,
              client::read_imported_run(options.sources.front(), std::move(format),
                                        scorer.grading.scorer, print_note));
@@ -207,7 +207,7 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
   server.local = !scorer.judge;
   MUSTER_TRY(const auto source, RunSource::open(server));
   client::PoolClient pool(source.access());
-  const bool is_own_grading = scorer.judge || !scorer.grading.is_by_rules();
+  const bool is_own_grading = scorer.has_judge() || !scorer.grading.is_by_rules();
   if (run.grading && !is_own_grading)
     MUSTER_TRY_STATUS(client::keep_grading(pool, row, *run.grading, run.grades));
   // The run already has the verdicts of the rules that were asked for.
@@ -254,7 +254,7 @@ Status check_and_score(ScoreOptions options) {
   const bool has_pool_flag = !server.ip.empty() || server.port > 0 || !server.token_file.empty();
   const bool is_local = has_file ? !has_pool_flag : RunSource::is_local(server);
   if (!options.scorer.judge().empty()) {
-    if (has_job && is_local != RunSource::is_local(server))
+    if (has_job && options.scorer.needs_pool() && is_local != RunSource::is_local(server))
       return fail(
           Code::kInvalidArgument,
           "a file is judged on this machine, and a pool's run on the pool; score them separately");

@@ -7,6 +7,7 @@
 #include "cli/flags/fewshot_flag.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/model_args.h"
+#include "cli/flags/served_args.h"
 #include "cli/flags/task_flags.h"
 #include "cli/flags/verdict_flags.h"
 #include "cli/output/shell_word.h"
@@ -189,15 +190,18 @@ Status check_backend(const LmEvalFlags& flags) {
       !flags.llm_name.empty() || std::ranges::any_of(flags.model_args, [](const std::string& word) {
         return word.find("pretrained") != std::string::npos;
       });
-  if (name == "vllm" || name == "sglang" || has_model) {
+  const bool is_api = name.ends_with("-completions") || name == "anthropic-chat";
+  if (name == "vllm" || name == "sglang" || (has_model && !is_api)) {
     return fail(Code::kUnsupported,
                 what +
                     "remove it, because each worker chooses its own engine, such as vLLM on a GPU" +
                     (has_model ? "" : ", and name the model with --llm_name"));
   }
-  if (name.ends_with("-completions") || name == "anthropic-chat") {
+  if (is_api) {
     return fail(Code::kUnsupported,
-                what + "muster calls no API; name a Hub model or a directory with --llm_name");
+                what +
+                    "only 'muster run' asks a server, with --model local-chat-completions or "
+                    "openai-chat-completions");
   }
   return fail(Code::kUnsupported,
               what + "that flag names a backend of lm-eval; did you mean --llm_name " +
@@ -207,6 +211,10 @@ Status check_backend(const LmEvalFlags& flags) {
 Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
                                                    client::RunOptions& run) {
   MUSTER_TRY_STATUS(check_backend(flags));
+  if (names_server(flags.model_args)) {
+    return fail(Code::kUnsupported,
+                "--model_args: base_url is for 'muster run --model local-chat-completions'");
+  }
   MUSTER_TRY(ModelArgs args, parse_model_args(flags.model_args));
   if (!flags.llm_name.empty() && !(args.pretrained.empty() && args.revision.empty())) {
     return fail(Code::kInvalidArgument,
@@ -224,7 +232,10 @@ Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
 }
 
 void add_backend_flags(CLI::App& command, LmEvalFlags& flags) {
-  command.add_option("-M,--model", flags.model, "lm-eval's backend: hf, huggingface or hf-auto")
+  command
+      .add_option("-M,--model", flags.model,
+                  "lm-eval's backend: hf, or for 'muster run' of a served model "
+                  "local-chat-completions or openai-chat-completions")
       ->type_name("BACKEND")
       ->take_last()
       ->group(kModelGroup);

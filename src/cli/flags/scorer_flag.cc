@@ -4,6 +4,7 @@
 
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/job_flags.h"
+#include "cli/flags/served_args.h"
 #include "wire/results/judge_check.h"
 
 namespace muster::cli {
@@ -14,6 +15,8 @@ std::string ScorerFlags::judge() const {
   const bool has_judge = has_rules_first() || name.starts_with(wire::kOnlyJudge);
   return has_judge ? name.substr(name.find(':') + 1) : "";
 }
+
+bool ScorerFlags::needs_pool() const { return !judge().empty() && !names_server(judge_args); }
 
 void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& group) {
   command
@@ -43,10 +46,14 @@ void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& 
   command
       .add_option("--judge_args", flags.judge_args,
                   "The judge's settings, with the keys of --model_args and --gen_kwargs, such as "
-                  "enable_thinking=True,max_gen_toks=8192")
+                  "enable_thinking=True,max_gen_toks=8192. With base_url=URL, that server judges")
       ->type_name("ARGS")
       ->allow_extra_args(false)
       ->check(line_of_text(4 * kMostModelBytes))
+      ->group(group);
+  command
+      .add_flag("--send_restricted_texts", flags.send_restricted_texts,
+                "Let a served judge read gated data, and the texts of a run with --share_with")
       ->group(group);
 }
 

@@ -13,6 +13,7 @@ struct ScorerFlags {
   std::string name;  // The value of --scorer.
   std::optional<std::string> rubric, rubric_file;
   std::vector<std::string> judge_args;
+  bool send_restricted_texts = false;
   // The members below come from add_regrading_flags().
   std::string kept;  // The value of --grading.
   std::string device = "auto";
@@ -22,6 +23,8 @@ struct ScorerFlags {
   [[nodiscard]] bool has_rules_first() const;
   // The model of judge:MODEL or rules+judge:MODEL. Empty for any other scorer.
   [[nodiscard]] std::string judge() const;
+  // Whether the judge is a model that a pool must run, rather than a served one.
+  [[nodiscard]] bool needs_pool() const;
 };
 
 // Declares --scorer, the rubric and --judge_args. `flags` must outlive `command`.

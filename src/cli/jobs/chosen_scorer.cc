@@ -114,7 +114,8 @@ Result<pb::JobRow> run_judge_job(client::PoolClient& pool, const ChosenScorer& s
 
 Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
                                               const client::RunOptions& run,
-                                              const std::string& proxy) {
+                                              const std::string& proxy,
+                                              const served::BaseUrl* evaluated) {
   ChosenScorer chosen;
   MUSTER_TRY(chosen.rubric, read_rubric(flags));
   if (flags.judge().empty()) {
@@ -125,6 +126,10 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
                     " is for a judge; add --scorer judge:MODEL");
   }
   chosen.grading.has_rules_first = flags.has_rules_first();
+  if (!flags.needs_pool()) {
+    MUSTER_TRY(chosen.served_judge, ServedJudge::prepare(flags, run.force, proxy, evaluated));
+    return chosen;
+  }
   MUSTER_TRY(client::JudgeOptions options, parse_judge_args(flags.judge_args));
   auto judge = client::Judge::prepare(flags.judge(), std::move(options), run, {.proxy = proxy});
   if (!judge) return fail(judge.error().in("the judge"));
@@ -147,18 +152,32 @@ Status ChosenScorer::check_needs_no_targets(const std::string& name) const {
   return {};
 }
 
+host::Grading ChosenScorer::without_pool(const pb::JobRow* run) const {
+  if (!served_judge) return grading;
+  return with_judge(
+      [this, run](std::vector<Json> chats) -> Result<host::JudgeReplies> {
+        if (run != nullptr) MUSTER_TRY_STATUS(served_judge->check_may_read(*run));
+        return served_judge->ask(std::move(chats));
+      },
+      print_run_note);
+}
+
 host::Grading ChosenScorer::on(client::PoolClient& pool, const pb::JobRow* run) const {
-  host::Grading whole = grading;
-  if (!has_judge()) return whole;
+  if (!judge) return without_pool(run);
   const auto run_job = [this, &pool, run](const pb::JobRequest& request, eval::TaskData task) {
     return run_judge_job(pool, *this, run, request, std::move(task));
   };
-  host::AskJudge ask = [this, &pool, run_job](std::vector<Json> chats) {
+  const auto ask = [this, &pool, run_job](std::vector<Json> chats) {
     return judge->ask(pool, run_job, std::move(chats));
   };
-  const auto on_news = [&pool](const std::string& news) { pool.on_news(news); };
-  whole.judge =
-      std::bind_front(host::grade_by_judge, host::Judging{std::move(ask), rubric, on_news});
+  return with_judge(ask, [&pool](const std::string& news) { pool.on_news(news); });
+}
+
+host::Grading ChosenScorer::with_judge(host::AskJudge ask,
+                                       std::function<void(const std::string&)> on_news) const {
+  host::Grading whole = grading;
+  whole.judge = std::bind_front(host::grade_by_judge,
+                                host::Judging{std::move(ask), rubric, std::move(on_news)});
   return whole;
 }
 
@@ -172,7 +191,7 @@ Status with_chosen_scorer(const ScorerFlags& flags, ServerAddress& server, bool 
     if (share_weights) scorer.share.emplace(flags.share).proxy = server.proxy;
     return work(scorer);
   };
-  if (flags.judge().empty() || !is_local) return start();
+  if (!flags.needs_pool() || !is_local) return start();
   invocation().is_local = true;  // A file is judged here even without --local.
   lm_eval.others["--device"] = flags.device;
   return submit_to_local_pool({server, run, lm_eval, share_weights, true}, "", start);

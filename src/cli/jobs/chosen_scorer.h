@@ -1,12 +1,14 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/result.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/served_judge.h"
 #include "client/judge.h"
 #include "client/rescoring.h"
 #include "client/weights_sharing.h"
@@ -18,14 +20,17 @@ namespace muster::cli {
 struct ChosenScorer {
   host::Grading grading;               // Without the judge, which needs a pool.
   std::optional<client::Judge> judge;  // One that runs on a pool.
+  std::shared_ptr<ServedJudge> served_judge;
   std::string rubric;
   std::optional<client::ShareOptions> share, cache;  // For the judge's weights, as in RunPlan.
 
   // kInvalidArgument: the flags do not fit together. `run` has the settings of a judge's job.
+  // `evaluated` is as in ServedJudge::prepare().
   static Result<ChosenScorer> from_flags(const ScorerFlags& flags, const client::RunOptions& run,
-                                         const std::string& proxy);
+                                         const std::string& proxy,
+                                         const served::BaseUrl* evaluated = nullptr);
 
-  [[nodiscard]] bool has_judge() const { return judge.has_value(); }
+  [[nodiscard]] bool has_judge() const { return judge || served_judge; }
   [[nodiscard]] bool is_automatic() const { return grading.is_automatic() && !has_judge(); }
 
   // Adds what a judge wants of a file's columns.
@@ -36,6 +41,10 @@ struct ChosenScorer {
   // The grading, with a judge that runs on `pool`. `run` has the texts, and is null for a file. The
   // result refers to both, and to this object.
   [[nodiscard]] host::Grading on(client::PoolClient& pool, const pb::JobRow* run) const;
+  // The same, if `judge` is not set.
+  [[nodiscard]] host::Grading without_pool(const pb::JobRow* run) const;
+  [[nodiscard]] host::Grading with_judge(host::AskJudge ask,
+                                         std::function<void(const std::string&)> on_news) const;
 };
 
 // For the commands that grade existing texts. If the flags name a judge and `is_local` is set, a

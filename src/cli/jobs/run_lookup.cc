@@ -30,6 +30,7 @@ using JobRows = std::vector<pb::JobRow>;
 
 bool is_hub_model(const pb::JobRow& row, const std::string& text) {
   constexpr size_t kMinCommitDigits = 7;
+  if (row.model().has_served() && row.model().name() == text) return true;
   const auto asked = eval::parse_model_name(text);
   if (!asked) return false;
   const pb::ModelPin& model = row.model();
@@ -106,7 +107,7 @@ void prefer_rows(JobRows& rows, const Predicate& preferred) {
 std::string model_identity(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
   return path_digest_of(model) + "\n" + model.name() + "\n" + results::typed_names(row).revision +
-         "\n" + model.dtype() + "\n" + model.options().SerializeAsString();
+         "\n" + model.dtype() + "\n" + model.options().SerializeAsString() + model.served().url();
 }
 
 Status check_one_model(const JobRows& rows, const std::string& text) {
@@ -116,11 +117,8 @@ Status check_one_model(const JobRows& rows, const std::string& text) {
   for (const pb::JobRow& row : rows) {
     if (!models.insert(model_identity(row)).second || models.size() > kMaxListed) continue;
     listed.append(listed.empty() ? "" : ", ").append(wire::model_label(row.model()));
-    listed.append(" in ")
-        .append(row.model().dtype())
-        .append(" (job ")
-        .append(row.job())
-        .append(")");
+    if (!row.model().dtype().empty()) listed.append(" in ").append(row.model().dtype());
+    listed.append(" (job ").append(row.job()).append(")");
   }
   if (models.size() == 1) return {};
   return fail(Code::kInvalidArgument, "'" + text + "' fits " + std::to_string(models.size()) +

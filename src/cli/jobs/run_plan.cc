@@ -6,6 +6,7 @@
 #include "cli/flags/fewshot_flag.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/model_list.h"
+#include "cli/flags/served_args.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
 #include "cli/jobs/task_names.h"
@@ -149,8 +150,15 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   for (const eval::TaskData& file : plan.files) {
     if (file.scoring.lacks_targets())
       MUSTER_TRY_STATUS(plan.scorer.check_needs_no_targets(file.task));
+    if (plan.served && file.scoring.output != eval::Output::kGenerate) {
+      return fail(Code::kUnsupported,
+                  file.task +
+                      " needs log-likelihoods, which a chat API lacks. To ask for a choice's "
+                      "letter, add --task_type exact_match and a prompt that names your columns, "
+                      "such as --prompt '{question}\\nA. {A}\\nB. {B}\\nAnswer with the letter.'");
+    }
   }
-  if (options.chat.apply_chat_template) {
+  if (options.chat.apply_chat_template && !plan.served) {
     MUSTER_TRY_STATUS(
         client::check_has_lm_eval("a file's chat template is applied on this machine"));
   }
@@ -221,9 +229,18 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     for (std::string& word : flags.run.tasks) word = in_known_case(word);
   }
   RunPlan plan;
+  MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.run, flags.scorer.judge_args));
   MUSTER_TRY(plan.run, resolve_run_options(flags));
-  MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
-  MUSTER_TRY(plan.scorer, ChosenScorer::from_flags(flags.scorer, plan.run, flags.server.proxy));
+  if (plan.served) {
+    MUSTER_TRY_STATUS(set_template_args(plan.run.options.lm_eval().template_args(), *plan.served));
+    plan.served->proxy = flags.server.proxy;
+    plan.models = flags.lm_eval.llm_names;
+    plan.keep = flags.keep;
+  } else {
+    MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
+  }
+  MUSTER_TRY(plan.scorer, ChosenScorer::from_flags(flags.scorer, plan.run, flags.server.proxy,
+                                                   plan.served ? &plan.served->url : nullptr));
   // Another machine's coordinator may have the math-verify that this machine lacks.
   if (runs_locally() || !plan.scorer.grading.scorer)
     MUSTER_TRY_STATUS(host::check_can_grade(plan.scorer.grading));
@@ -253,6 +270,11 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
   }
   if (!words.divergence.empty()) {
+    if (plan.served) {
+      return fail(Code::kUnsupported,
+                  "a KL divergence needs log-likelihoods, which a chat API lacks; name the "
+                  "model's files with --llm_name instead");
+    }
     if (plans.empty() &&
         (plan.run.options.lm_eval().apply_chat_template() || plan.run.num_fewshot > 0))
       print_run_note("a KL divergence uses neither a chat template nor few-shot examples");

@@ -10,11 +10,13 @@
 #include "cli/flags/server_address.h"
 #include "cli/jobs/chosen_scorer.h"
 #include "cli/output/run_note.h"
+#include "client/imported_files.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
 #include "client/weights_sharing.h"
 #include "eval/task_data.h"
 #include "results/results_file.h"
+#include "served/chat/endpoint.h"
 
 // The steps from the flags of `muster run` to requests: plan_run() once, and then pin_job() and
 // submit_job() for each model.
@@ -32,6 +34,7 @@ struct RunFlags {
   ScorerFlags scorer;
   bool share_weights = false;
   bool fill_cache = false;  // The workers are offline, and read this user's Hub cache.
+  client::KeepImportedRun keep;
 };
 
 // One job for each model of a command.
@@ -47,6 +50,9 @@ struct RunPlan {
   std::string prompt;  // The template that all of `files` share, or empty.
   Json variant;        // The values of --vary by key, or null.
   size_t part = 0;     // Its position among the plans of its variant.
+  // Set if the models are behind a server. served_job.h then takes the place of the other steps.
+  std::optional<served::Endpoint> served;
+  client::KeepImportedRun keep;
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.

@@ -10,6 +10,7 @@
 #include "base/cause.h"
 #include "cli/jobs/arithmetic.h"
 #include "cli/jobs/named_runs.h"
+#include "cli/jobs/served_job.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
 #include "cli/output/invocation.h"
@@ -66,7 +67,7 @@ Result<PinnedJob> pin_sweep_job(client::PoolClient& pool, const std::vector<RunP
 class SweepSubmitter {
  public:
   SweepSubmitter(client::PoolClient& pool, const std::vector<RunPlan>& plans, Sweep& sweep)
-      : pool_(pool), plans_(plans), sweep_(sweep) {}
+      : pool_(pool), plans_(plans), sweep_(sweep), served_(pool, sweep) {}
 
   // An error means that the whole sweep ends.
   Status submit_all() {
@@ -93,6 +94,7 @@ class SweepSubmitter {
 
  private:
   Status submit_when_possible(SweepJob& job) {
+    if (plans_[job.plan].served) return served_.run(plans_[job.plan], job);
     MUSTER_TRY(PinnedJob pinned, pin_sweep_job(pool_, plans_, job));
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
@@ -142,6 +144,7 @@ class SweepSubmitter {
   client::PoolClient& pool_;
   const std::vector<RunPlan>& plans_;
   Sweep& sweep_;
+  ServedJobs served_;
   bool has_reached_pool_ = false;
   SweepClock::time_point busy_at_ = SweepClock::now(), next_poll_;
 };

@@ -241,6 +241,12 @@ Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   auto submitted = pool_.submit(request, job.run_name);
   if (!submitted && is_single()) interrupt_.reset();
   MUSTER_TRY(const pb::SubmitReply reply, std::move(submitted));
+  on_accepted(job, reply);
+  return {};
+}
+
+void Sweep::on_accepted(SweepJob& job, const pb::SubmitReply& reply) {
+  if (!interrupt_ && !output_.prints_ids) interrupt_.emplace(pool_);
   job.row.Clear();
   job.row.set_job(reply.job());
   job.row.set_run(reply.run());
@@ -254,7 +260,11 @@ Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   if (output_.prints_ids && !output_.json) std::printf("%s\n", printable(reply.job()).c_str());
   std::fflush(stdout);
   InterruptScope::set_last_words(detach_message());
-  return {};
+}
+
+void Sweep::on_progress(SweepJob& job, pb::JobRow row) {
+  on_row(job, std::move(row));
+  show_progress();
 }
 
 void Sweep::on_row(SweepJob& job, pb::JobRow row) {

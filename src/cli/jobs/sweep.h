@@ -78,6 +78,10 @@ class Sweep {
 
   // Submits one of jobs(). A refusal is not recorded, so the caller may try again.
   Status submit(SweepJob& job, const pb::JobRequest& request);
+  // For a job that this command computes itself. poll() fetches its row once that is stored.
+  void on_accepted(SweepJob& job, const pb::SubmitReply& reply);
+  void on_progress(SweepJob& job, pb::JobRow row);
+  void say(const std::string& text) { view_.say(text); }
   // Each of these records what became of one of jobs(), and reports it.
   void on_row(SweepJob& job, pb::JobRow row);
   void on_error(SweepJob& job, const Error& error);

@@ -42,6 +42,8 @@ struct OwnPool {
   bool has_no_keep_flag = false;
   std::string device = "auto";
   uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
+  bool is_served = false;       // Another program's server computes the runs.
+  Path temporary_store;
 } own_pool;
 
 bool has_no_keep_variable() {
@@ -82,7 +84,8 @@ bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
 
 void print_closing_notes(const LocalRunTarget& target) {
   std::fflush(stdout);
-  if (computes_alone() && !invocation().hides_pool() && target.served_models == 0)
+  if (computes_alone() && !invocation().hides_pool() && target.served_models == 0 &&
+      !own_pool.is_served)
     std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
   if (!runs_are_kept() || !has_kept_runs()) return;
   if (!invocation().has_named_next_step)
@@ -119,6 +122,10 @@ Status submit_to_own_pool(LocalPool::Options options,
                                                                 : LocalRunFolder::Place::kAnywhere,
                                                      has_this_setup));
   options.folder = folder.path();
+  if (own_pool.is_served && keeps_nothing()) {
+    own_pool.temporary_store = folder.path() / "store" / "runs.db";
+    options.server_flags.push_back("--kept_runs=" + own_pool.temporary_store.string());
+  }
   MUSTER_TRY(auto pool, LocalPool::start(std::move(options)));
   own_pool.setup = setup.get();
   MUSTER_TRY_STATUS(write_file_atomically(folder.path() / kSetupFile, own_pool.setup));
@@ -206,6 +213,20 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
   own_pool.device = device.kind;
   const auto find_setup = [&] { return local_setup(device); };
   return submit_to_own_pool(std::move(options), find_setup, target, input_digest, submit);
+}
+
+Status submit_beside_local_pool(const LocalRunTarget& target, bool has_nodes,
+                                const std::function<Status()>& submit) {
+  own_pool.is_served = true;
+  if (has_nodes) return submit_to_local_pool(target, "", submit);
+  own_pool.kind = kLocalKind;
+  return submit_to_own_pool(
+      {.server_flags = {"--only_kept_runs"}, .has_nodes = false},
+      [] { return std::string("served"); }, target, "", submit);
+}
+
+Path own_store_file() {
+  return own_pool.temporary_store.empty() ? kept_runs_file() : own_pool.temporary_store;
 }
 
 Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& target,

@@ -44,6 +44,13 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
 Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
                             const std::function<Status()>& submit);
 
+// The same for a served model, whose runs the command itself stores in own_store_file(). The pool
+// has only a server, which reads them, unless a judge needs `has_nodes`.
+Status submit_beside_local_pool(const LocalRunTarget& target, bool has_nodes,
+                                const std::function<Status()>& submit);
+// The store of kept runs, or with --no_keep one that is deleted with the command's own pool.
+Path own_store_file();
+
 struct SlurmRunFlags : SlurmFlags {
   std::string idle_exit = "2m";
 };

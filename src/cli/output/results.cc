@@ -83,7 +83,8 @@ std::string results_table(const pb::JobRow& row) {
   settings.erase("gen_kwargs");
   const std::string chat = settings.empty() ? "" : ", " + results::describe_settings(settings);
   const std::string shots = printable(wire::fewshot_text(request));
-  return "hf (" + printable(results::model_args(row), kMostModelWords) + "), " + gen_kwargs +
+  return (row.model().has_served() ? printable(row.model().served().backend()) : "hf") + " (" +
+         printable(results::model_args(row), kMostModelWords) + "), " + gen_kwargs +
          "limit: " + number_or_none(request.has_limit(), request.limit()) +
          ", num_fewshot: " + (shots.empty() ? "None" : shots) + chat + "\n" + tables + legend;
 }

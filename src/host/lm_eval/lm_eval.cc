@@ -147,7 +147,7 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
 // The Python package can be older than this program, and ignores keys that it does not know.
 Status check_keys_applied(const Json& request, const Json& reply) {
   const std::vector<std::string> known = strings_in_reply(reply, "keys");
-  for (const std::string key : {"task_fewshot", "metadata"}) {
+  for (const std::string key : {"task_fewshot", "metadata", "sends_messages"}) {
     if (get_or_null(request, key).empty() || std::ranges::count(known, key) > 0) continue;
     return fail(Code::kUnsupported,
                 "muster's Python package is too old for " + key + "; " + kInstallLmEval);
@@ -227,6 +227,11 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
       items.push_back({&task, &item});
     }
     task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
+  }
+  if (job.model().has_served()) {  // The server has the template.
+    for (const auto& [task, item] : std::exchange(items, {}))
+      set_rendered_prompt(item->messages.dump(-1, ' ', false, Json::error_handler_t::replace),
+                          Json(), *item);
   }
   int64_t context_length = 0;
   for (std::span<const UnrenderedItem> rest(items); !rest.empty();) {

@@ -134,6 +134,10 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
                 "the chat template is inside a GGUF file that transformers expands",
                 Cause::kNeedsClient);
   }
+  if (job.model().has_served()) {
+    json["sends_messages"] = true;
+    return json;
+  }
   MUSTER_TRY(const Json sent, sent_template_files(chat));
   Json tokenizer = tokenizer_of_job(job.model(), sent, settings.stock_only);
   if (!tokenizer.is_null()) {

@@ -242,7 +242,8 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   }
   const pb::ModelPin& pin = latest->model();
   Json json = model_entry(pin, static_cast<int64_t>(rows.size()), rows.front().accepted_at_ms());
-  json["hub_url"] = pin.path().empty() ? Json("https://huggingface.co/" + name) : Json(nullptr);
+  json["hub_url"] = pin.path().empty() && !pin.has_served() ? Json("https://huggingface.co/" + name)
+                                                            : Json(nullptr);
   json["commits"] = commits_json(rows);
   json["jobs"] = Json::array();
   MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));

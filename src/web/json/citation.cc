@@ -99,6 +99,7 @@ std::string model_of(const pb::JobRow& run) {
   const pb::ModelPin& model = run.model();
   const std::string options = describe_options(model.options());
   const std::string name = model.name().substr(0, kLongestName);
+  if (model.has_served()) return name + " (served, and not checked by muster)";
   return (model.path().empty() ? name + " (commit " : "./" + name + " (folder with digest ") +
          model.commit() + ", " + model.dtype() + (options.empty() ? "" : ", " + options) + ")";
 }

@@ -92,6 +92,7 @@ std::string checkpoint_path(const std::string& path) {
 
 std::string model_label(const pb::ModelPin& model) {
   const std::string revision = model.path().empty() ? revision_suffix(model.revision()) : "";
+  if (model.has_served()) return model.name() + revision + " (served)";
   return public_model_name(model) + revision + weights_suffix(model.options());
 }
 

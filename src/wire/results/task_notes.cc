@@ -222,6 +222,23 @@ std::string reported_line(const pb::JobResult& result) {
          ": the submitter computed them from the pool's answers, so they are not ranked.";
 }
 
+// Empty unless a server was asked.
+std::string usage_line(const pb::JobResult& result) {
+  int64_t prompt = 0, generated = 0, uncounted = 0;
+  for (const pb::TaskResult& task : result.tasks()) {
+    prompt += task.usage().prompt_tokens();
+    generated += task.usage().generated_tokens();
+    uncounted += task.usage().uncounted_answers();
+  }
+  if (prompt + generated + uncounted == 0) return "";
+  const std::string line = "Tokens: " + std::to_string(prompt) + " in prompts, " +
+                           std::to_string(generated) + " generated";
+  if (uncounted == 0) return line + ".";
+  return line + ", not counting " + std::to_string(uncounted) +
+         (uncounted == 1 ? " answer" : " answers") +
+         " that muster ended at a stop string or that came without counts.";
+}
+
 void add_partial_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
   size_t incomplete = 0;
   bool has_values = false, is_provisional = false;
@@ -303,6 +320,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
         "The pool answered the uploaded requests; their client computes the metrics.");
   }
   lines.push_back(reported_line(result));
+  lines.push_back(usage_line(result));
   lines.push_back(float32_line(result));
   lines.push_back(gguf_arithmetic_line(result.model()));
   lines.push_back(gguf_sampling_line(result));

@@ -44,3 +44,12 @@ setup_llama_tests() {
   setup_llama cpu
   TQDM_DISABLE=1 cached_files $DEPS/smol-gguf "$LLAMA_CPP" convert_to_gguf build/models/SmolLM2-135M-Instruct F32
 }
+
+# Each has its own environment, because Ollama would load the other's ggml and crash.
+setup_chat_servers() {
+  setup_models
+  setup_transformers
+  setup_llama_tests
+  conda_environment $DEPS/ollama 'ollama=0.24.0=cpu*'
+  conda_environment $DEPS/llama-server 'llama.cpp=9222=cpu*'
+}

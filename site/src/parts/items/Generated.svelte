@@ -28,7 +28,7 @@
   <div class="row apart">
     <h2 id="generated-title">Generated text</h2>
     <span class="row small-text">
-      {#if generation.tokens > 0}<span class="second">{counted(generation.tokens, 'token')}, log-likelihood {nats(generation.loglikelihood)}</span>{/if}
+      {#if generation.tokens > 0}<span class="second">{counted(generation.tokens, 'token')}{#if generation.loglikelihood !== 0}, log-likelihood {nats(generation.loglikelihood)}{/if}</span>{/if}
       {#if generation.text}<Copy text={generation.text} what="the generated text" label="Copy" />{/if}
     </span>
   </div>

@@ -1,0 +1,300 @@
+#include "cli/flags/served_args.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <string_view>
+#include <utility>
+
+#include "base/lower_case.h"
+#include "base/printable.h"
+#include "cli/flags/key_values.h"
+#include "cli/output/run_note.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr const char *kLocalChatBackend = "local-chat-completions",
+                     *kOpenAiBackend = "openai-chat-completions";
+constexpr const char *kOpenAiUrl = "https://api.openai.com/v1", *kKeyVariable = "OPENAI_API_KEY";
+constexpr size_t kMaxServedNameBytes = 200, kMaxServedSettingsBytes = 1024;
+
+// lm-eval needs these for plain completions, or to work around what muster handles itself.
+constexpr std::string_view kIdleServedArgs[] = {
+    "tokenizer",  "tokenizer_backend", "tokenized_requests", "batch_size",        "eos_string",
+    "max_images", "add_bos_token",     "trust_remote_code",  "use_fast_tokenizer"};
+constexpr std::string_view kSecretServedArgs[] = {"api_key", "auth_token", "token",  "header",
+                                                  "headers", "key",        "api-key"};
+
+std::string value_of_variable(const std::string& name) {
+  const char* value = std::getenv(name.c_str());
+  return value == nullptr ? "" : CLI::detail::trim_copy(value);
+}
+
+std::string as_word(const KeyValue& pair) {
+  if (!pair.is_quoted) return pair.key + "=" + pair.value;
+  return Json{{pair.key, pair.value}}.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+Result<uint32_t> number_within(const KeyValue& arg, uint32_t low, uint32_t high) {
+  uint32_t number = 0;
+  const char* end = arg.value.data() + arg.value.size();
+  const auto [rest, error] = std::from_chars(arg.value.data(), end, number);
+  if (error == std::errc() && rest == end && number >= low && number <= high) return number;
+  return fail(Code::kInvalidArgument, arg.key + " must be a whole number from " +
+                                          std::to_string(low) + " to " + std::to_string(high));
+}
+
+Result<std::string> served_name(const std::string& key, const std::string& value) {
+  if (value.find_first_not_of('.') != std::string::npos &&
+      printable(value, kMaxServedNameBytes) == value)
+    return value;
+  return fail(Code::kInvalidArgument, key + " must be a name of 1 to 200 bytes");
+}
+
+Error key_in_arguments() {
+  return {Code::kInvalidArgument,
+          "commands are kept and other users can see them, so they must not have a key; put it "
+          "into OPENAI_API_KEY, or name its variable with api_key_env=NAME"};
+}
+
+Status read_key_variable(const KeyValue& arg, served::Endpoint& endpoint) {
+  // A value that names no variable may be the key itself.
+  if (value_of_variable(arg.value).empty()) {
+    return fail(Code::kInvalidArgument,
+                "api_key_env must be the name of an exported variable that has the key");
+  }
+  endpoint.key_variable = arg.value;
+  return {};
+}
+
+Status read_extra_body(const KeyValue& arg, served::Endpoint& endpoint) {
+  const auto body = parse_json(arg.value, kMaxServedSettingsBytes);
+  if (!body || !body->is_object())
+    return fail(Code::kInvalidArgument, "extra_body must be a JSON object of up to 1024 bytes");
+  for (const auto& entry : body->items()) {
+    if (std::ranges::count(kSecretServedArgs, entry.key()) > 0) return fail(key_in_arguments());
+  }
+  for (const char* key : {"model", "messages", "n", "stop", "seed", "temperature", "max_tokens"}) {
+    if (body->contains(key))
+      return fail(Code::kInvalidArgument, std::string("extra_body cannot set ") + key);
+  }
+  endpoint.extra_body = *body;
+  return {};
+}
+
+// False if the argument is not about the server.
+Result<bool> apply_served_arg(const KeyValue& arg, std::string& url, served::Endpoint& endpoint) {
+  constexpr uint32_t kMaxConcurrency = 512, kMaxRetries = 100, kMaxTimeoutSeconds = 1'000'000;
+  const std::string& key = arg.key;
+  if (key == "base_url") {
+    url = arg.value;
+  } else if (key == "model" || key == "pretrained") {
+    MUSTER_TRY(std::string name, served_name(key, arg.value));
+    if (key == "model" || endpoint.model.empty()) endpoint.model = std::move(name);
+  } else if (key == "revision") {
+    MUSTER_TRY(const std::string name, served_name(key, arg.value));
+    if (name != "main") endpoint.revision = name;  // lm-eval's default identifies nothing.
+  } else if (key == "num_concurrent") {
+    MUSTER_TRY(endpoint.concurrency, number_within(arg, 1, kMaxConcurrency));
+  } else if (key == "max_retries") {
+    MUSTER_TRY(endpoint.retries, number_within(arg, 0, kMaxRetries));
+  } else if (key == "timeout") {
+    MUSTER_TRY(const uint32_t seconds, number_within(arg, 1, kMaxTimeoutSeconds));
+    endpoint.timeout = std::chrono::seconds(seconds);
+  } else if (key == "max_length") {
+    MUSTER_TRY(endpoint.context_tokens, number_within(arg, 1, INT32_MAX));
+  } else if (key == "api_key_env") {
+    MUSTER_TRY_STATUS(read_key_variable(arg, endpoint));
+  } else if (key == "extra_body") {
+    MUSTER_TRY_STATUS(read_extra_body(arg, endpoint));
+  } else if (std::ranges::count(kSecretServedArgs, lower(key)) > 0) {
+    constexpr std::string_view kPlaceholders[] = {"",      "empty",  "none",
+                                                  "dummy", "ollama", "lm-studio"};
+    if (std::ranges::count(kPlaceholders, lower(arg.value)) == 0) return fail(key_in_arguments());
+  } else if (key == "verify_certificate" || key == "ca_cert_path") {
+    if (arg.as_bool() == true) return true;
+    return fail(Code::kUnsupported,
+                key + " is not supported: name the server's certificate in SSL_CERT_FILE");
+  } else if (std::ranges::count(kIdleServedArgs, key) > 0 ||
+             (key == "truncate" && arg.as_bool() == false)) {
+    print_run_note(key + "= has no effect on a served model");
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// Empty if the key does not show whose it is.
+std::string origin_of_default_key() {
+  const std::string key = value_of_variable(kKeyVariable);
+  std::string url = value_of_variable("OPENAI_BASE_URL");
+  if (url.empty() && (key.starts_with("sk-proj-") || key.starts_with("sk-svcacct-")))
+    url = kOpenAiUrl;
+  const auto parsed = served::parse_base_url(url);
+  return parsed ? parsed->origin : "";
+}
+
+bool is_open_ai(const served::BaseUrl& url) { return url.of() == kOpenAiUrl; }
+
+Status read_key(served::Endpoint& endpoint, bool may_take_default) {
+  const std::string owner = origin_of_default_key();
+  if (endpoint.key_variable.empty() &&
+      (owner.empty() ? may_take_default : owner == endpoint.url.origin))
+    endpoint.key_variable = kKeyVariable;
+  if (endpoint.key_variable.empty()) return {};
+  endpoint.key = value_of_variable(endpoint.key_variable);
+  if (!std::ranges::all_of(endpoint.key, [](char one) { return one >= ' ' && one < 0x7f; })) {
+    return fail(Code::kInvalidArgument,
+                "the key in " + endpoint.key_variable + " must be one line of ASCII");
+  }
+  if (!endpoint.key.empty() && endpoint.url.leaves_machine_unencrypted()) {
+    print_run_note("warning: the key in " + endpoint.key_variable + " goes to " +
+                   endpoint.url.authority() + " unencrypted; use https, or unset the variable");
+  }
+  return {};
+}
+
+// lm-eval's clients sample whenever the temperature is above 0, whatever the task's do_sample is.
+// They also pass on settings that belong to the chat template, which are returned.
+std::vector<std::string> adapt_gen_kwargs(std::vector<std::string>& words) {
+  const auto pairs = parse_key_values(words);
+  if (!pairs) return {};  // The flag's own parser reports it.
+  std::vector<std::string> of_template;
+  words.clear();
+  for (KeyValue pair : *pairs) {
+    if (pair.key == "chat_template_kwargs") pair.key = "chat_template_args";
+    const bool is_of_template = pair.key == "reasoning_effort" || pair.key == "chat_template_args";
+    (is_of_template ? of_template : words).push_back(as_word(pair));
+    if (double value = 0; pair.key == "temperature" &&
+                          std::ranges::count(*pairs, "do_sample", &KeyValue::key) == 0 &&
+                          CLI::detail::lexical_cast(pair.value, value))
+      words.emplace_back(value > 0 ? "do_sample=True" : "do_sample=False");
+  }
+  return of_template;
+}
+
+// Divides the arguments that are not about the server among the flags of a checkpoint.
+Status apply_other_served_args(const std::vector<std::string>& words, LmEvalFlags& flags,
+                               client::RunOptions& run) {
+  MUSTER_TRY(const auto pairs, parse_key_values(words));
+  flags.model_args.clear();
+  for (const KeyValue& pair : pairs) {
+    if (pair.key == "seed") {
+      MUSTER_TRY(const uint32_t seed, number_within(pair, 0, UINT32_MAX));
+      run.options.set_sampling_seed(seed);
+    } else if (pair.key == "max_gen_toks") {
+      flags.gen_kwargs.insert(flags.gen_kwargs.begin(), as_word(pair));
+    } else if (pair.key == "think_end_token" || pair.key == "enable_thinking" ||
+               pair.key == "chat_template_args") {
+      flags.model_args.push_back(as_word(pair));
+    } else {
+      return fail(Code::kUnsupported,
+                  "'" + pair.key +
+                      "' is not supported for a served model; pass settings of generation with "
+                      "--gen_kwargs, and other fields of the request as extra_body={...}");
+    }
+  }
+  return {};
+}
+
+// reasoning_effort=low is short for an entry of chat_template_args.
+Result<std::vector<std::string>> fold_reasoning_effort(std::vector<KeyValue> pairs) {
+  const auto effort = std::ranges::find(pairs, "reasoning_effort", &KeyValue::key);
+  if (effort != pairs.end()) {
+    const auto given = std::ranges::find(pairs, "chat_template_args", &KeyValue::key);
+    auto arguments =
+        parse_json(given == pairs.end() ? "{}" : given->value, kMaxServedSettingsBytes);
+    if (!arguments || !arguments->is_object())
+      return fail(Code::kInvalidArgument, "chat_template_args must be a JSON object");
+    (*arguments)["reasoning_effort"] = effort->value;
+    *effort = {"chat_template_args", arguments->dump(), true};
+    if (given != pairs.end()) pairs.erase(given);
+  }
+  std::vector<std::string> words;
+  for (const KeyValue& pair : pairs) words.push_back(as_word(pair));
+  return words;
+}
+
+}  // namespace
+
+bool is_served_backend(const std::string& name) {
+  return name == kLocalChatBackend || name == kOpenAiBackend;
+}
+
+bool names_server(const std::vector<std::string>& words) {
+  return std::ranges::any_of(words, [](const std::string& word) {
+    return word.find("base_url=") != std::string::npos ||
+           word.find("\"base_url\"") != std::string::npos;
+  });
+}
+
+Result<ServedArgs> parse_served_args(const std::string& backend,
+                                     const std::vector<std::string>& words) {
+  auto pairs = parse_key_values(words);
+  // The parser's own error quotes the word, which may be a key.
+  if (!pairs) return fail(Code::kInvalidArgument, "write KEY=VALUE pairs or a JSON object");
+  ServedArgs args;
+  served::Endpoint& endpoint = args.endpoint;
+  endpoint.backend = backend.empty() ? kLocalChatBackend : backend;
+  std::string url;
+  if (backend == kOpenAiBackend) url = value_of_variable("OPENAI_BASE_URL");
+  if (backend == kOpenAiBackend && url.empty()) url = kOpenAiUrl;
+  std::vector<KeyValue> others;
+  for (const KeyValue& pair : *pairs) {
+    if (pair.is_none() && pair.key != "reasoning_effort") continue;
+    MUSTER_TRY(const bool is_applied, apply_served_arg(pair, url, endpoint));
+    if (!is_applied) others.push_back(pair);
+  }
+  MUSTER_TRY(endpoint.url, served::parse_base_url(url));
+  served::Endpoint secret;
+  secret.key =
+      value_of_variable(endpoint.key_variable.empty() ? kKeyVariable : endpoint.key_variable);
+  for (const std::string& word : words) {
+    if (secret.without_key(word) != word) return fail(key_in_arguments());
+  }
+  MUSTER_TRY(args.others, fold_reasoning_effort(std::move(others)));
+  return args;
+}
+
+Status read_server_key(served::Endpoint& endpoint, const served::BaseUrl* evaluated) {
+  return read_key(endpoint, evaluated == nullptr || evaluated->origin == endpoint.url.origin ||
+                                is_open_ai(endpoint.url));
+}
+
+Result<std::optional<served::Endpoint>> take_served_flags(
+    LmEvalFlags& flags, client::RunOptions& run, const std::vector<std::string>& judge_args) {
+  bool judge_takes_key = false;
+  if (names_server(judge_args)) {
+    const auto judge = parse_served_args("", judge_args);
+    if (!judge) return fail(judge.error().in("--judge_args"));
+    judge_takes_key = judge->endpoint.key_variable.empty() && is_open_ai(judge->endpoint.url);
+  }
+  if (!is_served_backend(flags.model)) return std::nullopt;
+  std::vector<std::string> words = flags.model_args;
+  for (std::string& word : adapt_gen_kwargs(flags.gen_kwargs)) words.push_back(std::move(word));
+  auto args = parse_served_args(flags.model, words);
+  const Status applied = args.and_then(
+      [&](const ServedArgs& read) { return apply_other_served_args(read.others, flags, run); });
+  if (!applied) return fail(applied.error().in("--model_args"));
+  served::Endpoint& endpoint = args->endpoint;
+  if (!endpoint.model.empty() && !flags.llm_names.empty())
+    return fail(Code::kInvalidArgument, "name the model once: with --llm_name or with model=");
+  for (const std::string& name : flags.llm_names)
+    MUSTER_TRY_STATUS(served_name("--llm_name", name));
+  if (flags.llm_names.empty()) flags.llm_names = {endpoint.model};
+  flags.llm_name = "served";  // Only `llm_names` is read, and may have an empty name.
+  flags.model = "hf";
+  flags.chat.options["apply_chat_template"] = "true";
+  MUSTER_TRY_STATUS(read_key(endpoint, !judge_takes_key || is_open_ai(endpoint.url)));
+  return std::move(endpoint);
+}
+
+Status set_template_args(const std::string& json, served::Endpoint& endpoint) {
+  endpoint.template_args = parse_json(json, json.size()).value_or(Json::object());
+  if (endpoint.settings().size() <= kMaxServedSettingsBytes) return {};
+  return fail(Code::kInvalidArgument,
+              "chat_template_args and extra_body must have at most 1024 bytes together");
+}
+
+}  // namespace muster::cli

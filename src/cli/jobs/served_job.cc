@@ -1,0 +1,303 @@
+#include "cli/jobs/served_job.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "cli/local/reply_journals.h"
+#include "client/ended_run.h"
+#include "served/collect.h"
+#include "served/served_run.h"
+#include "wire/bounds.h"
+#include "wire/pages/pages.h"
+#include "wire/results/grades.h"
+
+namespace muster::cli {
+namespace {
+
+using ServedTasks = std::vector<eval::TaskData>;
+
+constexpr size_t kServedJobDigits = 16, kServedCommitDigits = 40;
+constexpr size_t kMaxSearchedRuns = 16;
+
+int64_t served_clock_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+Digest hash_of_fields(const std::vector<std::string>& fields) {
+  Hasher hasher;
+  for (const std::string& field : fields) hasher.add_field(field);
+  return hasher.finish_sha256();
+}
+
+// The contexts become messages as JSON. No request awaits a marker, since only the replies show
+// whether the model thinks.
+Result<ServedTasks> build_served_tasks(const RunPlan& plan, int64_t context_tokens,
+                                       pb::JobRequest& request) {
+  pb::JobRequest building = request;
+  building.clear_think_end_token();
+  building.mutable_directory_pin()->mutable_served();
+  building.mutable_options()->set_max_length(
+      context_tokens > 0 && context_tokens < INT32_MAX ? context_tokens : INT32_MAX);
+  client::LocalLmEval local = plan.chat.local;
+  local.pin = nullptr;
+  if (!plan.files.empty()) return client::complete_files(local, building, plan.files);
+  MUSTER_TRY_STATUS(client::check_has_lm_eval("lm-eval builds the chats of its tasks"));
+  show_step("preparing the tasks with lm-eval");
+  building.mutable_lm_eval()->mutable_selection()->Assign(plan.run.tasks.begin(),
+                                                          plan.run.tasks.end());
+  MUSTER_TRY(ServedTasks tasks, client::build_local_tasks(local, building));
+  *request.mutable_lm_eval() = building.lm_eval();
+  return tasks;
+}
+
+pb::ModelPin served_pin(const served::Endpoint& endpoint, const served::ServerInfo& info,
+                        const std::string& commit) {
+  pb::ModelPin pin;
+  pin.set_name(endpoint.model);
+  pin.set_typed_name(endpoint.model);
+  pin.set_commit(commit);
+  pin.set_revision(wire::fit_text(endpoint.revision, 100));
+  pb::ServedModel& served = *pin.mutable_served();
+  served.set_backend(endpoint.backend);
+  served.set_url(endpoint.url.of());
+  served.set_version(info.version);
+  served.set_server(info.software);
+  served.set_settings(endpoint.settings());
+  return pin;
+}
+
+// The job's id covers whatever can change its scores, like a pool's.
+Result<pb::JobRow> served_row(pb::JobRequest request, pb::ModelPin model,
+                              const ServedTasks& tasks) {
+  pb::JobRow row;
+  MUSTER_TRY(const wire::PackedJob pages, wire::pack_pages(tasks));
+  request.set_model(model.name());
+  request.set_manifest(pages.manifest);
+  request.set_keeps_token_limit(true);
+  request.add_kinds(pb::REQUEST_KIND_GENERATE);
+  for (const eval::TaskData& task : tasks) {
+    request.add_tasks(task.task);
+    row.set_total_items(row.total_items() + std::ssize(task.items));
+  }
+  row.set_job(hash_of_fields({"served", model.commit(), model.served().settings(),
+                              request.SerializeAsString(), std::to_string(wire::kMetricsEdition),
+                              std::to_string(wire::kRulesEdition)})
+                  .hex()
+                  .substr(0, kServedJobDigits));
+  row.set_state(pb::JOB_STATE_RUNNING);
+  row.set_accepted_at_ms(served_clock_ms());
+  *row.mutable_request() = std::move(request);
+  *row.mutable_model() = std::move(model);
+  return row;
+}
+
+Status reuse_answers_of(client::PoolClient& pool, const pb::JobRow& earlier, const pb::JobRow& row,
+                        std::set<Digest>& missing, served::ReusedAnswers& reused) {
+  MUSTER_TRY(const auto run, client::EndedRun::open(pool, earlier));
+  const auto& names = row.request().tasks();
+  const size_t before = missing.size();
+  for (const pb::TaskResult& task : run.tasks()) {
+    if (std::find(names.begin(), names.end(), task.task()) == names.end()) continue;
+    wire::ItemCursor answers = run.answers(task.task());
+    for (int64_t i = 0; i < task.items() && !missing.empty(); ++i) {
+      MUSTER_TRY(const pb::ItemResult* item, answers.at(static_cast<size_t>(i), 1));
+      const auto request = Digest::from_bytes(item->request_digest());
+      if (!request || item->responses().empty() || missing.erase(*request) == 0) continue;
+      pb::Response& response = reused.responses[*request] = item->responses(0);
+      if (earlier.request().think_end_token().empty()) response.set_answer_offset(0);
+    }
+  }
+  const auto& dropped = earlier.model().served().dropped_settings();
+  if (missing.size() < before) reused.dropped.insert(dropped.begin(), dropped.end());
+  return {};
+}
+
+// A run of an unknown version has a commit of its own, so it matches no other.
+Result<served::ReusedAnswers> find_reusable_answers(client::PoolClient& pool, const pb::JobRow& row,
+                                                    std::set<Digest> missing) {
+  served::ReusedAnswers reused;
+  MUSTER_TRY(const pb::JobList jobs, pool.list());
+  const std::string& marker = row.request().think_end_token();
+  size_t searched = 0;
+  for (const pb::JobRow& listed : jobs.rows()) {
+    if (listed.model().commit() != row.model().commit() ||
+        listed.model().served().settings() != row.model().served().settings() ||
+        (!marker.empty() && marker != listed.request().think_end_token()))
+      continue;
+    if (missing.empty() || ++searched > kMaxSearchedRuns) break;
+    MUSTER_TRY(const pb::ItemsReply whole, pool.items(listed.job(), listed.run()));
+    MUSTER_TRY_STATUS(reuse_answers_of(pool, whole.row(), row, missing, reused));
+  }
+  return reused;
+}
+
+// One job, from its built tasks to its kept run.
+class ServedJob {
+ public:
+  ServedJob(client::PoolClient& pool, Sweep& sweep, SweepJob& job, const RunPlan& plan,
+            ServedTasks tasks)
+      : pool_(pool), sweep_(sweep), job_(job), plan_(plan), tasks_(std::move(tasks)) {
+    std::vector<eval::ItemList> lists;
+    for (eval::TaskData& task : tasks_) {
+      task.items.keep_facts();
+      lists.push_back(task.items);
+      for (const eval::ItemFacts& facts : *task.items.facts()) digests_.push_back(facts.digest);
+    }
+    items_ = eval::ItemList::joined(std::move(lists));
+  }
+
+  [[nodiscard]] const ServedTasks& tasks() const { return tasks_; }
+  [[nodiscard]] const std::vector<Digest>& digests() const { return digests_; }
+
+  // Whether a kept run answers the job. A user's own task can change its scoring unseen.
+  Result<bool> attach(pb::JobRow& row, bool is_resumed) {
+    const auto stored = pool_.items(row.job(), 0);
+    if (!stored && stored.error().code != Code::kNotFound) return fail(stored.error());
+    const bool is_reused = stored && stored->row().state() == pb::JOB_STATE_DONE &&
+                           !plan_.run.force && plan_.chat.local.include_path.empty();
+    row.set_run((stored ? stored->row().run() : 0) + (is_reused ? 0 : 1));
+    pb::SubmitReply reply;
+    reply.set_job(row.job());
+    reply.set_run(row.run());
+    reply.set_attached(is_reused || is_resumed);
+    reply.set_state(is_reused ? pb::JOB_STATE_DONE : pb::JOB_STATE_RUNNING);
+    sweep_.on_accepted(job_, reply);
+    if (!is_reused || job_.run_name.empty()) return is_reused;
+    pb::ChangeJob change;
+    change.set_job(row.job());
+    change.set_run(row.run());
+    change.set_name(job_.run_name);
+    MUSTER_TRY_STATUS(pool_.change_job(change));
+    return true;
+  }
+
+  served::Collected collect(const served::Endpoint& endpoint, served::Dialect dialect,
+                            const pb::JobRow& row, const served::ReusedAnswers& reused,
+                            served::Journal& journal) {
+    served::ChatList chats;
+    std::vector<size_t> indices;
+    for (size_t i = 0; i < digests_.size(); ++i) {
+      if (reused.responses.contains(digests_[i])) continue;
+      indices.push_back(i);
+      chats.digests.push_back(digests_[i]);
+    }
+    chats.read = [&](size_t i) {
+      return items_.read(indices[i], eval::Detail::kRequests).requests.front();
+    };
+    const auto on_progress = [&](const served::CollectProgress& progress) {
+      pb::JobRow shown = row;
+      served::show_progress(progress, digests_.size() - indices.size(), shown);
+      sweep_.on_progress(job_, std::move(shown));
+    };
+    return served::collect_replies(endpoint, dialect, chats, row.request().think_end_token(),
+                                   journal,
+                                   {.is_interrupted = InterruptScope::is_interrupted,
+                                    .on_progress = on_progress,
+                                    .on_note = [&](const auto& note) { sweep_.say(note); }});
+  }
+
+  Status keep(pb::JobRow row, const served::ServedAnswers& answers) {
+    host::LmEvalSettings lm_eval = client::lm_eval_settings(plan_.chat.local);
+    lm_eval.is_stopped = InterruptScope::is_interrupted;
+    served::ServedRun made = served::make_served_run(std::move(row), tasks_, answers, lm_eval);
+    if (made.error) job_.row = made.run.row;
+    if (made.error && made.run.row.settled_items() == 0) return fail(*made.error);
+    const auto kept = plan_.keep(made.run, job_.run_name);
+    if (!kept)
+      return fail(kept.error().in("the answers stay until the same command can keep them"));
+    if (made.error) return fail(*made.error);
+    return {};
+  }
+
+ private:
+  client::PoolClient& pool_;
+  Sweep& sweep_;
+  SweepJob& job_;
+  const RunPlan& plan_;
+  ServedTasks tasks_;
+  eval::ItemList items_;
+  std::vector<Digest> digests_;
+};
+
+// Ollama loads a model by its name for each request.
+void check_version_stayed(const served::Endpoint& endpoint, const served::ServerInfo& before,
+                          served::Collected& collected) {
+  if (collected.stop || before.dialect != served::Dialect::kOllama) return;
+  const auto after = served::examine_server(endpoint);
+  if (!after || after->version == before.version) return;
+  collected.stop = {Code::kDataLoss, "Ollama's model " + endpoint.model +
+                                         " was replaced during the run; run the command again"};
+}
+
+}  // namespace
+
+Result<ServedJobs::Model*> ServedJobs::examine(const served::Endpoint& endpoint) {
+  const auto [entry, is_new] = models_.try_emplace(endpoint.model);
+  Model& model = entry->second;
+  if (is_new) {
+    auto info = served::examine_server(endpoint);
+    if (!info) model.stop = info.error();
+    if (info) model.info = *std::move(info);
+    for (const std::string& warning : model.info.warnings)
+      sweep_.say("muster: warning: " + warning);
+  }
+  if (model.stop) return fail(*model.stop);
+  return &model;
+}
+
+Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
+  served::Endpoint endpoint = *plan.served;
+  endpoint.model = job.model;
+  job.names = {job.model, endpoint.revision.empty() ? "main" : endpoint.revision, ""};
+  pb::JobRequest request = client::job_options_of(plan.run);
+  *request.mutable_lm_eval() = plan.run.options.lm_eval();
+  request.set_prompt_template(plan.prompt);
+  if (!wire::check_bounds(request)) request.clear_prompt_template();  // It only labels the run.
+  // lm-eval refuses a task before any request. A file's token limit depends on the server.
+  ServedTasks tasks;
+  if (plan.files.empty()) {
+    MUSTER_TRY(tasks, build_served_tasks(plan, 0, request));
+  }
+  MUSTER_TRY(Model* const model, examine(endpoint));
+  const served::ServerInfo& info = model->info;
+  if (!plan.files.empty()) {
+    MUSTER_TRY(tasks, build_served_tasks(plan, info.context_tokens, request));
+  }
+  ServedJob own(pool_, sweep_, job, plan, std::move(tasks));
+  const std::string identity = served::model_identity(endpoint, info);
+  const Digest key = hash_of_fields({identity, endpoint.settings(), request.think_end_token(),
+                                     eval::frozen_digest(own.digests()).hex()});
+  MUSTER_TRY(served::Journal* const journal, open_reply_journal({key, plan.run.force}));
+  // Views tell models apart by their commits, so unknown weights get a new one for each attempt.
+  if (model->commit.empty()) {
+    const std::string attempt = info.version.empty() ? std::to_string(journal->began_ms()) : "";
+    model->commit = hash_of_fields({identity, attempt}).hex().substr(0, kServedCommitDigits);
+  }
+  MUSTER_TRY(pb::JobRow row, served_row(std::move(request),
+                                        served_pin(endpoint, info, model->commit), own.tasks()));
+  std::vector<std::string> warnings = info.warnings;
+  if (std::string old = warning_on_old_replies(*journal, own.digests());
+      info.version.empty() && !old.empty())
+    sweep_.say("muster: warning: " + warnings.emplace_back(std::move(old)));
+  MUSTER_TRY(const bool is_reused, own.attach(row, !journal->replies().empty()));
+  if (is_reused) return {};
+  std::set<Digest> missing;
+  for (const Digest& digest : own.digests()) {
+    if (!plan.run.force && !journal->replies().contains(digest)) missing.insert(digest);
+  }
+  MUSTER_TRY(const auto reused, find_reusable_answers(pool_, row, std::move(missing)));
+  served::Collected collected = own.collect(endpoint, info.dialect, row, reused, *journal);
+  check_version_stayed(endpoint, info, collected);
+  if (collected.stop && collected.stop->code != Code::kUnsupported) model->stop = collected.stop;
+  if (collected.stop && collected.stop->code == Code::kDataLoss) {
+    MUSTER_TRY_STATUS(journal->clear());
+    return fail(*collected.stop);
+  }
+  return own.keep(std::move(row), {*journal, reused, collected, info.dialect, std::move(warnings)});
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "cli/jobs/run_plan.h"
+#include "cli/jobs/sweep.h"
+#include "client/pool_client.h"
+#include "served/server_info.h"
+
+namespace muster::cli {
+
+// Runs the jobs of served models (docs/internals/kept-runs.md#served-runs). `pool` is this
+// command's own, and only reads the kept runs: it gets neither the key nor a job.
+class ServedJobs {
+ public:
+  ServedJobs(client::PoolClient& pool, Sweep& sweep) : pool_(pool), sweep_(sweep) {}
+
+  // Takes the place of submit_job(). It returns when the run is kept, and the sweep then finds it
+  // like any run that has ended. After an error, the same command resumes.
+  Status run(const RunPlan& plan, SweepJob& job);
+
+ private:
+  struct Model {
+    served::ServerInfo info;
+    std::string commit;         // It is the same for all jobs of the command.
+    std::optional<Error> stop;  // Why no further job can succeed.
+  };
+  Result<Model*> examine(const served::Endpoint& endpoint);
+
+  client::PoolClient& pool_;
+  Sweep& sweep_;
+  std::map<std::string, Model> models_;  // By name.
+};
+
+}  // namespace muster::cli

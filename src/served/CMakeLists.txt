@@ -1,0 +1,1 @@
+muster_library(served DEPS muster_served_chat muster_host muster_io)

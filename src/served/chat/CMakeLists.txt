@@ -1,0 +1,1 @@
+muster_library(served_chat DEPS muster_base muster_eval muster_wire)

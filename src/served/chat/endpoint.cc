@@ -1,0 +1,73 @@
+#include "served/chat/endpoint.h"
+
+#include <algorithm>
+
+#include "base/address.h"
+#include "base/lower_case.h"
+
+namespace muster::served {
+namespace {
+
+constexpr size_t kMaxBaseUrlBytes = 400;
+constexpr size_t kMinSecretBytes = 12;
+
+}  // namespace
+
+bool BaseUrl::leaves_machine_unencrypted() const {
+  return origin.starts_with("http://") && !is_loopback(host);
+}
+
+Result<BaseUrl> parse_base_url(std::string_view text) {
+  const auto refuse = [](const std::string& why) {
+    return fail(Code::kInvalidArgument, "base_url " + why);
+  };
+  const auto is_plain = [](char one) { return one > ' ' && one < 0x7f && one != '#'; };
+  const size_t scheme_end = text.find("://");
+  const std::string scheme = lower(text.substr(0, scheme_end));
+  if (scheme_end == std::string_view::npos || (scheme != "http" && scheme != "https") ||
+      text.size() > kMaxBaseUrlBytes || !std::ranges::all_of(text, is_plain))
+    return refuse("must be an address of up to 400 bytes, such as http://localhost:8000/v1");
+  text.remove_prefix(scheme_end + 3);
+  BaseUrl url;
+  const size_t query_begin = std::min(text.find('?'), text.size());
+  url.query = text.substr(query_begin);
+  const bool has_other_query = !url.query.empty() && (!url.query.starts_with("?api-version=") ||
+                                                      url.query.find('&') != std::string::npos);
+  const size_t path_begin = std::min(text.find('/'), query_begin);
+  const std::string authority = lower(text.substr(0, path_begin));
+  if (has_other_query || authority.find('@') != std::string::npos) {
+    return refuse(
+        "is stored with the run, so it must have no password and no query other than api-version; "
+        "put the key into OPENAI_API_KEY");
+  }
+  const auto address = parse_address(authority);
+  if (!address) return refuse("has no valid host and port");
+  url.origin = scheme + "://" + authority;
+  url.host = address->host;
+  url.path = text.substr(path_begin, query_begin - path_begin);
+  while (url.path.ends_with('/')) url.path.pop_back();
+  if (url.path.empty()) url.path = "/v1";
+  constexpr std::string_view kChatRoute = "/chat/completions";
+  if (url.path.ends_with(kChatRoute)) url.path.resize(url.path.size() - kChatRoute.size());
+  if (url.path.ends_with("/completions"))
+    return refuse("names the API for plain completions; end it with /v1 or /chat/completions");
+  return url;
+}
+
+std::string Endpoint::settings() const {
+  nlohmann::json sorted = nlohmann::json::object();
+  if (!template_args.empty()) sorted["chat_template_args"] = template_args;
+  if (!extra_body.empty()) sorted["extra_body"] = extra_body;
+  if (context_tokens > 0) sorted["max_length"] = context_tokens;
+  return sorted.empty() ? "" : sorted.dump();
+}
+
+std::string Endpoint::without_key(std::string text) const {
+  constexpr std::string_view kMask = "[key]";
+  if (key.size() < kMinSecretBytes) return text;
+  for (size_t at = text.find(key); at != std::string::npos; at = text.find(key, at + kMask.size()))
+    text.replace(at, key.size(), kMask);
+  return text;
+}
+
+}  // namespace muster::served

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/json.h"
+#include "base/result.h"
+
+namespace muster::served {
+
+// The address of an OpenAI-compatible API. It has no credentials, so it may be shown and stored.
+struct BaseUrl {
+  std::string origin;  // Such as "https://example.org:8443", in lower case.
+  std::string host;    // Without the port and brackets.
+  std::string path;    // Such as "/v1". It has no final slash.
+  std::string query;   // Empty, or "?api-version=...".
+
+  // `route` begins with a slash.
+  [[nodiscard]] std::string of(std::string_view route = "") const {
+    return origin + path + std::string(route) + query;
+  }
+  // The host with its port.
+  [[nodiscard]] std::string authority() const { return origin.substr(origin.find("://") + 3); }
+  [[nodiscard]] bool leaves_machine_unencrypted() const;
+};
+
+// The text may end in /chat/completions, and a bare host means its /v1. kInvalidArgument never
+// quotes the text, which may have a key.
+Result<BaseUrl> parse_base_url(std::string_view text);
+
+// A model on a server, and how to ask it.
+struct Endpoint {
+  std::string backend;  // As in --model.
+  BaseUrl url;
+  std::string model;
+  std::string revision;  // The user's name for its version. Empty: none.
+  std::string key;       // Empty: none is sent.
+  std::string key_variable;
+  std::string proxy;  // As in io::HttpRequest.
+  uint32_t concurrency = 1, retries = 3;
+  std::chrono::seconds timeout{300};  // Without new text.
+  uint32_t context_tokens = 0;        // For Ollama. 0: the server's own.
+  // The arguments of the chat template, and further fields of each request. Each is an object.
+  Json template_args = Json::object(), extra_body = Json::object();
+
+  // The last three members, which can change an answer. Empty if none is set.
+  [[nodiscard]] std::string settings() const;
+  // Replaces the key by "[key]". A key so short that ordinary text may contain it is left.
+  [[nodiscard]] std::string without_key(std::string text) const;
+};
+
+}  // namespace muster::served

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/json.h"
+#include "served/chat/server_error.h"
+#include "wire/generation_limits.h"
+#include "wire/pb.h"
+
+namespace muster::served {
+
+// What a server has generated. The texts are valid UTF-8.
+struct Reply {
+  std::string reasoning{};  // If the server has separated it from the content.
+  std::string content{};
+  pb::Ending ending = pb::ENDING_UNSPECIFIED;
+  bool has_hidden_reasoning = false;  // The server counts tokens of reasoning.
+  std::optional<int64_t> prompt_tokens{}, generated_tokens{};
+  std::string model{};  // What the reply calls it.
+};
+
+// Both texts together, which leaves room for the markers of thinking.
+inline constexpr size_t kMaxReplyTextBytes = wire::kMaxWholeTextBytes - 1024;
+// Of the body, between two pieces of text.
+inline constexpr size_t kMaxBytesWithoutText = size_t{8} << 20;
+
+// Reads the body of a reply with status 200, in pieces of any size. It accepts OpenAI's stream of
+// events, a whole chat completion, and the JSON lines of Ollama's /api/chat. Its memory is bounded
+// by the two limits above.
+class ReplyReader {
+ public:
+  explicit ReplyReader(bool is_ollama) : is_ollama_(is_ollama) {}
+
+  // False: the reply has failed, so the rest does not matter.
+  bool add(std::string_view bytes);
+  // Call it at the end of the body. Without an error, the reply then has an ending.
+  void finish();
+
+  [[nodiscard]] const Reply& reply() const { return reply_; }
+  [[nodiscard]] size_t text_bytes() const {
+    return reply_.reasoning.size() + reply_.content.size();
+  }
+  [[nodiscard]] const std::optional<ServerError>& error() const { return error_; }
+
+ private:
+  void read_line(std::string_view line);
+  void read_event(std::string_view text);
+  void read_message(const Json& message);
+  void read_ending(const Json& code);
+  void read_usage(const Json& event);
+  void set_error(int status, std::string text);
+
+  bool is_ollama_;
+  std::optional<bool> is_one_object_;  // Known from the first byte that is no white space.
+  bool has_choice_ = false, has_end_marker_ = false;
+  std::string pending_, first_bytes_;
+  size_t bytes_without_text_ = 0;
+  Reply reply_;
+  std::optional<ServerError> error_;
+};
+
+}  // namespace muster::served

@@ -1,0 +1,309 @@
+#include "served/collect.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "eval/thinking.h"
+#include "io/unix_time.h"
+#include "served/chat/reply_text.h"
+#include "served/exchange.h"
+
+namespace muster::served {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds kReportInterval{100}, kFirstBackoff{250}, kLongestBackoff{30'000};
+// After so many, a trivial request shows whether the fault is the items' or the server's.
+constexpr size_t kMaxFailuresInARow = 8;
+
+milliseconds backoff_after(uint32_t attempts) {
+  return std::min(kLongestBackoff, kFirstBackoff * (1 << std::min(attempts, 10U)));
+}
+
+std::string with_status(const ServerError& error) {
+  return error.status == 0 ? error.text : error.text + " (" + std::to_string(error.status) + ")";
+}
+
+// For an error that no other request would escape.
+Error stop_error(const Endpoint& endpoint, const ServerError& error) {
+  const std::string what = endpoint.url.authority() + ": " + with_status(error);
+  const Remedy remedy = error.status == 403 ? Remedy::kFixKey : remedy_for(error);
+  if (remedy == Remedy::kFixKey) {
+    const std::string advice = !endpoint.key.empty() ? "check the key in " + endpoint.key_variable
+                               : endpoint.key_variable.empty()
+                                   ? "name the variable that has its key with api_key_env="
+                                   : "put the server's key into " + endpoint.key_variable;
+    return {Code::kPermission, what + "; " + advice};
+  }
+  if (remedy == Remedy::kFixAddress)
+    return {Code::kNotFound, what + "; check base_url and the model's name"};
+  if (remedy == Remedy::kAddCredit) return {Code::kTryLater, what + "; the credit is exhausted"};
+  if (remedy == Remedy::kRefuse) return {Code::kUnsupported, what};
+  return {remedy == Remedy::kWait ? Code::kTryLater : Code::kUnavailable, what};
+}
+
+// Each thread asks one request at a time, and holds one of `window_` slots while it does. A request
+// that the server has told to wait keeps its slot, so a long wait pauses them all.
+class Collector {
+ public:
+  Collector(const Endpoint& endpoint, Dialect dialect, const ChatList& chats,
+            const std::string& think_end_token, Journal& journal)
+      : endpoint_(endpoint),
+        chats_(chats),
+        journal_(journal),
+        context_{.endpoint = endpoint,
+                 .dialect = dialect,
+                 .marker = thinking_marker(think_end_token),
+                 .session = session_,
+                 .is_cancelled = [this] { return is_cancelled_.load(); },
+                 .on_text = [this] { on_text(); },
+                 .last_text_at = [this] { return last_text_at_.load(); },
+                 .answers_at_once = [this] { return answers_at_once_.load(); }},
+        may_open_thinking_(!think_end_token.empty()),
+        window_(endpoint.concurrency) {
+    for (size_t i = 0; i < chats.digests.size(); ++i) {
+      if (journal.replies().contains(chats.digests[i])) {
+        ++progress_.answered;
+      } else if (uses_[chats.digests[i]]++ == 0) {
+        pending_.push_back(i);
+      }
+    }
+    for (const auto& [request, recorded] : journal.replies()) learn_from(recorded.reply);
+  }
+
+  Collected run(const CollectObserver& observer) {
+    std::unique_lock lock(mutex_);
+    std::vector<std::thread> threads;
+    for (; threads_ < std::min<size_t>(endpoint_.concurrency, pending_.size()); ++threads_)
+      threads.emplace_back([this] { work(); });
+    for (bool is_done = false; !is_done;) {
+      is_done = ended_.wait_for(lock, kReportInterval, [this] { return threads_ == 0; });
+      if (!is_done && observer.is_interrupted()) {
+        is_cancelled_ = true;
+        stop({Code::kInterrupted, "interrupted"});
+      }
+      const std::vector<std::string> notes = std::exchange(notes_, {});
+      const CollectProgress progress = progress_;
+      lock.unlock();
+      std::ranges::for_each(notes, observer.on_note);
+      observer.on_progress(progress);
+      lock.lock();
+    }
+    lock.unlock();
+    for (std::thread& thread : threads) thread.join();
+    return std::move(collected_);
+  }
+
+ private:
+  using Lock = std::unique_lock<std::mutex>;
+
+  void work() {
+    Lock lock(mutex_);
+    while (take_slot(lock) && next_ < pending_.size()) {
+      answer(pending_[next_++], lock);
+      --active_;
+      changed_.notify_one();
+    }
+    --active_;
+    --threads_;
+    changed_.notify_all();
+    ended_.notify_all();
+  }
+
+  // False: the collection has stopped. The caller has the slot in either case.
+  bool take_slot(Lock& lock) {
+    changed_.wait(lock, [this] {
+      return collected_.stop || active_ < (has_text_ ? static_cast<size_t>(window_) : 1);
+    });
+    ++active_;
+    return !collected_.stop;
+  }
+
+  void answer(size_t index, Lock& lock) {
+    lock.unlock();
+    const eval::Request request = chats_.read(index);
+    lock.lock();
+    DroppedSettings dropped;
+    Exchange done = ask(request, dropped, lock);
+    if (!done.error) return record(chats_.digests[index], std::move(done.reply), dropped);
+    if (collected_.stop) return;
+    if (!has_text_ || ++failures_in_a_row_ >= kMaxFailuresInARow) check_server(request, lock);
+    if (!collected_.stop) collected_.failures[chats_.digests[index]] = with_status(*done.error);
+  }
+
+  void check_server(eval::Request request, Lock& lock) {
+    constexpr uint32_t kProbeTokens = 16;
+    failures_in_a_row_ = 0;
+    request.context = R"([{"role":"user","content":"Hi"}])";
+    request.generation.max_tokens = kProbeTokens;
+    DroppedSettings dropped;
+    const Exchange done = ask(request, dropped, lock, /*may_retry=*/false);
+    if (done.error) stop(stop_error(endpoint_, *done.error));
+  }
+
+  // It waits, retries and drops unsupported settings. `dropped` is that of the last attempt.
+  Exchange ask(const eval::Request& request, DroppedSettings& dropped, Lock& lock,
+               bool may_retry = true) {
+    uint32_t retries = 0, waits = 0;
+    while (true) {
+      dropped = dropped_;
+      lock.unlock();
+      const Json body = chat_body(endpoint_, context_.dialect, request, dropped);
+      Exchange done = send_chat(context_, body, request.generation);
+      lock.lock();
+      if (!done.error) accept(body);
+      if (!done.error || collected_.stop) return done;
+      const std::string field = unsupported_field(*done.error, body);
+      if (!field.empty() && !accepted_.contains(field)) {
+        dropped_.insert(field);
+        continue;
+      }
+      const Remedy remedy = remedy_for(*done.error);
+      if (remedy == Remedy::kWait) {
+        if (!slow_down(done, backoff_after(waits++), lock)) return done;
+      } else if (remedy == Remedy::kRetry && may_retry && retries < endpoint_.retries) {
+        if (!pause(std::min(kLongestBackoff, done.requested_wait.value_or(backoff_after(retries))),
+                   lock))
+          return done;
+        ++retries;
+      } else {
+        if (remedy != Remedy::kRetry && remedy != Remedy::kRefuse)
+          stop(stop_error(endpoint_, *done.error));
+        return done;
+      }
+    }
+  }
+
+  // The window shrinks by one for each refusal, and so in proportion to the excess. It grows by one
+  // for each window of replies.
+  bool slow_down(const Exchange& done, milliseconds backoff, Lock& lock) {
+    const milliseconds wait = std::max(done.requested_wait.value_or(backoff), milliseconds(10));
+    if (Clock::now() + wait > last_text_at_.load() + endpoint_.timeout) {
+      stop(stop_error(endpoint_, *done.error));
+      return false;
+    }
+    if (!std::exchange(has_slowed_down_, true))
+      notes_.push_back("slowing down, because " + endpoint_.url.authority() +
+                       " reports: " + with_status(*done.error));
+    window_ = std::max(1.0, window_ - 1);
+    if (!pause(wait, lock)) return false;
+    --active_;
+    return take_slot(lock);
+  }
+
+  bool pause(milliseconds time, Lock& lock) {
+    return !stopped_.wait_for(lock, time, [this] { return collected_.stop.has_value(); });
+  }
+
+  void accept(const Json& body) {
+    for (const auto& entry : body.items()) accepted_.insert(entry.key());
+    failures_in_a_row_ = 0;
+    last_text_at_ = Clock::now();
+    window_ = std::min<double>(endpoint_.concurrency, window_ + 1 / window_);
+    if (!has_text_.exchange(true)) changed_.notify_all();
+    changed_.notify_one();
+  }
+
+  void on_text() {
+    last_text_at_ = Clock::now();
+    if (has_text_.exchange(true)) return;
+    const std::scoped_lock lock(mutex_);
+    changed_.notify_all();
+  }
+
+  void record(const Digest& request, Reply reply, const DroppedSettings& dropped) {
+    if (!reply.model.empty() && !model_.empty() && reply.model != model_) {
+      return stop({Code::kFailed, "the model behind " + endpoint_.url.authority() +
+                                      " has changed from '" + model_ + "' to '" + reply.model +
+                                      "'; to start again, give it a new revision=NAME"});
+    }
+    learn_from(reply);
+    const Status kept = journal_.add(request, {std::move(reply), dropped, io::unix_ms_now()});
+    if (!kept) stop(kept.error());
+    progress_.answered += uses_[request];
+    received_ += uses_[request];
+    progress_.answers_per_second = static_cast<double>(received_) /
+                                   std::chrono::duration<double>(Clock::now() - began_).count();
+  }
+
+  void learn_from(const Reply& reply) {
+    if (!reply.model.empty()) model_ = reply.model;
+    const ThinkingForm form = find_answer(reply, context_.marker).form;
+    may_open_thinking_ |= form == ThinkingForm::kOpenedByTemplate;
+    answers_at_once_ = !may_open_thinking_ && (answers_at_once_ || form == ThinkingForm::kNone);
+  }
+
+  // Requests in flight are paid for, so they finish unless they are cancelled.
+  void stop(Error error) {
+    if (!collected_.stop || error.code == Code::kInterrupted) collected_.stop = std::move(error);
+    changed_.notify_all();
+    stopped_.notify_all();
+  }
+
+  const Endpoint& endpoint_;
+  const ChatList& chats_;
+  Journal& journal_;
+  io::HttpSession session_;
+  const ExchangeContext context_;
+  std::atomic<bool> is_cancelled_ = false, has_text_ = false, answers_at_once_ = false;
+  std::atomic<Clock::time_point> last_text_at_ = Clock::now();
+
+  std::mutex mutex_;  // It guards the journal and the members below.
+  std::condition_variable changed_, stopped_, ended_;
+  bool may_open_thinking_;
+  double window_;
+  std::vector<size_t> pending_;
+  std::map<Digest, size_t> uses_;
+  const Clock::time_point began_ = Clock::now();
+  size_t received_ = 0, next_ = 0, active_ = 0, threads_ = 0, failures_in_a_row_ = 0;
+  bool has_slowed_down_ = false;
+  DroppedSettings dropped_, accepted_;
+  std::string model_;
+  std::vector<std::string> notes_;
+  CollectProgress progress_;
+  Collected collected_;
+};
+
+}  // namespace
+
+Collected collect_replies(const Endpoint& endpoint, Dialect dialect, const ChatList& chats,
+                          const std::string& think_end_token, Journal& journal,
+                          const CollectObserver& observer) {
+  return Collector(endpoint, dialect, chats, think_end_token, journal).run(observer);
+}
+
+void show_progress(const CollectProgress& progress, size_t reused, pb::JobRow& row) {
+  const auto answered = static_cast<int64_t>(progress.answered + reused);
+  row.set_settled_items(answered);
+  pb::Activity& activity = *row.mutable_activity();
+  activity.set_phase(pb::Activity::COMPUTING);
+  activity.set_answered(answered);
+  activity.set_items_done(static_cast<double>(answered));
+  activity.set_items_per_second(progress.answers_per_second);
+  if (progress.answers_per_second > 0) {
+    activity.set_seconds_left(static_cast<double>(row.total_items() - answered) /
+                              progress.answers_per_second);
+  }
+}
+
+std::string thinking_marker(const std::string& think_end_token) {
+  return think_end_token.empty() ? kDefaultThinkEnd : eval::think_end_text_of(think_end_token);
+}
+
+bool template_thinks(const Journal& journal, const std::string& think_end_token) {
+  std::set<ThinkingForm> forms;
+  for (const auto& [request, recorded] : journal.replies())
+    forms.insert(find_answer(recorded.reply, thinking_marker(think_end_token)).form);
+  forms.erase(ThinkingForm::kUnknown);
+  return forms.contains(ThinkingForm::kOpenedByTemplate) ||
+         (forms.empty() && !think_end_token.empty());
+}
+
+}  // namespace muster::served

@@ -1,0 +1,60 @@
+"""lm-eval's tasks on a served model, and `muster serve` as the server."""
+
+import json
+import shlex
+import shutil
+import unittest
+from pathlib import Path
+
+from tests.serve.support import ENDPOINT
+from tests.served.mock_server import whole
+from tests.served.parity import gsm8k_by_both, lm_eval_variables
+from tests.served.support import ServedTest
+from tests.support.programs import DATASETS, MUSTER, SMOL
+
+
+class LmEval(ServedTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.environment = lm_eval_variables(self.folder)
+
+    def test_gsm8k_has_lm_evals_messages_and_scores(self) -> None:
+        server = self.serve(lambda chat: whole(chat, f"It is {len(chat.question) % 7}.\n#### 18"))
+        own, theirs = gsm8k_by_both(self.folder, server.url, 4, "max_gen_toks=50")
+        self.assertEqual(own, theirs)
+        self.assertEqual(len(own), 8)
+        sent = [json.dumps([chat.body[key] for key in ("messages", "max_tokens", "seed")]) for chat in server.chats]
+        self.assertEqual(sorted(sent[:4]), sorted(sent[4:]))
+
+    def test_log_likelihoods_are_refused_with_a_generative_variant(self) -> None:
+        server = self.serve()
+        self.assertIn("run mmlu_generative instead", self.run_on(server.url, "--tasks", "tinyMMLU", code=78).stderr)
+        self.assertEqual(server.paths, [])
+
+    def test_a_judge_gets_gated_texts_only_with_a_flag(self) -> None:
+        copy = shutil.copytree(Path(DATASETS, "openai"), self.folder / "data" / "openai")
+        (copy / "gsm8k" / "README.md").write_text("---\ngated: true\n---\n")
+        self.environment["MUSTER_DATA_DIR"] = str(self.folder / "data")
+        self.run_on(self.serve().url, "--tasks", "gsm8k", "--limit", "1", "--name", "gated")
+        judge = self.serve(lambda chat: whole(chat, "No"))
+        command = ["score", "gated", "--scorer", "judge:j", "--judge_args", f"base_url={judge.url}"]
+        self.assertIn(f"to {judge.host}, add --send_restricted_texts", self.muster(*command, code=2).stderr)
+        self.assertEqual(judge.chats, [])
+        self.muster(*command, "--send_restricted_texts")
+        self.assertNotEqual(judge.chats, [])
+
+    def test_muster_serve_answers_like_its_checkpoint(self) -> None:
+        self.environment["MUSTER_SERVE"] = ENDPOINT
+        (self.folder / "capitals.csv").write_text("question,answer\nWhat is the capital of France?,Paris\n")
+        flags = ["--tasks", "capitals.csv", "--gen_kwargs", "max_gen_toks=8"]
+        self.muster("run", "--local", "--llm_name", SMOL, "--apply_chat_template", "--name", "checkpoint", *flags)
+        client = [MUSTER, "run", "--model", "local-chat-completions", "--llm_name", Path(SMOL).name, "--name", "served"]
+        script = shlex.join([*client, *flags]) + ' --model_args "base_url=$OPENAI_BASE_URL"'
+        self.assertIn("1.0000", self.muster("serve", "--local", "--llm_name", SMOL, "--", "sh", "-c", script).stdout)
+        self.muster("compare", "checkpoint", "served", "--max_drop", "0")
+        lines = (self.muster("score", name, "--rows").stdout for name in ("checkpoint", "served"))
+        self.assertEqual(*(json.loads(line.splitlines()[0])["response"] for line in lines))
+
+
+if __name__ == "__main__":
+    unittest.main()
