@@ -17,6 +17,7 @@
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N --step S
+#: bench served        asking a server: rate, rate limits, kill -9, and parity with lm-eval on llama-server; --cases A,B --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
@@ -64,6 +65,7 @@ cmd_bench() {
     scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
     cards | pause | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
+    served) setup_tests; setup_chat_servers; measure python3 served "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
     pairing | search) measure python3 "$name" "$@" ;;
     website) debian wrk; measure python3 website "$@" ;;
