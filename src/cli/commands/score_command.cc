@@ -135,7 +135,7 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
   };
   MUSTER_TRY_STATUS(client::grade_run(pool, row, asked));
   if (!has_any && scorer.is_automatic()) {
-    MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, take));
+    MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, options.json, take));
   }
   if (has_any || !options.name.empty()) return {};
   if (options.task.empty() && std::ranges::any_of(row.result().tasks(), wire::is_ungraded)) {

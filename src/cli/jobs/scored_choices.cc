@@ -15,7 +15,7 @@ namespace muster::cli {
 namespace {
 
 Result<client::ScoredResponses> picks_as_responses(results::AnswerSource source,
-                                                   const pb::Metric& metric) {
+                                                   const pb::Metric& metric, bool is_for_json) {
   client::ScoredResponses scored;
   scored.set.name = source.task.task;
   scored.metrics.push_back(metric);
@@ -25,7 +25,8 @@ Result<client::ScoredResponses> picks_as_responses(results::AnswerSource source,
       scored.set.problems.push_back({.question = row.question, .targets = {row.labelled_target()}});
       scored.set.numbers.push_back(row.doc_id);
       scored.scores.push_back(row.score.value_or(0));
-      scored.grades.emplace_back(row.grade).set_answer(row.labelled_response());
+      scored.grades.emplace_back(row.grade).set_answer(is_for_json ? row.labelled_raw_response()
+                                                                   : row.labelled_response());
     }
   };
   MUSTER_TRY_STATUS(results::read_answer_rows(std::move(source), metric.name(), take));
@@ -56,7 +57,7 @@ Result<results::AnswerSource> stored_answer_source(client::PoolClient& pool, con
 }  // namespace
 
 Result<bool> read_scored_choices(client::PoolClient& pool, const pb::JobRow& row,
-                                 const std::string& only,
+                                 const std::string& only, bool is_for_json,
                                  const std::function<void(const client::ScoredResponses&)>& take) {
   const std::set<std::string> selected = selected_task_names(row, only);
   MUSTER_TRY(const auto run, client::EndedRun::open(pool, row));
@@ -70,7 +71,7 @@ Result<bool> read_scored_choices(client::PoolClient& pool, const pb::JobRow& row
       continue;
     if (!only.empty() && !selected.contains(result.task())) continue;
     MUSTER_TRY(auto source, stored_answer_source(pool, row, run, result));
-    MUSTER_TRY(const auto scored, picks_as_responses(std::move(source), *metric));
+    MUSTER_TRY(const auto scored, picks_as_responses(std::move(source), *metric, is_for_json));
     take(scored);
     has_any = true;
   }

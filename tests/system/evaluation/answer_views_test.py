@@ -56,6 +56,8 @@ class AnswerViews(PagesTest):
         """These keys have the text as the model was asked it, or as the document has it."""
         self.assertRegex(pairs["piqa"]["question"], r"^Question: .*\nAnswer:$")
         self.assertIn(pairs["mmlu_anatomy"]["target"], "ABCD")
+        (pick,) = self.muster("score", job, "--json", "--task", "mmlu_anatomy").stdout.splitlines()
+        self.assertEqual(json.loads(pick)["answer"], pairs["mmlu_anatomy"]["response_a"])
         lambada = pairs["lambada_openai"]
         (listed,) = self.tell(f"/jobs/{job}/runs/{run}/items/lambada_openai")["items"]
         self.assertEqual(listed["question"].split(), (lambada["question"] + lambada["target"]).split())
