@@ -190,6 +190,8 @@
     .coming { min-height: 2.5em }
     .lead { font-size: var(--size-15) }
     .machines-room { min-height: 21.5rem }
+    /* The height of the jobs varies too much here to reserve it, so the next card waits for them. */
+    .running-room + section { visibility: hidden }
     .opening { padding-top: 0.25rem }
   }
 </style>
