@@ -54,6 +54,21 @@ TEST(ImportedRun, ReadsTheListsOfOlderFiles) {
   EXPECT_EQ(run.chunks.at(0).at(0).results(0).responses(1).loglikelihood(), -1.5);
 }
 
+TEST(ImportedRun, ReadsAnIndentedArray) {
+  const std::string array =
+      Json::parse("[" + generated_line(0, "7") + "," + generated_line(1, "8") + "]").dump(2);
+  EXPECT_TRUE(is_samples_text(array));
+  EXPECT_EQ(wire::main_metric(imported(array).value().row.result().tasks(0))->value(), 0.5);
+  EXPECT_EQ(imported("# A comment\n").error().message,
+            "line 1: expected a sample as one JSON object");
+}
+
+TEST(ImportedRun, NamesTheDocumentWhoseMetricIsMissing) {
+  const std::string text =
+      generated_line(0, "7") + generated_line(1, "7", {{"exact_match", nullptr}});
+  EXPECT_THAT(imported(text).error().message, HasSubstr("document 1 has no finite exact_match"));
+}
+
 TEST(ImportedRun, TheOrderOfKeysDoesNotMatter) {
   const SampledTask task =
       read_sampled_task(R"({"doc_id": 0.0, "resps": [[[-1, false]], [[-2, false]]], "arguments": {)"

@@ -24,12 +24,24 @@ constexpr uint32_t kSampledTokenLimit = 256;
 
 tl::unexpected<Error> bad_sample(const std::string& what) { return fail(Code::kDataLoss, what); }
 
+char first_visible_byte(std::string_view text) {
+  const size_t at = text.find_first_not_of(" \t\n");
+  return at == std::string_view::npos ? '\0' : text[at];
+}
+
 // Python writes NaN and Infinity, which only the second parser reads.
 Result<Json> parse_sample_line(std::string_view line) {
   auto json = parse_json(line, line.size());
   if (!json) json = eval::files::parse_json_as_written(line);
   if (json && json->is_object()) return json;
+  if (first_visible_byte(line) != '{') return bad_sample("expected a sample as one JSON object");
   return bad_sample("it is no complete JSON object; the file may be truncated, so write it again");
+}
+
+// Earlier releases of lm-eval wrote all samples as one indented array.
+Result<Json> parse_sample_array(std::string_view text) {
+  auto json = parse_json(text, text.size());
+  return json ? json : eval::files::parse_json_as_written(text);
 }
 
 std::string sampled_text(const Json& value) {
@@ -285,12 +297,28 @@ std::optional<double> sampled_number(const Json& value) {
 
 bool is_samples_text(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\n"), text.size()));
-  const auto first = parse_sample_line(text.substr(0, text.find('\n')));
-  return first && first->contains("resps") && !first->contains("response");
+  const auto is_sample = [](const Json& json) {
+    return json.contains("resps") && !json.contains("response");
+  };
+  if (!text.starts_with('[')) {
+    const auto first = parse_sample_line(text.substr(0, text.find('\n')));
+    return first && is_sample(*first);
+  }
+  if (text.find("\"resps\"") == std::string_view::npos) return false;
+  const auto all = parse_sample_array(text);
+  return all && !all->empty() && is_sample(all->front());
 }
 
 Result<SampledTask> read_sampled_task(std::string_view text) {
   SampleCollector collector;
+  if (first_visible_byte(text) == '[') {
+    MUSTER_TRY(const Json all, parse_sample_array(text));
+    for (size_t i = 0; i < all.size(); ++i) {
+      if (const Status added = collector.add(all[i]); !added)
+        return fail(added.error().in("sample " + std::to_string(i + 1)));
+    }
+    return std::move(collector).finish(static_cast<size_t>(std::ranges::count(text, '\n')) + 1);
+  }
   size_t number = 0;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));

@@ -37,7 +37,7 @@ struct SampledTask {
   Json judge_check{};                      // Null unless the judge has failed its controls.
 };
 
-// Whether the first line of the decoded text is that of a samples file.
+// Whether the decoded text begins like a samples file, with JSON lines or one array.
 bool is_samples_text(std::string_view text);
 
 // The task has no name yet, and at least one document. kDataLoss names the first bad line. kFailed:
