@@ -24,6 +24,7 @@ struct ScoredResponses {
   std::vector<std::optional<bool>> labels;  // As in Labels.
   std::string model{};                      // Set if the command scores several runs.
   std::string judge_warning{};              // Set if the judge has failed its controls.
+  std::vector<Json> columns{};              // Of a file, as in ResponseFile.
 };
 
 // `path` is a samples file of muster or lm-eval, or a table with the columns response and target.

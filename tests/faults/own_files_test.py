@@ -52,6 +52,9 @@ class OwnFiles(ChatPoolTest):
         scores = {name: {one["value"]: one["score"] for one in grouped[name]["values"]} for name in grouped}
         self.assertEqual(scores, {"metadata.topic": {"Sales": 0, "sales": 1}, "metadata.tags[]": {"a": 0, "b": 0.5}})
         rounded = self.run_file("m.csv", MARGINS, "--scorer", "rounded")
+        job = done["results"]["muster"]["job"]
+        for flags, score in (((), "0.0000"), (("--scorer", "rounded"), "0.5000")):
+            self.assertRegex(self.out("score", job, "--group_by", "metadata.topic", *flags), rf"Sales *\| *2\| *{score}")
         self.assertAlmostEqual(rounded["results"]["results"]["m"]["muster_acc,rounded"], 2 / 3)
 
     def check_assertions(self) -> None:
@@ -80,6 +83,13 @@ class OwnFiles(ChatPoolTest):
             file = self.write("rows.json", json.dumps(rows))
             prompt = self.muster("requests", file).stderr.split("--prompt '")[1].split("'")[0]
             self.assertEqual(json.loads(self.out("requests", file, "--prompt", prompt))["context"], context)
+
+    def test_03_a_table_of_responses_is_grouped(self) -> None:
+        rows = ({"target": "7", "response": text, "info": {"tags": tags}} for text, tags in (("7", "a|b"), ("8", "b")))
+        file = self.write("r.jsonl", "\n".join(map(json.dumps, rows)))
+        table = self.out("score", file, "--group_by", "info.tags[]")
+        self.assertRegex(table, r"a +\| +1\| +1.0+\|.*\n\|b +\| +2\| +0.50")
+        self.assert_fails(self.muster("score", file, "--group_by", "info.tag"), 78, "has the keys 'tags'")
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,6 +16,7 @@
 #include "cli/flags/server_address.h"
 #include "cli/flags/verdict_flags.h"
 #include "cli/jobs/chosen_scorer.h"
+#include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
@@ -42,7 +42,7 @@ constexpr const char *kAllMisses = "misses", *kDisagreements = "disagreements";
 
 struct ScoreOptions {
   ServerAddress server;
-  std::vector<std::string> sources;
+  std::vector<std::string> sources, group_by;
   ScorerFlags scorer;
   client::ResponseFormat format;
   std::string task, show, label_column, name;
@@ -95,10 +95,20 @@ bool names_job(const std::string& source) {
   return !is_file_name && wire::check_run_name(source);
 }
 
-using TakeScores = std::function<void(const client::ScoredResponses&)>;
+// Prints the texts as they are scored, and collects the tables that follow them.
+struct ScorePrinter {
+  const ScoreOptions& options;
+  ScoreSummary summary{};
+  Json grouped{};  // As read_grouped_scores() gives it.
+
+  void take(const client::ScoredResponses& scored) {
+    print_texts(options, scored);
+    summary.add(scored);
+  }
+};
 
 Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, const RunName& name,
-                       const ChosenScorer& scorer, bool is_in_sweep, const TakeScores& take_named) {
+                       const ChosenScorer& scorer, bool is_in_sweep, ScorePrinter& printer) {
   MUSTER_TRY(pb::ItemsReply found, pool.items(name.job, name.run));
   pb::JobRow& row = *found.mutable_row();
   if (wire::is_snapshot(row)) pool.on_news("warning: job " + row.job() + " is " + row.reason());
@@ -113,11 +123,13 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
       options.rows && !warning.empty())
     pool.on_news(warning);
   if (options.rows) return print_answer_rows(pool, row, options.task);
+  const std::string model =
+      is_in_sweep || options.sources.size() > 1 ? wire::model_label(row.model()) : "";
   const auto take = [&](const client::ScoredResponses& scored) {
-    if (!is_in_sweep && options.sources.size() == 1) return take_named(scored);
+    if (model.empty()) return printer.take(scored);
     client::ScoredResponses named = scored;
-    named.model = wire::model_label(row.model());
-    take_named(named);
+    named.model = model;
+    printer.take(named);
   };
   bool has_any = false;
   client::RunGrading asked{.grading = scorer.on(pool, &row),
@@ -133,11 +145,19 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
     has_any |= !scored.grades.empty();
     return {};
   };
-  MUSTER_TRY_STATUS(client::grade_run(pool, row, asked));
+  MUSTER_TRY(const client::ScoredRun graded, client::grade_run(pool, row, asked));
   if (!has_any && scorer.is_automatic()) {
     MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, options.json, take));
   }
-  if (has_any || !options.name.empty()) return {};
+  if (has_any || !options.name.empty()) {
+    MUSTER_TRY(const Json grouped, read_grouped_scores(pool, {graded.row}, graded.item_scores,
+                                                       options.group_by, wire::Lead::kScorer));
+    for (const auto& task : grouped.items()) {
+      const std::string of = model.empty() ? "" : " of " + model + ", job " + row.job();
+      printer.grouped[task.key() + of] = task.value();
+    }
+    return {};
+  }
   if (options.task.empty() && std::ranges::any_of(row.result().tasks(), wire::is_ungraded)) {
     return fail(
         Code::kUnsupported,
@@ -150,7 +170,7 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
 }
 
 Status score_file_texts(const ScoreOptions& options, const std::string& path,
-                        const ChosenScorer& scorer, const TakeScores& take) {
+                        const ChosenScorer& scorer, ScorePrinter& printer) {
   const auto score = [&](const host::Grading& grading) -> Status {
     client::ResponseFormat format = options.format;
     scorer.add_column_use(format.use);
@@ -158,8 +178,8 @@ Status score_file_texts(const ScoreOptions& options, const std::string& path,
     if (options.show == kDisagreements && scored.labels.empty())
       scored.notes.emplace_back(
           "it has no labels to disagree with; name their column with --label_column");
-    take(scored);
-    return {};
+    printer.take(scored);
+    return add_grouped_scores(scored, options.group_by, printer.grouped);
   };
   if (!scorer.judge) return score(scorer.without_pool(nullptr));
   MUSTER_TRY(const auto access, options.server.access_of_person());
@@ -168,7 +188,7 @@ Status score_file_texts(const ScoreOptions& options, const std::string& path,
 }
 
 Status score_jobs(const ScoreOptions& options, const std::string& text, const ChosenScorer& scorer,
-                  const TakeScores& take) {
+                  ScorePrinter& printer) {
   const auto runs = RunSource::open(options.server);
   const std::string no_file = "there is no file '" + text + "', and ";
   const bool is_id = wire::looks_like_job_id(text);
@@ -177,20 +197,20 @@ Status score_jobs(const ScoreOptions& options, const std::string& text, const Ch
   client::PoolClient pool(runs->access());
   if (is_id) {
     MUSTER_TRY(const RunName name, parse_run_name(text));
-    return score_job_texts(pool, options, name, scorer, /*is_in_sweep=*/false, take);
+    return score_job_texts(pool, options, name, scorer, /*is_in_sweep=*/false, printer);
   }
   const auto rows = find_named_jobs(pool, text);
   if (!rows) return fail(Code::kNotFound, no_file + rows.error().message);
   if (rows->empty()) return fail(Code::kNotFound, no_file + "you have no run of that name");
   for (const pb::JobRow& row : *rows)
     MUSTER_TRY_STATUS(
-        score_job_texts(pool, options, {row.job(), row.run()}, scorer, rows->size() > 1, take));
+        score_job_texts(pool, options, {row.job(), row.run()}, scorer, rows->size() > 1, printer));
   return {};
 }
 
 // A judge's pool serves the kept runs too, so `options.server` reaches the new run in any case.
 Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
-                        const TakeScores& take) {
+                        ScorePrinter& printer) {
   const auto print_note = [](const std::string& note) {
     std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
   };
@@ -212,21 +232,18 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
     MUSTER_TRY_STATUS(client::keep_grading(pool, row, *run.grading, run.grades));
   // The run already has the verdicts of the rules that were asked for.
   return score_job_texts(pool, options, {row.job(), row.run()},
-                         is_own_grading ? scorer : ChosenScorer(), /*is_in_sweep=*/false, take);
+                         is_own_grading ? scorer : ChosenScorer(), /*is_in_sweep=*/false, printer);
 }
 
 Status score_sources(const ScoreOptions& options, const ChosenScorer& scorer) {
-  ScoreSummary summary;
-  const auto take = [&](const client::ScoredResponses& scored) {
-    print_texts(options, scored);
-    summary.add(scored);
-  };
+  ScorePrinter printer{options};
   for (const std::string& source : options.sources) {
-    MUSTER_TRY_STATUS(!options.name.empty() ? import_and_score(options, scorer, take)
-                      : names_job(source)   ? score_jobs(options, source, scorer, take)
-                                            : score_file_texts(options, source, scorer, take));
+    MUSTER_TRY_STATUS(!options.name.empty() ? import_and_score(options, scorer, printer)
+                      : names_job(source)   ? score_jobs(options, source, scorer, printer)
+                                            : score_file_texts(options, source, scorer, printer));
   }
-  if (!options.json && !options.rows) std::printf("%s", summary.text().c_str());
+  if (options.json || options.rows) return {};
+  std::printf("%s%s", printer.summary.text().c_str(), grouped_scores_text(printer.grouped).c_str());
   return {};
 }
 
@@ -240,6 +257,7 @@ Status check_and_score(ScoreOptions options) {
                   "--name keeps one existing file or folder as a run; 'muster rename' names a job");
     }
   }
+  options.format.use.named = options.group_by;
   if (has_file && !options.task.empty())
     return fail(Code::kInvalidArgument, "--task applies only to a job; remove it");
   if (has_file && options.rows)
@@ -301,6 +319,8 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
                  "and verdict, and score nothing again")
       ->excludes("--scorer")
       ->excludes("--show");
+  auto* group_by = add_group_by_flag(*command, options->group_by);
+  for (const char* other : {"--json", "--rows", "--task"}) group_by->excludes(other);
   add_verbose_flag(*command)->description("Also print how a judge's verdicts were computed");
   add_response_flags(*command, options->format);
   add_run_source_flags(*command, options->server);

@@ -16,6 +16,7 @@
 #include "eval/metric.h"
 #include "results/answer_row.h"
 #include "results/column_scores.h"
+#include "wire/results/grades.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
 
@@ -146,6 +147,32 @@ Result<Json> read_grouped_scores(client::PoolClient& pool, const std::vector<pb:
       MUSTER_TRY_STATUS(grouper.add_run(run, item_scores));
   }
   return std::move(grouper).finish();
+}
+
+Status add_grouped_scores(const client::ScoredResponses& scored,
+                          const std::vector<std::string>& columns, Json& grouped) {
+  if (columns.empty() || scored.metrics.empty()) return {};
+  std::vector<std::vector<double>> samples(scored.set.problems.size());
+  for (size_t i = 0; i < scored.grades.size(); ++i) {
+    const bool is_graded = scored.grades[i].miss() != pb::MISS_NOT_GRADED;
+    samples[scored.set.texts[i].problem].push_back(is_graded ? scored.scores[i] : kUngradedScore);
+  }
+  std::vector<double> scores;
+  for (const std::vector<double>& one : samples) scores.push_back(eval::mean(one));
+  const auto columns_of = [&](size_t i) {
+    return i < scored.columns.size() ? scored.columns[i] : Json();
+  };
+  std::string title = scored.set.name;
+  for (int number = 2; grouped.contains(title); ++number)
+    title = scored.set.name + " (" + std::to_string(number) + ")";
+  const std::string metric = scored.scorer.empty() ? scored.metrics.front().name()
+                                                   : wire::kScorerMetric + ("," + scored.scorer);
+  for (const std::string& name : columns) {
+    const auto column = results::read_column(scores.size(), columns_of, name);
+    if (!column) return fail(column.error().in("--group_by: " + title));
+    grouped[title][column->name] = grouped_entry(*column, metric, scores);
+  }
+  return {};
 }
 
 std::string grouped_scores_text(const Json& grouped) {

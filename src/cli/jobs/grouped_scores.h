@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "client/pool_client.h"
+#include "client/scored_responses.h"
 #include "results/summary.h"
 #include "wire/results/leading_metric.h"
 
@@ -19,6 +20,10 @@ namespace muster::cli {
 Result<Json> read_grouped_scores(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
                                  const std::vector<pb::ItemScores>& item_scores,
                                  const std::vector<std::string>& columns, wire::Lead lead);
+
+// The same for a file that `muster score` has graded. It adds the scores to `grouped`.
+Status add_grouped_scores(const client::ScoredResponses& scored,
+                          const std::vector<std::string>& columns, Json& grouped);
 
 // A table for each task, column and metric, each after an empty line and with its notes.
 std::string grouped_scores_text(const Json& grouped);
