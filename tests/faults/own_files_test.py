@@ -54,7 +54,8 @@ class OwnFiles(ChatPoolTest):
         rounded = self.run_file("m.csv", MARGINS, "--scorer", "rounded")
         job = done["results"]["muster"]["job"]
         for flags, score in (((), "0.0000"), (("--scorer", "rounded"), "0.5000")):
-            self.assertRegex(self.out("score", job, "--group_by", "metadata.topic", *flags), rf"Sales *\| *2\| *{score}")
+            table = self.out("score", job, "--group_by", "metadata.topic", *flags)
+            self.assertRegex(table, rf"Sales *\| *2\| *{score}")
         self.assertAlmostEqual(rounded["results"]["results"]["m"]["muster_acc,rounded"], 2 / 3)
 
     def check_assertions(self) -> None:
