@@ -175,6 +175,20 @@ Status read_responses(const Table& table, const eval::files::Settings& settings,
   return file.set.texts.empty() ? fail(Code::kDataLoss, "it has no answers") : Status();
 }
 
+void keep_only_questions(ResponseFile& file) {
+  bool had_more = false;
+  for (size_t i = 0; i < file.set.sources.size(); ++i) {
+    const Json messages = std::exchange(file.set.sources[i].messages, Json());
+    had_more |= messages.size() > 1 ||
+                (!messages.empty() && get_string(messages.back(), "content").value_or("") !=
+                                          file.set.problems[i].question);
+  }
+  if (!had_more) return;
+  file.notes.emplace_back(
+      "warning: the judge sees only the questions, without system messages, earlier turns or "
+      "passages; add --send_restricted_texts to send those to the pool's lenders too");
+}
+
 }  // namespace
 
 Result<ResponseFile> read_response_file(const std::string& path, const ResponseFormat& format) {
@@ -187,6 +201,7 @@ Result<ResponseFile> read_response_file(const std::string& path, const ResponseF
                     .notes = table.notes};
   if (const Status read = read_responses(table, settings, file); !read)
     return fail(read.error().in(path));
+  if (format.shows_only_questions) keep_only_questions(file);
   return file;
 }
 

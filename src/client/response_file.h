@@ -29,6 +29,8 @@ struct ResponseFormat {
   Json settings = Json::object();  // Keys of a task file, such as gold_column.
   std::string response_column{};   // Empty: it is found by its name.
   eval::files::ColumnUse use{};
+  // The judge runs on lent machines, and the user has not agreed to send them more of the prompts.
+  bool shows_only_questions = false;
 };
 
 // Reads a benchmark file with a further column of responses. A samples file of muster or lm-eval

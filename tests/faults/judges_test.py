@@ -118,8 +118,13 @@ class Judges(ChatPoolTest):
             ({"user_input": "Who?", "retrieved_contexts": ["A b.", "C d."]}, "> Who?\n> \n> A b.\n> \n> C d.\n"),
             ({"system_prompt": "Be brief.", "question": "Why?"}, "System message: Be brief.\nQuestion: Why?\n"),
         ):
-            self.assertNotIn("does not see", self.score([columns | {"response": "Lyon", "reference": "Rex"}]))
+            rows = [columns | {"response": "Lyon", "reference": "Rex"}]
+            self.assertNotIn("does not see", self.score(rows, "--send_restricted_texts"))
             self.assert_asked(shown)
+        private = {"context": "It is secret.", "question": "Which one?", "response": "Lyon", "reference": "Rex"}
+        self.assertIn("the judge sees only the questions", self.score([private]))
+        self.assert_asked("Question: Which one?\nResponse: Lyon\n")
+        self.assertNotIn("secret", str(self.requests()))
         self.assertIn("saw no question for 1 of 1", self.score([{"response": "a", "target": "b"}]))
         remark = {"question": "How?", "remark": "This response is clearly very wrong.", "response": "a", "target": "b"}
         self.assertIn("the judge does not see 'remark'", self.score([remark]))

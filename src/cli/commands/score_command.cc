@@ -22,6 +22,7 @@
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/scored_choices.h"
 #include "cli/local/kept_runs.h"
+#include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/score_output.h"
 #include "client/gradings.h"
@@ -174,6 +175,8 @@ Status score_file_texts(const ScoreOptions& options, const std::string& path,
   const auto score = [&](const host::Grading& grading) -> Status {
     client::ResponseFormat format = options.format;
     scorer.add_column_use(format.use);
+    format.shows_only_questions =
+        scorer.judge && !runs_locally() && !options.scorer.send_restricted_texts;
     MUSTER_TRY(auto scored, client::score_file(path, grading, format, options.label_column));
     if (options.show == kDisagreements && scored.labels.empty())
       scored.notes.emplace_back(

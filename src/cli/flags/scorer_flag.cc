@@ -53,7 +53,8 @@ void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& 
       ->group(group);
   command
       .add_flag("--send_restricted_texts", flags.send_restricted_texts,
-                "Let a served judge read gated data, and the texts of a run with --share_with")
+                "Let a served judge read gated data and the texts of a run with --share_with, and "
+                "let a pool's judge read a file's system messages, earlier turns and passages")
       ->group(group);
 }
 
