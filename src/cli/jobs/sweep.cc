@@ -134,7 +134,7 @@ std::string how_to_compare_answers(const std::vector<SweepJob>& jobs) {
 std::string how_to_get_divergence(const pb::JobRow& run) {
   const auto has_lists = [](const pb::TaskResult& task) { return task.listed_tokens() > 0; };
   if (std::ranges::none_of(run.result().tasks(), has_lists)) return "";
-  const std::string advice =
+  std::string advice =
       "a KL divergence needs two models: name the original first, and the others after it";
   if (!runs_are_kept()) return advice;
   return advice + ". This run is reused then. For another such run: muster compare " + run.job() +

@@ -251,7 +251,8 @@ class ColumnFinder {
       table_.set_meaning(*name, "");
     const auto variables = column_meaning("vars");
     const bool is_complete = settings_.prompt && has_column_among(kAnswerNames);
-    if (is_complete || has_prompt_column() || !first_structure(variables).is_object()) return {};
+    if (!variables || is_complete || has_prompt_column() || !first_structure(variables).is_object())
+      return {};
     ignore({"description"});
     for (const std::string& key : keys_in_column(*variables))
       MUSTER_TRY_STATUS(add_known_part({*variables, {key}}, column_key(key)));
