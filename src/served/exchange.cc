@@ -28,7 +28,11 @@ class Transfer {
     request.body = body.dump(-1, ' ', false, Json::error_handler_t::replace);
     request.head = &head_;
     request.sink = [this](std::string_view bytes) { return take(bytes); };
-    request.stopped = [this] { return context_.is_cancelled() || (is_late_ = is_late()); };
+    request.stopped = [this] {
+      if (context_.is_cancelled()) return true;
+      is_late_ = is_late();
+      return is_late_;
+    };
     const Result<int> status = context_.session.send(request);
     Exchange done{.error = error_after(status),
                   .requested_wait = requested_wait(head_.value("retry-after-ms"),
