@@ -37,14 +37,15 @@ void run(std::string_view bytes) {
 }
 
 std::vector<std::string> seeds() {
-  return {
+  const std::string stream =
       "0data: {\"model\":\"m\",\"choices\":[{\"delta\":{\"reasoning\":\"a\"}}]}\n\n"
       "data: {\"choices\":[{\"delta\":{\"content\":\"4\\nQ:\"},\"finish_reason\":\"stop\"}]}\n\n"
-      "data: {\"usage\":{\"prompt_tokens\":1,\"completion_tokens\":2}}\n\ndata: [DONE]\n\n",
-      R"(2{"choices":[{"message":{"content":[{"thinking":[{"text":"a"}]},{"text":"b"}]}}]})",
-      R"(1{"message":{"content":"<think>a</think>b"},"done":true,"done_reason":"length"})",
-      R"(0[{"error":{"code":429,"message":"Unknown name seed","param":"seed"}}])",
-      "0Thu, 01 Jan 1970 00:01:00 GMT"};
+      "data: {\"usage\":{\"prompt_tokens\":1,\"completion_tokens\":2}}\n\ndata: [DONE]\n\n";
+  return {stream,
+          R"(2{"choices":[{"message":{"content":[{"thinking":[{"text":"a"}]},{"text":"b"}]}}]})",
+          R"(1{"message":{"content":"<think>a</think>b"},"done":true,"done_reason":"length"})",
+          R"(0[{"error":{"code":429,"message":"Unknown name seed","param":"seed"}}])",
+          "0Thu, 01 Jan 1970 00:01:00 GMT"};
 }
 
 std::vector<std::string> words() {

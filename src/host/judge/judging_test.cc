@@ -68,7 +68,7 @@ TEST_F(JudgingTest, AConstantVerdictFailsTheControlsOfAnyNumberOfRows) {
   for (int rows = 1; rows <= 40; ++rows) {
     add(rows < 4 ? "Paris" : "City" + std::string(rows, 'x'), "Berlin");
     for (const std::string verdict : {"Yes.", "No.", "Hm."}) {
-      const GradedSet graded = grade([&](const std::string&) { return verdict; });
+      const GradedSet graded = grade([&](const std::string&) { return std::string(verdict); });
       EXPECT_TRUE(wire::has_failed_controls(*graded.judge_check)) << rows << verdict;
       EXPECT_THAT(graded.notes.front(), HasSubstr("warning: the judge failed"));
       EXPECT_EQ(graded.grades.size(), rows);
