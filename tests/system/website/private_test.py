@@ -197,7 +197,8 @@ class PrivateRuns(HubPoolTest):
         self.assert_hidden_in_api(job)
         self.assert_hidden_in_commands(job)
 
-        eventually(lambda: "it has done its part" in self.muster("why", by_owner["Eve"]).stdout, "Eve's machine has not voted")
+        why = ("why", by_owner["Eve"])
+        eventually(lambda: "it has done its part" in self.muster(*why).stdout, "Eve's machine has not voted")
         self.engine.scores.open()
         self.assertEqual(run.end(WAIT_S)[0], 0)
         own_stream.read_until('"state":"done"')

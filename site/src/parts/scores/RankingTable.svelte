@@ -92,5 +92,5 @@
   .table .plot { width: 20%; padding-inline: 0.75rem 1.25rem }
   .below { display: block }
   @media (max-width: 899px) { .plot { display: none } }
-  @media (max-width: 639px) { .wide { display: none } .table td .below { white-space: normal } }
+  @media (max-width: 639px) { .wide { display: none } .table td .below, .table thead th { white-space: normal } }
 </style>
