@@ -43,7 +43,7 @@
       {/if}
     </svg>
     <figcaption class="caption">
-      Lower and further left is better. Lines: 95% confidence intervals.{#if points.some((point) => point.is_lower_bound)} Hollow: a lower bound.{/if}
+      Lower and further left is better. Lines: 95% confidence intervals.{points.some((point) => point.is_lower_bound) ? ' Hollow: a lower bound.' : ''}
     </figcaption>
   </figure>
 {/if}
