@@ -163,7 +163,7 @@ class ColumnFinder {
         prompt && table_.rows().front().at(*prompt).is_array())
       turns = prompt;
     const Json first = first_structure(turns);
-    if (!first.is_array() || first.empty()) return {};
+    if (!turns || !first.is_array() || first.empty()) return {};
     if (holds_messages(first)) {
       if (table_.meaning(*turns) == "turns") table_.set_meaning(*turns, "messages");
       return {};
@@ -196,7 +196,7 @@ class ColumnFinder {
   // The whole list would also accept the answer to the second turn.
   Status read_first_references() {
     const auto references = column_meaning("reference");
-    if (!first_structure(references).is_array()) return {};
+    if (!references || !first_structure(references).is_array()) return {};
     table_.set_meaning(*references, "");
     if (!settings_.gold_column.empty() || has_column_among(kAnswerNames)) return {};
     const size_t count = count_rows_with(*references, {"0"});
@@ -217,7 +217,7 @@ class ColumnFinder {
         "stop",       "response_format",       "reasoning_effort"};
     auto body = column_meaning("body");
     if (!body) body = column_meaning("params");
-    if (has_prompt_column() || !first_structure(body).is_object()) return {};
+    if (!body || has_prompt_column() || !first_structure(body).is_object()) return {};
     std::vector<std::string> keys = keys_in_column(*body);
     if (std::ranges::none_of(keys, [&](const auto& key) { return is_among(kPromptKeys, key); }))
       return {};
@@ -237,7 +237,8 @@ class ColumnFinder {
 
   Status read_batch_replies() {
     const auto response = column_meaning("response");
-    if (!settings_.has_responses || !first_structure(response).contains("status_code")) return {};
+    if (!response || !settings_.has_responses || !first_structure(response).contains("status_code"))
+      return {};
     const ColumnPath path{*response, {"body", "choices", "0", "message", "content"}};
     if (count_rows_with(path.column, path.keys) == 0) return {};
     table_.set_meaning(*response, "");
