@@ -5,8 +5,6 @@ import path from 'node:path';
 
 const kAxe = fs.readFileSync(path.resolve(import.meta.dirname, '../node_modules/axe-core/axe.min.js'), 'utf8');
 const kRules = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
-// Those of them that read a colour.
-export const kColourRules = ['color-contrast', 'link-in-text-block'];
 
 export interface Look { width: number; height: number; dark: boolean }
 
@@ -53,12 +51,12 @@ export async function settled(page: Page) {
   await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(resolve, 60)))));
 }
 
-export async function axe(page: Page, only = kRules): Promise<string[]> {
-  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(kAxe);
+export async function axe(page: Page): Promise<string[]> {
+  await page.evaluate(kAxe);
   return page.evaluate(async (rules) => {
     const { violations } = await (window as unknown as { axe: { run: (root: Document, options: object) => Promise<{ violations: { id: string; help: string; nodes: { html: string; failureSummary?: string }[] }[] }> } }).axe.run(document, { runOnly: rules, resultTypes: ['violations'] });
     return violations.map((violation) => `${violation.id}: ${violation.help}: ${violation.nodes.slice(0, 2).map((node) => node.html.slice(0, 160) + ' ' + (node.failureSummary ?? '').slice(0, 200)).join(' | ')}`);
-  }, only);
+  }, kRules);
 }
 
 // Words of up to 20 letters and digits that wrap onto a second line. Code, email addresses and longer strings may wrap anywhere.

@@ -4,13 +4,12 @@
 //   node test/walk.ts [--only WORD] [--quick] [--pictures] [--verbose]
 // --pictures: those of docs/pictures, made anew, and no other view.
 //
-// Starting a renderer and running axe-core take most of the time. The views therefore share a tab for each core, and each
-// is loaded once for each width. A theme changes only colours, so the second theme gets only the rules on those.
+// Starting a renderer and running axe-core take most of the time. The views therefore share a tab for each core.
 import type { Page } from 'playwright-core';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { axe, broken_words, kColourRules, launch, type Look, open, type Opened, overflow, settled } from './browser.ts';
+import { axe, broken_words, launch, type Look, open, type Opened, overflow, settled } from './browser.ts';
 import { faults, start } from './stand_in.ts';
 import { kViews, type View } from './views.ts';
 
@@ -20,8 +19,9 @@ const kForDocs = ['start-412', 'leaderboard', 'job-running', 'item-disputed', 'c
 const kPictures = path.resolve(import.meta.dirname, flag('--pictures') ? '../../docs/pictures' : '../../build/site/pictures');
 fs.mkdirSync(kPictures, { recursive: true });
 
-// The theme in which a view is loaded at each width.
-const kLooks: Look[] = [{ width: 1280, height: 900, dark: false }, { width: 390, height: 844, dark: true }];
+const kLooks: Look[] = flag('--quick')
+  ? [{ width: 1280, height: 900, dark: false }, { width: 390, height: 844, dark: true }]
+  : [390, 1280].flatMap((width) => [false, true].map((dark) => ({ width, height: width === 390 ? 844 : 900, dark })));
 const kOtherWidths = [320, 768, 1920], kMaxTabs = 4;
 
 const server = await start(0);
@@ -95,7 +95,7 @@ async function check_layout(page: Page, look: Look, say: (what: string) => void)
 // Returns the tab for the next view, which is a new one after a failure.
 async function visit(opened: Opened, view: View, look: Look): Promise<Opened> {
   const { page } = opened, began = Date.now();
-  const say = (what: string, { width, dark } = look) => report(`${view.name} at ${width}${dark ? ' dark' : ''}: ${what}`);
+  const say = (what: string) => report(`${view.name} at ${look.width}${look.dark ? ' dark' : ''}: ${what}`);
   try {
     await prepare_tab(opened, view, look);
     await page.goto(base + view.url);
@@ -106,13 +106,6 @@ async function visit(opened: Opened, view: View, look: Look): Promise<Opened> {
     }
     await picture(page, view, look);
     for (const violation of await axe(page)) say(`axe: ${violation}`);
-    if (!flag('--quick')) {
-      const other = { ...look, dark: !look.dark };
-      await page.emulateMedia({ colorScheme: other.dark ? 'dark' : 'light' });
-      await settled(page);
-      await picture(page, view, other);
-      for (const violation of await axe(page, kColourRules)) say(`axe: ${violation}`, other);
-    }
     await check_layout(page, look, say);
     // That a status is logged is the browser's; it is the page's fault only where none was awaited.
     for (const complaint of opened.complaints) {
@@ -128,7 +121,7 @@ async function visit(opened: Opened, view: View, look: Look): Promise<Opened> {
     opened = await open(browser, base, '', look);
   }
   for (const fault of faults.splice(0)) report(`the stand-in: ${fault}`);
-  if (flag('--verbose')) console.log(`${view.name} ${look.width} ${Date.now() - began} ms`);
+  if (flag('--verbose')) console.log(`${view.name} ${look.width}${look.dark ? ' dark' : ''} ${Date.now() - began} ms`);
   return opened;
 }
 
