@@ -160,12 +160,19 @@ RUN mkdir -p /usr/local/cuda
 # Each backend is a module. The engine loads those whose driver is present, and the best one for the processor.
 # The variants for aarch64 need a newer compiler. The confined engine keeps no compiled kernels, so common cards get machine code.
 FROM tools AS llama
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends glslc libvulkan-dev spirv-headers > /dev/null \
- && rm -rf /var/lib/apt/lists/*
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libvulkan-dev > /dev/null && rm -rf /var/lib/apt/lists/*
+# Debian 13's packages are only unpacked, because NVIDIA's compiler rejects the headers of its C library.
+COPY docker/debian-13.sources /etc/apt/sources.list.d/
+COPY docker/glslc /usr/local/bin/
+RUN apt-get update -qq && install -d -o _apt /packages && cd /packages \
+ && apt-get download -qq glslc libshaderc1 libvulkan-dev spirv-headers libc6 libgcc-s1 libstdc++6 \
+ && for package in *.deb; do dpkg -x "$package" /opt/vulkan || exit; done \
+ && rm -rf /packages /var/lib/apt/lists/* && glslc --version
 COPY --from=cuda-toolkit /usr/local/cuda/ /usr/local/cuda/
 COPY cmake/llama_cpp llama
 RUN mv build/deps/llama-source llama/source && mkdir /out \
- && set -- -DGGML_NATIVE=OFF -DGGML_BACKEND_DL=ON -DGGML_VULKAN=ON \
+ && set -- -DGGML_NATIVE=OFF -DGGML_BACKEND_DL=ON -DGGML_VULKAN=ON -DVulkan_INCLUDE_DIR=/opt/vulkan/usr/include \
+      -DSPIRV-Headers_DIR=/opt/vulkan/usr/share/cmake/SPIRV-Headers \
  && if [ "$(uname -m)" = x86_64 ]; then set -- "$@" -DGGML_CPU_ALL_VARIANTS=ON; fi \
  && if [ -x /usr/local/cuda/bin/nvcc ]; then \
       set -- "$@" -DGGML_CUDA=ON -DCMAKE_CUDA_COMPILER=/usr/local/cuda/bin/nvcc; \
@@ -182,6 +189,7 @@ RUN mv build/deps/llama-source llama/source && mkdir /out \
 # Mesa has the drivers for AMD and Intel. NVIDIA's Container Toolkit mounts its own, which needs libEGL and libXext.
 FROM worker-cuda-0 AS muster-worker-llama
 USER root
+COPY docker/debian-13.sources /etc/apt/sources.list.d/
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends libgomp1 libvulkan1 mesa-vulkan-drivers libegl1 libxext6 > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*

@@ -166,6 +166,12 @@ class Images(ContainerTest):
         runs = [self.shell(FOR_GGUF, f"{line} --model {model}", *flags) for model in ("/gguf/F32.gguf", SMOL_THERE)]
         self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in runs), delta=0.05)
 
+    def test_that_for_gguf_files_has_shaders_for_matrix_cores(self):
+        for extension in ("SPV_KHR_cooperative_matrix", "SPV_NV_cooperative_matrix2", "SPV_KHR_integer_dot_product"):
+            with self.subTest(extension):
+                found = self.shell(FOR_GGUF, f"grep -l {extension} /usr/lib/muster/llama/*.so || true").stdout
+                self.assertEqual(found, "/usr/lib/muster/llama/libggml-vulkan.so\n")
+
 
 class Database(ContainerTest):
     ADDRESS, FILE = "postgresql:///muster?host=/run/muster-sql", "/var/lib/muster/pool.backup"
