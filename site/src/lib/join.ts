@@ -73,7 +73,7 @@ export function join_line(kind: Method, command: string, choices: JoinChoices, s
   const flags = (choices.gpus ? '' : ' --device cpu') + limit_flags(choices.limits);
   if (kind === 'docker') {
     // The server's command detects GPUs with a POSIX shell, which Windows lacks.
-    const options = (choices.gpus ? `${docker_gpu_flags(choices.make)} ` : '') + (flags.includes('--hours') ? `-e TZ=${shell_word(zone)} ` : '');
+    const options = (choices.gpus ? `${docker_gpu_flags(choices.engine, choices.make)} ` : '') + (flags.includes('--hours') ? `-e TZ=${shell_word(zone)} ` : '');
     const line = command.replace(/\$\(.*?\) /, () => options);
     return line.replace(' muster-worker:', ` ${engine_image(choices.engine)}:`) + flags;
   }

@@ -44,6 +44,10 @@ test('an AMD or Intel card reaches the container with the llama engine', () => {
     'docker run -d -e MUSTER_TOKEN=T --device /dev/dri --group-add "$(stat -c %g /dev/dri/renderD128)" muster-worker-llama:1 worker --ip pool');
 });
 
+test('an NVIDIA card reaches Vulkan in the container with the llama engine', () => {
+  expect(join_line('docker', docker, choose({}, { engine: 'llama', gpus: true }), null, 'UTC')).toContain(' --runtime=nvidia --gpus=all ');
+});
+
 test('each command runs a worker that has the chosen engine', () => {
   const gpus = choose({}, { engine: 'transformers', gpus: true }), path = 'PATH="$PATH:$HOME/.local/share/muster/transformers/bin"';
   expect(join_line('program', program, gpus, null, 'UTC')).toBe(`${path} ${program}`);

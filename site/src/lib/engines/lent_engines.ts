@@ -11,8 +11,10 @@ export const engine_image = (engine: Engine) => (engine === 'native' ? 'muster-w
 // The download with that image, named as by ./dev package.
 export const image_file = (engine: Engine) => `${engine_image(engine)}-image.tar.gz`;
 
-export function docker_gpu_flags(make: Make): string {
-  return make === 'NVIDIA' ? '--gpus=all' : '--device /dev/dri --group-add "$(stat -c %g /dev/dri/renderD128)"';
+export function docker_gpu_flags(engine: Engine, make: Make): string {
+  if (make !== 'NVIDIA') return '--device /dev/dri --group-add "$(stat -c %g /dev/dri/renderD128)"';
+  // Only NVIDIA's runtime mounts the file through which Vulkan finds the driver.
+  return engine === 'llama' ? '--runtime=nvidia --gpus=all' : '--gpus=all';
 }
 
 // The name of muster's wheel among the downloads, or null. It is safe within a shell's double quotes.
