@@ -225,7 +225,8 @@ class ComparisonReport {
       if (other == other_.tasks.end() || one.metric.empty()) continue;
       print_compare_note("warning: in this JSON, 'tasks' follows " + one.metric +
                          ", but the leading score of " + one.task +
-                         " is muster_acc; pass --verdict muster, or --max_drop for a gate");
+                         " is muster_acc; pass --grading with the run's scorer or 'default', or "
+                         "--max_drop for a gate");
       return;
     }
   }
@@ -336,7 +337,7 @@ void add_compare_command(CLI::App& app, Commands& commands) {
   add_verdict_flag(*command, options->verdict)->excludes("--metric");
   command
       ->add_option("--grading", options->grading,
-                   "Compare by this kept grading of both runs: a scorer's name, or default")
+                   "Compare by this grading of both runs: a scorer's name, default or lm_eval")
       ->type_name("NAME");
   command
       ->add_option("--show", options->show,
