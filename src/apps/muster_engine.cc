@@ -17,6 +17,7 @@
 #include "engine/model/self_check.h"
 #include "engine/program/command_line.h"
 #include "engine/program/engine_choice.h"
+#include "engine/program/llama_environment.h"
 #include "engine/program/loaded_model.h"
 #include "engine/program/model_info.h"
 #include "engine/program/requests_file.h"
@@ -33,15 +34,6 @@ Status print_json(const Json& value) {
   if (std::fflush(stdout) == 0) return {};
   return fail(Code::kDisk,
               "the output could not be written; check the disk or the pipe that receives it");
-}
-
-// libllama allocates its KV cache itself. The cells of texts that grow together alternate in it, so
-// with small pages nearly every key costs a TLB miss. glibc reads this setting, from version 2.35
-// on, only when a program starts. A later entry overrides it.
-void request_huge_pages() {
-  const char* others = std::getenv("GLIBC_TUNABLES");
-  const std::string rest = others == nullptr ? "" : std::string(":") + others;
-  ::setenv("GLIBC_TUNABLES", ("glibc.malloc.hugetlb=1" + rest).c_str(), 1);
 }
 
 class Program {
@@ -70,7 +62,7 @@ class Program {
  private:
   // Returns only if it fails.
   Status become(const Path& program) const {
-    if (program == find_llama_engine()) request_huge_pages();
+    if (program == find_llama_engine()) prepare_llama_environment();
     execv(program.c_str(), forwarded_arguments(command_, arguments_).data());
     return fail(Code::kDisk, program.string() + ": " + std::strerror(errno));
   }

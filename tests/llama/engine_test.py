@@ -288,6 +288,15 @@ class Files(Case):
         with Engine(write_model(self.path)) as engine:
             self.assertEqual(filters(engine.process.pid), filters("self") + 1)
 
+    def test_the_engine_gets_no_credentials(self):
+        names = ("MUSTER_TOKEN", "HF_TOKEN", "OPENAI_API_KEY", "AWS_SECRET_ACCESS_KEY", "PGPASSWORD")
+        secrets = dict.fromkeys(names, "s3cret") | {"https_proxy": "a:s3cret@proxy", "DB": "postgresql://a:s3cret@db"}
+        with Engine(write_model(self.path), secrets | {"HSA_OVERRIDE_GFX_VERSION": "10.3.0"}) as engine:
+            self.assertEqual(engine.ready["type"], "ready")
+            variables = Path(f"/proc/{engine.process.pid}/environ").read_bytes().split(b"\0")
+        self.assertEqual([variable for variable in variables if b"s3cret" in variable], [])
+        self.assertEqual(variables.count(b"HSA_OVERRIDE_GFX_VERSION=10.3.0"), 1)
+
 
 if __name__ == "__main__":
     unittest.main()
