@@ -4,7 +4,7 @@ The native engine and llama.cpp are timed as whole processes, and the pool as on
 the transformers engine are timed from the first request to the last answer, tokenizing included.
 The cases texts-N, context-N and long-texts time only generation steps, beside their limit and llama.cpp in BF16.
 The cases gguf-* compare the llama engine with llama.cpp's own programs, on SmolLM2-1.7B-Instruct in Q4_K_M.
-Only gguf-long-texts has a random model, that of long-texts.
+gguf-long-texts has the random model of long-texts instead. gguf-limit compares two token limits on a narrow one.
 The cases MODEL-generate time the transformers engine beside lm-eval.
 Exits with 1 if the answers differ.
 """

@@ -39,6 +39,8 @@ CASES = {
 DEEP = Llama(1024, 4096, num_hidden_layers=24, num_attention_heads=16, num_key_value_heads=4, tie_word_embeddings=True)
 # Its float32 cache for long-texts is as large as its weights.
 SHALLOW = Llama(1024, 4096, num_hidden_layers=6, num_attention_heads=8, num_key_value_heads=4, tie_word_embeddings=True)
+# It has the KV cache of Qwen3 8B.
+NARROW = Llama(1024, 256, 36, 8, 8, tie_word_embeddings=True, max_position_embeddings=40960)
 
 
 @dataclass(frozen=True)
@@ -59,7 +61,7 @@ STEP_CASES = {
     "long-texts": StepCase(8, 1536, SHALLOW),
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
-GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-long-texts", "gguf-mmlu")  # Of the llama engine.
+GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-long-texts", "gguf-limit", "gguf-mmlu")
 DEFAULT_CASES = [name for name in (*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]
 
 
