@@ -17,7 +17,7 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from pathlib import Path
 
-from bench.contenders.cases import CASES, DEFAULT_CASES, GENERATION_CASES, GGUF_CASES, STEP_CASES
+from bench.contenders.cases import CASES, DEFAULT_CASES, GENERATION_CASES, GGUF_CASES, SLOW_CASES, STEP_CASES
 
 CONTENDERS = ("native", "pool", "llama.cpp", "transformers", "lm-eval")
 
@@ -45,7 +45,8 @@ def parse_arguments() -> argparse.Namespace:
     add("bin", type=Path, help="Directory of muster and muster-engine")
     add("models", type=Path, help="Directory of the models")
     cases = [*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES]
-    add("--cases", type=names_from(cases), default=DEFAULT_CASES, help=f"{','.join(cases)} [all but the last]")
+    choices = f"{','.join(cases)} [all but {' and '.join(SLOW_CASES)}]"
+    add("--cases", type=names_from(cases), default=DEFAULT_CASES, help=choices)
     add(
         "--contenders",
         type=names_from(CONTENDERS),

@@ -62,7 +62,8 @@ STEP_CASES = {
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
 GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-long-texts", "gguf-limit", "gguf-mmlu")
-DEFAULT_CASES = [name for name in (*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]
+SLOW_CASES = ("context-8192", "smol-mmlu-100")  # Their peers need many minutes.
+DEFAULT_CASES = [name for name in (*STEP_CASES, *GGUF_CASES, *GENERATION_CASES, *CASES) if name not in SLOW_CASES]
 
 
 @dataclass(frozen=True)
