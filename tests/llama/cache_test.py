@@ -7,6 +7,7 @@ from pathlib import Path
 from tests.llama.engine import Engine, generate
 from tests.llama.engine_test import letters
 from tests.llama.models import ARCHITECTURES, END_TOKEN, write_model
+from tests.support.programs import NEOX
 
 TOKEN_BYTES = 1036  # Of the two layers of a float32 model.
 
@@ -77,6 +78,18 @@ class Cache(unittest.TestCase):
             results = engine.ask(requests)
             self.assertLessEqual(engine.computed_tokens, 1700 + 4 * 307)
         self.assert_as_scored_alone(requests[:2], results[:2])
+
+    def test_texts_with_cached_prompts_join_in_one_step(self):
+        """The prompts together exceed a batch of either engine."""
+        for model, end_token, count in ((write_model(self.path), END_TOKEN, 6), (NEOX, 0, 20)):
+            prompts = [letters(seed, 1100) for seed in range(count)]
+            with self.subTest(model), Engine(model) as engine:
+                engine.ask([generate(prompt, 1) for prompt in prompts])
+                engine.most_running = 0
+                # The first text ends after one step, and its reply counts the others.
+                requests = [generate(prompt, 2, suppressed_tokens=[end_token]) for prompt in prompts]
+                engine.ask([requests[0] | {"max_gen_toks": 1}, *requests[1:]])
+                self.assertGreaterEqual(engine.most_running, count - 1)
 
     def test_finished_conversations_stay_cached(self):
         with Engine(write_model(self.path)) as engine:

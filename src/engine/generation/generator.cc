@@ -112,7 +112,8 @@ void Generator::admit() {
     const bool has_room = static_cast<int64_t>(new_tokens) < decoder_->efficient_batch_tokens() &&
                           decoder_->cache_holds(running() + 1, reserved);
     if (!has_room && !running_.empty()) return;
-    new_tokens += std::max(unshared, next.outputs());
+    const size_t uncached = next.length() - decoder_->cached_tokens(next.sequence());
+    new_tokens += std::max(std::min(unshared, uncached), next.outputs());
     texts += next.has_drafts() ? 0 : 1;
     running_.push_back(std::move(queue.front()));
     queue.pop_front();

@@ -199,6 +199,11 @@ Status LlamaPredictor::run(Context& context, std::span<const Sequence* const> gr
   return {};
 }
 
+int64_t LlamaPredictor::cached_tokens(const Sequence& sequence) const {
+  if (!context_) return 0;
+  return static_cast<int64_t>(context_->find(sequence.tokens.first(sequence.first_output)).usable);
+}
+
 void LlamaPredictor::clear_cache() {
   if (context_) context_->clear();
 }

@@ -68,6 +68,11 @@ Result<std::vector<std::vector<Prediction>>> Decoder::predict(std::span<const Se
   return state_->network->predict(sequences, observer);
 }
 
+int64_t Decoder::cached_tokens(const Sequence& sequence) const {
+  return state_->network->cache().resumable_tokens(sequence.tokens.first(sequence.first_output),
+                                                   uses_long_rope(spec(), sequence));
+}
+
 void Decoder::clear_cache() { state_->network->cache().clear(); }
 
 bool Decoder::cache_holds(int64_t sequences, int64_t tokens) const {

@@ -41,6 +41,7 @@ class Decoder final : public Predictor {
   void set_threads(int threads) override;
   Result<std::vector<std::vector<Prediction>>> predict(std::span<const Sequence> sequences,
                                                        const Observer& observer = {}) override;
+  [[nodiscard]] int64_t cached_tokens(const Sequence& sequence) const override;
   void clear_cache() override;
   [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const override;
   void expect_texts(int64_t sequences, int64_t tokens) override;

@@ -32,6 +32,8 @@ class Predictor {
   virtual Result<std::vector<std::vector<Prediction>>> predict(std::span<const Sequence> sequences,
                                                                const Observer& observer) = 0;
 
+  // How many tokens before the first output need not be computed again.
+  [[nodiscard]] virtual int64_t cached_tokens(const Sequence& sequence) const = 0;
   // Call this after a prediction that is not finite: its values may have reached earlier tokens.
   virtual void clear_cache() = 0;
   // Whether the cache can grow to keep sequences with so many distinct tokens in all.

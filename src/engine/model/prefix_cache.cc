@@ -65,6 +65,14 @@ void PrefixCache::grow(int64_t sequences, int64_t tokens) {
   max_free_ = (kept_.tokens - tokens) / 4;
 }
 
+int64_t PrefixCache::resumable_tokens(std::span<const TokenId> tokens, bool is_long) const {
+  std::vector<NodeId> nodes;
+  find(tokens, is_long, nodes);
+  while (layout_.state_size() > 0 && !nodes.empty() && !snapshots_.contains(nodes.back()))
+    nodes.pop_back();
+  return std::ssize(nodes);
+}
+
 void PrefixCache::refresh(std::span<const TokenId> tokens, bool is_long) {
   std::vector<NodeId> nodes;
   find(tokens, is_long, nodes);

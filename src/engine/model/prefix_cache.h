@@ -42,6 +42,8 @@ class PrefixCache {
   void grow(int64_t sequences, int64_t tokens);
   void limit_tokens(int64_t tokens) { kept_.tokens = std::min(kept_.tokens, tokens); }
 
+  // The length of the longest beginning of `tokens` after which a batch can continue.
+  [[nodiscard]] int64_t resumable_tokens(std::span<const TokenId> tokens, bool is_long) const;
   // Between batches: makes the cached beginning of `tokens` the most recently used.
   void refresh(std::span<const TokenId> tokens, bool is_long);
 
