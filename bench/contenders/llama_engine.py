@@ -16,7 +16,7 @@ from bench.contenders.random_llama import Llama, write_model
 
 MODEL = DEPS / "smol-1.7b-gguf/Q4_K_M.gguf"
 END_TOKEN = 2
-ROUNDS, STEPS = 3, 12
+ROUNDS, STEPS = 5, 12
 
 
 def usage_of(command: list[str], folder: Path) -> tuple[float, float]:
