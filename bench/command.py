@@ -20,6 +20,7 @@ from typing import Any
 
 from bench.contenders.cases import DEPS, ROOT, SMOL
 from bench.engine import cpu_name, names_from, positive
+from tests.support.programs import WITH_LM_EVAL
 
 
 @dataclass(frozen=True)
@@ -65,7 +66,7 @@ class Commands:
         self._lm_eval = [str(DEPS / "transformers/bin/lm_eval"), "--model=hf"]
         self._flags = [f"--model_args=pretrained={model},dtype=float32", "--device=cpu", "--num_fewshot=0"]
         self._environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-        self._environment |= {
+        self._environment |= WITH_LM_EVAL | {
             "HF_HOME": os.environ.get("HF_HOME", str(Path.home() / ".cache/huggingface")),
             "HF_DATASETS_OFFLINE": "1",
             "HF_DATASETS_CACHE": str(scratch / "datasets"),
