@@ -9,7 +9,7 @@
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 
-RELEASES=(b6a1391 7b70951 52c8a4a5 a84d1539 70f18eec)
+RELEASES=(b6a1391 7b70951 52c8a4a5 a84d1539 70f18eec c639e56d)
 RELEASED_TORCH=("$(pin torch)" "$(pin nvidia-cuda-runtime)" "$(pin nvidia-cuda-cupti)")
 
 torch_wheel() {
