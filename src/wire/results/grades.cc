@@ -6,6 +6,9 @@
 #include "eval/scoring.h"
 
 namespace muster::wire {
+
+const uint32_t kRulesEdition = 1;
+
 namespace {
 
 struct MissWords {

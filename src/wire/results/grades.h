@@ -19,8 +19,9 @@ inline constexpr char kScorerMetric[] = "muster_acc", kMixedScorers[] = "mixed";
 // scores the stored answers again, and results/run_settings.cc keeps the older scores apart.
 inline constexpr uint32_t kMetricsEdition = 1;
 
-// The same for a correction in eval/answers, which changes only muster_acc.
-inline constexpr uint32_t kRulesEdition = 1;
+// The same for a correction in eval/answers, which changes only muster_acc. The value is in
+// grades.cc, so that raising it recompiles one file.
+extern const uint32_t kRulesEdition;
 
 // Whether earlier rules computed this metric. False for those of lm-eval, a function or a judge.
 bool has_outdated_rules(const pb::Metric& metric);
