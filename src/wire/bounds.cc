@@ -124,6 +124,8 @@ const std::vector<Bound> kListedBounds = {
     {"ServedModel.reported_name", kModel},
     {"ServedModel.dropped_settings", 24, 16},
     {"ServedModel.settings", 1024},
+    {"ServedModel.providers", 40, 16},
+    {"ItemResult.unusual_ending", 64},
     binary("TokenizerTraits.template_digest"),
     list("TokenizerTraits.end_tokens", kMaxEndTokens),
     names("TokenizerTraits.split_markers", 4),
