@@ -6,7 +6,7 @@
 #include <set>
 
 #include "results/main_scores.h"
-#include "results/summary.h"
+#include "results/ranking/summary.h"
 #include "wire/job_options.h"
 #include "wire/results/grades.h"
 #include "wire/results/result_table.h"

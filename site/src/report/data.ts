@@ -1,4 +1,4 @@
-// The data of a report, as src/results/report_data.cc writes it, and the search in its answers.
+// The data of a report, as src/results/report/report_data.cc writes it, and the search in its answers.
 import type { Schemas } from '../lib/api.ts';
 import type { PlottedSeries } from '../lib/sweep.ts';
 import type { ShownAnswer } from '../parts/items/grades.ts';

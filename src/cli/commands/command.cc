@@ -16,7 +16,7 @@
 #include "cli/output/invocation.h"
 #include "cli/output/shell_word.h"
 #include "cli/output/usage_error.h"
-#include "results/ranking.h"
+#include "results/ranking/ranking.h"
 
 namespace muster::cli {
 namespace {

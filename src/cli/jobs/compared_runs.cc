@@ -15,7 +15,7 @@
 #include "cli/jobs/run_lookup.h"
 #include "client/gradings.h"
 #include "client/imported_files.h"
-#include "results/finished_tasks.h"
+#include "results/comparison/finished_tasks.h"
 #include "wire/results/item_marks.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"

@@ -9,7 +9,7 @@
 #include "cli/flags/server_address.h"
 #include "cli/local/kept_runs.h"
 #include "client/pool_client.h"
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 
 // Finds the two runs of `muster compare`. Each may lie in a pool, among the kept runs, or in files.
 namespace muster::cli {

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "client/pool_client.h"
 #include "client/scored_responses.h"
-#include "results/summary.h"
+#include "results/ranking/summary.h"
 #include "wire/results/leading_metric.h"
 
 // The scores of --group_by.

@@ -12,9 +12,9 @@
 #include "cli/jobs/sweep_ranking.h"
 #include "cli/output/report_page.h"
 #include "cli/output/run_note.h"
-#include "results/comparison_json.h"
-#include "results/ranking_view.h"
-#include "results/report_data.h"
+#include "results/comparison/comparison_json.h"
+#include "results/ranking/ranking_view.h"
+#include "results/report/report_data.h"
 #include "wire/model/model_label.h"
 
 namespace muster::cli {

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "cli/jobs/sweep.h"
 #include "client/pool_client.h"
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 
 // --html, which writes a report in one file (docs/reference/result-files.md). The functions say on
 // stderr where it is and what it leaves out. kDisk: the file cannot be written.

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "client/pool_client.h"
 #include "results/answer_row.h"
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 
 // Compares runs whose items a client can read.
 namespace muster::cli {

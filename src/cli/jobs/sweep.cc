@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/comparison/ranking_output.h"
 #include "cli/jobs/grouped_scores.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
@@ -14,12 +15,11 @@
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/plot_link.h"
-#include "cli/output/ranking_output.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "cli/output/table.h"
 #include "client/gradings.h"
-#include "results/summary.h"
+#include "results/ranking/summary.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/route.h"

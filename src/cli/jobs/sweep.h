@@ -14,7 +14,7 @@
 #include "cli/output/early_scores.h"
 #include "cli/output/progress.h"
 #include "client/pool_client.h"
-#include "results/ranking.h"
+#include "results/ranking/ranking.h"
 #include "results/results_file.h"
 #include "wire/pb.h"
 

@@ -7,7 +7,7 @@
 #include "cli/jobs/pool_comparison.h"
 #include "cli/output/results.h"
 #include "client/outage.h"
-#include "results/ranking_pairs.h"
+#include "results/ranking/ranking_pairs.h"
 
 namespace muster::cli {
 

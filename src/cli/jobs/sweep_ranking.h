@@ -10,7 +10,7 @@
 #include "cli/jobs/sweep.h"
 #include "client/pool_client.h"
 #include "results/answer_row.h"
-#include "results/ranking.h"
+#include "results/ranking/ranking.h"
 
 namespace muster::cli {
 

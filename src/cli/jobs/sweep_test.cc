@@ -7,14 +7,14 @@
 #include <tuple>
 #include <vector>
 
+#include "cli/comparison/ranking_labels.h"
 #include "cli/flags/model_list.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/variants.h"
 #include "cli/output/plot_link.h"
-#include "cli/output/ranking_labels.h"
+#include "results/ranking/summary.h"
 #include "results/step_series.h"
-#include "results/summary.h"
 
 namespace muster::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/printable.h"
 #include "cli/flags/fewshot_flag.h"
-#include "results/ranking.h"
+#include "results/ranking/ranking.h"
 
 namespace muster::cli {
 namespace {

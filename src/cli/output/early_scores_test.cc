@@ -5,8 +5,8 @@
 
 #include "cli/jobs/joined_runs.h"
 #include "cli/output/results.h"
+#include "results/ranking/summary.h"
 #include "results/results_file.h"
-#include "results/summary.h"
 
 namespace muster::cli {
 namespace {

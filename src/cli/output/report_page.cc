@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "results/report_answers.h"
+#include "results/report/report_answers.h"
 
 __asm__(
     ".section .rodata\n"

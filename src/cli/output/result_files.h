@@ -5,8 +5,8 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
+#include "results/ranking/summary.h"
 #include "results/samples_file.h"
-#include "results/summary.h"
 
 namespace muster::cli {
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/api/run_task.h"

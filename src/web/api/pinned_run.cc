@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "eval/statistics/holm.h"
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 #include "web/api/find_run.h"
 #include "web/json/job_json.h"
 #include "wire/route.h"

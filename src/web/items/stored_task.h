@@ -8,7 +8,7 @@
 #include "io/database/jobs/archive.h"
 #include "results/answer_row.h"
 #include "results/column_scores.h"
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 
 namespace muster::web {
 

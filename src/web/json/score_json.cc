@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "eval/metric.h"
-#include "results/run_comparison.h"
+#include "results/comparison/run_comparison.h"
 #include "results/run_settings.h"
 #include "results/score_notes.h"
 #include "web/json/task_facts.h"

@@ -1,0 +1,88 @@
+#include "cli/comparison/answer_pair_text.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdio>
+#include <utility>
+
+#include "base/printable.h"
+#include "cli/output/marked_text.h"
+#include "results/column_scores.h"
+#include "wire/results/grades.h"
+
+namespace muster::cli {
+namespace {
+
+using PairedSample = results::AnswerRow;
+using PairedSide = results::AnswerPair::Side;
+
+constexpr size_t kPairedFieldBytes = 300, kPairedTextBytes = 600;
+
+std::string paired_line(const char* label, const std::string& text) {
+  return text.empty() ? "" : std::string("  ") + label + text + "\n";
+}
+
+std::string paired_score(const results::TaskComparison& comparison, double score) {
+  if (comparison.result->counts && !comparison.lower_is_better)
+    return score > 0 ? "right" : "wrong";
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.6g", score);
+  return text.data();
+}
+
+std::string paired_columns(const Json& columns) {
+  constexpr size_t kMaxValueBytes = 60;
+  std::string text;
+  for (const auto& column : columns.items()) {
+    if (column.value().is_null()) continue;
+    text.append(text.empty() ? "" : ", ").append(column.key()).append("=");
+    text += printable(results::column_value_text(column.value()), kMaxValueBytes);
+  }
+  return printable(text, kPairedFieldBytes);
+}
+
+std::string graded_excerpt(const PairedSide& side, const PairedSide& other) {
+  const auto typical = std::ranges::find_if(side.samples, [&](const PairedSample& sample) {
+    return wire::is_right(sample.grade) == (side.score > other.score);
+  });
+  const PairedSample& sample = typical == side.samples.end() ? side.samples.front() : *typical;
+  return marked_excerpt(sample.labelled_response(), sample.grade, kPairedTextBytes);
+}
+
+// Long texts are quoted from shortly before their first difference.
+std::string ungraded_excerpt(const PairedSide& side, const PairedSide& other) {
+  const auto [own, others] = std::ranges::mismatch(
+      side.samples, other.samples, {}, &PairedSample::response, &PairedSample::response);
+  if (own == side.samples.end() || others == other.samples.end())
+    return printable(side.samples.front().labelled_response(), kPairedTextBytes);
+  const std::string text = own->labelled_response();
+  const auto shared =
+      static_cast<size_t>(std::ranges::mismatch(text, others->response).in1 - text.begin());
+  size_t from = shared > kPairedTextBytes / 2 ? shared - kPairedTextBytes / 4 : 0;
+  while (from > 0 && (static_cast<unsigned char>(text[from]) & 0xC0U) == 0x80U) --from;
+  return (from > 0 ? "…" : "") + printable(text.substr(from), kPairedTextBytes);
+}
+
+}  // namespace
+
+std::string answer_pair_paragraph(const results::TaskComparison& comparison,
+                                  const results::AnswerPair& pair) {
+  const results::AnswerRow &row = pair.a.samples.front(), &of_b = pair.b.samples.front();
+  std::string text = printable(comparison.task) + ", document " + std::to_string(row.doc_id);
+  if (of_b.doc_id != row.doc_id) text += " (" + std::to_string(of_b.doc_id) + " in B)";
+  if (pair.a.score) {
+    text += ": A " + paired_score(comparison, *pair.a.score) + ", B " +
+            paired_score(comparison, *pair.b.score);
+  }
+  text += "\n" + paired_line("question: ", marked_excerpt(row.question, {}, kPairedFieldBytes)) +
+          paired_line("columns:  ", paired_columns(row.columns)) +
+          paired_line("target:   ", marked_excerpt(row.labelled_target(), {}, kPairedFieldBytes));
+  const auto excerpt = pair.a.score ? graded_excerpt : ungraded_excerpt;
+  const std::string a = excerpt(pair.a, pair.b), b = excerpt(pair.b, pair.a);
+  if (a.empty() && b.empty()) return text;
+  return text + paired_line("A:        ", a.empty() ? "(empty)" : a) +
+         paired_line("B:        ", b.empty() ? "(empty)" : b);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,138 @@
+#include "cli/comparison/comparison_text.h"
+
+#include <array>
+#include <cstdio>
+#include <optional>
+
+#include "base/printable.h"
+#include "cli/output/table.h"
+#include "results/comparison/comparison_json.h"
+#include "wire/model/model_label.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr size_t kMaxComparedLineBytes = 2000;
+
+std::string compared_number(std::optional<double> value, bool has_sign = false) {
+  if (!value) return "";
+  std::array<char, 400> text{};
+  std::snprintf(text.data(), text.size(), has_sign ? "%+.4f" : "%.4f", *value);
+  return text.data();
+}
+
+std::string shortest_number(double value) {
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.4g", value);
+  return text.data();
+}
+
+std::string compared_line(const std::string& text) {
+  return printable(text, kMaxComparedLineBytes) + "\n";
+}
+
+std::string left_out_cell(const results::TaskComparison& one) {
+  std::string text;
+  if (one.items_a > one.common) text = std::to_string(one.items_a - one.common) + " of A";
+  if (one.items_b > one.common)
+    text.append(text.empty() ? "" : ", ")
+        .append(std::to_string(one.items_b - one.common) + " of B");
+  return text.empty() ? "0" : text;
+}
+
+std::string difference_line(const results::TaskComparison& one, bool are_many) {
+  const eval::Comparison& result = *one.result;
+  std::string line = "  B - A " + compared_number(result.difference, true);
+  if (one.by_loglikelihood) line += " nats of log-likelihood per item";
+  if (result.interval) {
+    line += ", 95% confidence interval " + compared_number(result.interval->low, true) + " to " +
+            compared_number(result.interval->high, true);
+  }
+  if (const auto& counts = result.counts) {
+    line += "; both right " + std::to_string(counts->both_right) + ", only A " +
+            std::to_string(counts->only_a) + ", only B " + std::to_string(counts->only_b) +
+            ", both wrong " + std::to_string(counts->both_wrong);
+  }
+  if (are_many) line += "; unadjusted p = " + shortest_number(result.p_value);
+  return line + "\n";
+}
+
+}  // namespace
+
+std::string compared_side_line(const char* letter, std::span<const results::RunItems> parts) {
+  const std::string name = results::name_of_parts(parts);
+  std::string line = std::string(letter) + ": " + (name.empty() ? "" : name + ", ") +
+                     wire::model_label(parts.front().row.model());
+  int finished = 0, all = 0;
+  bool is_done = true;
+  for (const results::RunItems& part : parts) {
+    const pb::JobRow& row = part.row;
+    if (row.run() > 0) line += ", job " + row.job() + " run " + std::to_string(row.run());
+    if (row.is_imported()) line += " (imported)";
+    finished += row.result().tasks_size();
+    all += row.request().tasks_size();
+    is_done = is_done && row.state() == pb::JOB_STATE_DONE;
+  }
+  if (!is_done) {
+    line += " (incomplete: " + std::to_string(finished) + " of " + std::to_string(all) +
+            " tasks finished)";
+  }
+  return compared_line(line);
+}
+
+std::string compared_scores_table(const std::vector<results::TaskComparison>& tasks) {
+  constexpr auto kRight = Table::Align::kRight;
+  Table table({{"Task"},
+               {"Metric"},
+               {"A", kRight},
+               {"B", kRight},
+               {"B - A", kRight},
+               {"Paired", kRight},
+               {"Left out", kRight}});
+  for (const results::TaskComparison& one : tasks) {
+    const bool has_both = one.score_a && one.score_b;
+    table.add_row({one.task, has_both ? one.metric : "",
+                   has_both ? compared_number(one.score_a) : "",
+                   has_both ? compared_number(one.score_b) : "",
+                   has_both ? compared_number(*one.score_b - *one.score_a, true) : "",
+                   std::to_string(one.common), left_out_cell(one)});
+  }
+  return table.text();
+}
+
+std::string comparison_paragraph(const results::TaskComparison& one, bool are_many,
+                                 const char* label) {
+  std::string text = compared_line(one.task + label + ": " + results::sentence_of(one));
+  if (!one.settings_difference.empty()) text += "  " + one.settings_difference + "\n";
+  if (one.reported) text += "  This uses reported scores, which the pool has not checked.\n";
+  if (!one.result || one.divergence) return text;
+  text += difference_line(one, are_many);
+  if (one.metric.empty()) return text;
+  return text + "  metric: " + printable(one.metric) +
+         (one.prompts_differ
+              ? "; the runs have the same documents but different prompts or settings"
+              : "") +
+         "\n";
+}
+
+std::string gate_paragraph(const results::Gate& gate) {
+  const std::string limit = shortest_number(gate.max_drop);
+  std::string text = std::string("Gate ") + (gate.has_passed() ? "passed" : "FAILED") +
+                     ": B may be worse than A by at most " + limit + ".\n";
+  for (const std::string& failure : gate.failures) text += "  FAILED: " + compared_line(failure);
+  for (const results::TaskGate& task : gate.tasks) {
+    std::string line = task.task + (task.failures.empty() ? ": passed" : ": FAILED");
+    if (task.drop) line += "; drop " + compared_number(task.drop, true);
+    if (task.interval) {
+      line += ", 95% confidence interval " + compared_number(task.interval->low, true) + " to " +
+              compared_number(task.interval->high, true);
+    }
+    text += "  " + compared_line(line);
+    for (const std::string& failure : task.failures) text += "    " + compared_line(failure);
+    if (task.has_too_few_questions)
+      text += "    There are too few questions to tell a drop of " + limit + " from chance.\n";
+  }
+  return text;
+}
+
+}  // namespace muster::cli

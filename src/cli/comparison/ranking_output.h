@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include "results/ranking/ranking.h"
+
+// Shows the ranking of variants or quantized models (docs/reference/jobs.md).
+namespace muster::cli {
+
+// For each task its table, plot and notes. Long settings are shortened, so that the table of one
+// model's variants has at most 100 columns.
+std::string ranking_text(const results::Ranking& ranking);
+
+// The same as an SVG document, with the warnings.
+std::string ranking_svg(const results::Ranking& ranking);
+
+}  // namespace muster::cli

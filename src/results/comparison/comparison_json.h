@@ -1,0 +1,20 @@
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "base/json.h"
+#include "results/comparison/run_comparison.h"
+
+// The parts of `muster compare --json` (docs/reference/comparisons.md).
+namespace muster::results {
+
+// The name that the user has given the jobs of one command, or empty. There is at least one job.
+std::string name_of_parts(std::span<const RunItems> parts);
+
+// Describes one side by its first job.
+Json compared_side_json(std::span<const RunItems> parts);
+
+Json comparison_json(const TaskComparison& one);
+
+}  // namespace muster::results

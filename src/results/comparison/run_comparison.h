@@ -1,0 +1,136 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "eval/statistics/comparison.h"
+#include "eval/statistics/divergence.h"
+#include "eval/task_data.h"
+#include "results/comparison/question_pairs.h"
+#include "wire/pb.h"
+#include "wire/results/item_cursor.h"
+#include "wire/results/leading_metric.h"
+#include "wire/results/metric_traits.h"
+
+namespace muster::results {
+
+// A run that is done, and what became of its items.
+struct RunItems {
+  pb::JobRow row;
+  std::vector<pb::TaskMarks> tasks;
+  // Verdicts that are not stored with the run, and replace the stored ones. Usually empty.
+  std::vector<pb::ItemScores> scores{};
+  // A client sets these two, because the runs that it compares may lie in different places.
+  std::function<Result<eval::TaskData>(const pb::JobRow&, const pb::TaskResult&)> read_task{};
+  std::function<Result<pb::ItemChunk>(const pb::JobRow&, const pb::TaskResult&, uint32_t item)>
+      read_chunk{};
+};
+
+// Two runs on one task or group that both have, by one metric. All counts are of documents:
+// one with several samples has the mean of their values.
+struct TaskComparison {
+  std::string task;
+  int64_t items_a = 0, items_b = 0;
+  int64_t common = 0;       // Items that both answered; what follows is about these.
+  bool same_items = false;  // Both runs have exactly the same questions, in any order.
+  // None if nothing is common, or if `obstacle` is set. For a perplexity it compares the items'
+  // log-likelihoods, so a positive difference always means that B is better.
+  std::optional<eval::Comparison> result;
+  // The result's p value, after Holm over all tasks of the two runs: by this one they differ, or it
+  // may be chance. Groups are adjusted among themselves.
+  double p_adjusted = 1;
+  std::string metric;             // As in pb::Metric; empty if it is not known.
+  bool by_loglikelihood = false;  // The metric is a perplexity or bits per byte.
+  bool prompts_differ = false;    // The same documents were asked in other words.
+  bool is_group = false;
+  std::string obstacle;  // Why the items cannot be paired or compared; else empty.
+  bool lower_is_better = false;
+  bool has_samples = false;         // A run has several items per document.
+  bool reported = false;            // A run's scores were computed by its submitter.
+  std::string settings_difference;  // See describe_difference().
+  // CompareSources::values declined to read it. It counts as p = 1 when the others are adjusted.
+  bool is_unread = false;
+  std::vector<double> values_a, values_b;  // Of a task with a result: one per common document.
+  // B's main metric, if that was compared because B has `metric` only with another filter.
+  std::string metric_of_b;
+  bool lacks_targets = false;  // The runs have common questions, which one asked without targets.
+  // The documents whose answers differ. A caller that has read the texts sets it for sentence_of().
+  std::optional<int64_t> changed_texts;
+  std::string task_of_b{};  // Differs from `task` only if that is each run's only task.
+  // The common documents, in A's order. Empty if they are the first ones of both runs.
+  std::vector<DocumentPair> pairs{};
+  bool targets_differ = false;  // On some common question.
+  // Each run's score on the common documents, in the metric's own unit, if that is known. A metric
+  // such as BLEU has these without a `result`.
+  std::optional<double> score_a{}, score_b{};
+  std::string judge_warning{};  // Set if the metric is by a judge that has failed its controls.
+  // Of B from A, if both runs have token lists. If their tokens differ, `obstacle` says where.
+  std::optional<eval::Divergence> divergence{};
+  bool tokens_differ = false;
+  // As count_other_inputs(). It is counted only if a model is quantized.
+  int64_t other_inputs = 0;
+
+  // index < common.
+  [[nodiscard]] DocumentPair pair(size_t index) const {
+    return pairs.empty() ? DocumentPair{index, index} : pairs[index];
+  }
+};
+
+struct CompareSources {
+  // Empty: each task's main metric. Otherwise see named_metric(). A task is skipped if A lacks the
+  // metric, unless B has it and it is named without a scorer. Different scorers are not compared.
+  std::string metric;
+  // As read_document_values(). Without it, only a main metric by which each item is right or wrong
+  // can be compared. It fails with kUnsupported to decline a task.
+  std::function<Result<std::vector<double>>(const RunItems& run, const pb::TaskResult& task,
+                                            uint32_t index, size_t count)>
+      values;
+  // first_documents_digest() of the first `count` items; empty if it is not known. May be null.
+  std::function<std::string(const RunItems& run, const pb::TaskResult& task, size_t count)>
+      first_documents;
+  // As read_questions(). Without it, runs pair only if one begins with the other's documents.
+  std::function<Result<TaskQuestions>(const RunItems& run, const pb::TaskResult& task)> questions;
+  bool with_groups = false;  // Append the groups that aggregate the compared metric.
+  // Chooses each task's metric if `metric` is empty. With kScorer, runs that were graded
+  // differently are not compared. If only one has a scorer, lm-eval's metric is used, and the
+  // result says so.
+  wire::Lead lead = wire::Lead::kLmEval;
+  // Reads a task's results, at least without their texts. The arguments outlive the reader. Without
+  // it, there is no `divergence` and no count of `other_inputs`.
+  std::function<wire::ChunkReader(const RunItems& run, const pb::TaskResult& task)> answers{};
+};
+
+// Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their
+// documents have the same items; for a run of release 1 the digests of the requests decide. Where
+// one has a smaller --limit, rebuilding or `first_documents` shows that it begins like the other.
+// Otherwise pair_questions() decides. If each side has one task and one of them is an upload, their
+// names may differ.
+//
+// A side may consist of several jobs, which have no task in common.
+std::vector<TaskComparison> compare_runs(std::span<const RunItems> a, std::span<const RunItems> b,
+                                         const CompareSources& sources = {});
+inline std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
+                                                const CompareSources& sources = {}) {
+  return compare_runs(std::span(&a, 1), std::span(&b, 1), sources);
+}
+
+// Converts a difference as in TaskComparison::result into one of the score. The two differ only for
+// a perplexity or bits per byte. `score_a` is A's score on the common documents.
+double in_score_units(double difference, const TaskComparison& comparison, double score_a);
+
+// The metric with this name, or null. One of muster's may be named without its scorer, as in
+// "muster_acc_maj@8", and "muster_acc" also names its average over several samples.
+const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& name);
+
+// The main metric's value for each of the task's documents. None unless the marks determine them.
+std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,
+                                                     const std::string& marks);
+
+// "On the same 100 items, B answers 6 more correctly than A; that may be chance (p = 0.26)."
+std::string sentence_of(const TaskComparison& comparison);
+
+}  // namespace muster::results

@@ -1,0 +1,328 @@
+#include "results/ranking/summary.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdio>
+#include <set>
+#include <utility>
+
+#include "results/checkpoint_step.h"
+#include "results/csv_cell.h"
+#include "results/partial_json.h"
+#include "results/ranking/ranking.h"
+#include "wire/job_state.h"
+#include "wire/results/document_count.h"
+#include "wire/results/grades.h"
+#include "wire/results/notes.h"
+#include "wire/results/partial_result.h"
+#include "wire/results/result_outline.h"
+#include "wire/results/result_table.h"
+#include "wire/results/task_notes.h"
+#include "wire/task_selection.h"
+
+namespace muster::results {
+namespace {
+
+constexpr size_t kMaxTableColumns = 256, kMaxIncompleteNotes = 3;
+
+Json finite_or_null(double value) { return std::isfinite(value) ? Json(value) : Json(); }
+
+std::string four_decimals(double value) {
+  if (!std::isfinite(value)) return "not finite";
+  char text[32];
+  std::snprintf(text, sizeof text, std::abs(value) < 1e15 ? "%.4f" : "%.4e", value);
+  return text;
+}
+
+std::string value_with_stderr(const pb::Metric& metric) {
+  return four_decimals(metric.value()) + " ± " +
+         (metric.has_stderr() ? four_decimals(metric.stderr()) : "N/A");
+}
+
+// The fewest votes that any item of the run has.
+std::string fewest_votes(const pb::JobRow& run) {
+  const auto& tasks = wire::scores_of(run).tasks();
+  const auto fewest = std::min_element(tasks.begin(), tasks.end(), [](auto& a, auto& b) {
+    return a.least_votes() < b.least_votes();
+  });
+  if (fewest == tasks.end()) return "";
+  std::string wanted = std::to_string(fewest->wanted_votes());
+  if (fewest->items_below() == 0) return wanted;
+  return std::to_string(fewest->least_votes()) + " of " + wanted;
+}
+
+Json summary_score_json(const MainScore& score) {
+  return {{"value", finite_or_null(score.metric.value())},
+          {"stderr", score.metric.has_stderr() ? finite_or_null(score.metric.stderr()) : Json()},
+          {"metric", score.metric.name()},
+          {"shots", score.task.num_fewshot()},
+          {"n", wire::document_count(score.task)},
+          {"votes", score.task.least_votes()}};
+}
+
+Json summary_row_json(const SummaryRow& row) {
+  const bool has_job = !row.run.job().empty();
+  const auto step = find_step(row.run);
+  return {{"model", row.model},
+          {"step", step ? Json(step->number) : Json()},
+          {"state", row.state},
+          {"job", has_job ? Json(row.run.job()) : Json()},
+          {"run", has_job ? Json(row.run.run()) : Json()},
+          {"reason", row.reason},
+          {"results_file", row.results_file.empty() ? Json() : Json(row.results_file)}};
+}
+
+std::string csv_field(const Json& value) {
+  if (value.is_null()) return "";
+  return value.is_string() ? csv_cell(value.get<std::string>()) : value.dump();
+}
+
+std::string csv_record(const std::vector<Json>& fields) {
+  std::string line;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    line.append(i == 0 ? "" : ",").append(csv_field(fields[i]));
+  }
+  return line + "\r\n";
+}
+
+// A run that stopped early may have some subjects of a group. They get no columns of their own.
+std::vector<MainScore> summarized_scores(const pb::JobRow& run, std::vector<MainScore> scores) {
+  if (!wire::is_over(run.state())) return {};
+  if (run.state() == pb::JOB_STATE_DONE) return scores;
+  const bool stopped_early = !wire::unfinished_tasks(run).empty();
+  const std::vector<std::string> selection = wire::selection_of(run.request());
+  const std::set<std::string> named(selection.begin(), selection.end());
+  std::erase_if(scores, [&](const MainScore& score) {
+    return score.task.provisional() || (stopped_early && !named.contains(score.task.task()));
+  });
+  return scores;
+}
+
+void add_incomplete_notes(const SummaryRow& row, std::vector<std::string>& lines) {
+  const std::vector<pb::TaskResult> entries = wire::incomplete_entries(row.run.partial());
+  for (size_t i = 0; i < std::min(entries.size(), kMaxIncompleteNotes); ++i) {
+    lines.push_back(entries[i].task() + " of " + row.label() + ": " +
+                    wire::incomplete_in_words(entries[i]));
+  }
+  if (entries.size() <= kMaxIncompleteNotes) return;
+  lines.push_back(row.label() + " has " + std::to_string(entries.size()) +
+                  " incomplete tasks and groups; its own table and results file list them");
+}
+
+std::string column_name(const MainScore& score) {
+  return score.task.task() +
+         (score.metric.traits().is_of_scorer() ? std::string(" ") + wire::kScorerMetric : "");
+}
+
+// The task's own notes belong to its main column.
+std::string column_note(const MainScore& score, const pb::JobRow& run) {
+  if (!score.metric.traits().is_of_scorer()) return wire::actionable_note(score.task);
+  std::string note = wire::misses_in_words(score.task);
+  for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(run))) {
+    if (entry.group == nullptr || entry.group->group() != score.task.task()) continue;
+    for (const pb::TaskResult* task : entry.tasks) {
+      const auto first = std::ranges::find(task->notes(), pb::Note::SCORER, &pb::Note::kind);
+      if (first == task->notes().end()) continue;
+      return note + (note.empty() ? "in " : "; in ") + task->task() + ", " + first->text();
+    }
+  }
+  return note;
+}
+
+std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::string>> cells) {
+  std::vector<std::vector<std::string>> turned(cells.front().size());
+  for (std::vector<std::string>& line : cells) {
+    for (size_t i = 0; i < line.size(); ++i) turned[i].push_back(std::move(line[i]));
+  }
+  return turned;
+}
+
+}  // namespace
+
+std::string SummaryRow::label() const { return label_with_variant(model, variant); }
+
+const MainScore* Summary::Column::find(size_t row) const {
+  const auto found = scores.find(row);
+  return found == scores.end() ? nullptr : &found->second;
+}
+
+Summary::Summary(std::vector<SummaryRow> rows) : rows_(std::move(rows)) {
+  for (const auto scores_of_run : {main_scores, scorer_scores}) {
+    for (size_t row = 0; row < rows_.size(); ++row) {
+      const pb::JobRow& run = rows_[row].run;
+      for (const MainScore& score : summarized_scores(run, scores_of_run(run)))
+        column_for(score).scores[row] = score;
+    }
+  }
+}
+
+Summary::Column& Summary::column_for(const MainScore& score) {
+  std::vector<size_t>& namesakes = columns_by_task_[column_name(score)];
+  for (const size_t index : namesakes) {
+    if (columns_[index].first().key == score.key) return columns_[index];
+  }
+  namesakes.push_back(columns_.size());
+  Column& added = columns_.emplace_back();
+  added.name = column_name(score);
+  if (namesakes.size() > 1) added.name += " (" + std::to_string(namesakes.size()) + ")";
+  return added;
+}
+
+std::vector<std::vector<std::string>> Summary::table() const {
+  std::vector<std::vector<std::string>> cells = {{"Model"}};
+  for (const Column& column : columns_) cells.front().push_back(column.name);
+  cells.front().insert(cells.front().end(), {"votes", "Job", "State"});
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    const SummaryRow& row = rows_[i];
+    std::vector<std::string>& line = cells.emplace_back();
+    line.push_back(row.label());
+    std::set<std::string> incomplete;
+    for (const pb::TaskResult& task : wire::incomplete_entries(row.run.partial()))
+      incomplete.insert(task.task());
+    for (const Column& column : columns_) {
+      const MainScore* score = column.find(i);
+      const char* gap = incomplete.contains(column.name) ? "incomplete" : "";
+      line.push_back(score != nullptr ? value_with_stderr(score->metric) : gap);
+    }
+    line.insert(line.end(), {fewest_votes(row.run), row.run.job(), row.state});
+  }
+  if (columns_.size() > kMaxTableColumns) return transposed(std::move(cells));
+  return cells;
+}
+
+std::vector<std::string> Summary::legend() const {
+  std::vector<std::string> lines;
+  for (const Column& column : columns_) {
+    const pb::TaskResult& task = column.first().task;
+    const pb::Metric& metric = column.first().metric;
+    std::string line = column.name + ": " + metric.name() + " ± standard error, " +
+                       std::to_string(task.num_fewshot()) + "-shot, " +
+                       std::to_string(wire::document_count(task)) + " of " +
+                       std::to_string(task.documents()) +
+                       (task.repeats() > 1 ? " documents" : " items");
+    if (!column.first().settings.empty()) line += "; " + column.first().settings;
+    if (task.reported()) line += "; reported by the submitter";
+    if (metric.traits().lower_is_better()) line += "; lower is better";
+    if (const std::string first = column_name(column.first()); column.name != first) {
+      line += "; its items or settings differ, so it is not comparable with " + first;
+    }
+    lines.push_back(std::move(line));
+  }
+  for (const SummaryRow& row : rows_) add_incomplete_notes(row, lines);
+  for (std::string& note : notes()) lines.push_back(std::move(note));
+  return lines;
+}
+
+// Other notes of a job are repeated in its tasks.
+std::string Summary::template_note() const {
+  std::string first, text;
+  int count = 0;
+  for (const SummaryRow& row : rows_) {
+    const auto& notes = wire::scores_of(row.run).notes();
+    const auto note = std::find_if(notes.begin(), notes.end(), [](const pb::Note& one) {
+      return one.kind() == pb::Note::CHAT_TEMPLATE;
+    });
+    if (note == notes.end() || count++ > 0) continue;
+    first = row.model;
+    text = note->text();
+  }
+  if (count > 1) first += " and " + std::to_string(count - 1) + " more";
+  return count > 0 ? first + ": " + text : "";
+}
+
+std::string Summary::metric_warning() const {
+  for (const SummaryRow& row : rows_) {
+    for (const MainScore& main : main_scores(row.run)) {
+      const pb::Metric* leading = wire::scorer_metric(main.task.metrics());
+      if (leading == nullptr || leading->value() == main.metric.value()) continue;
+      const std::string& task = main.task.task();
+      return "the summary's column '" + task + "' and its key 'scores' follow " +
+             main.metric.name() + "; the leading score is in the column '" + task +
+             " muster_acc' and under the key 'muster_acc'";
+    }
+  }
+  return "";
+}
+
+// A note that several models share is given once.
+std::vector<std::string> Summary::notes() const {
+  std::vector<std::string> lines;
+  if (std::string note = template_note(); !note.empty()) lines.push_back(std::move(note));
+  for (const Column& column : columns_) {
+    std::set<std::string> given = {""};
+    std::map<size_t, std::string> by_row;
+    for (const auto& [row, score] : column.scores) by_row[row] = column_note(score, rows_[row].run);
+    for (const auto& [row, note] : by_row) {
+      if (!given.insert(note).second) continue;
+      const auto count = std::ranges::count(by_row, note, &decltype(by_row)::value_type::second);
+      std::string line = column.name + " of " + rows_[row].label();
+      if (count > 1) line += " and " + std::to_string(count - 1) + " more";
+      lines.push_back(line.append(": ").append(note));
+    }
+  }
+  return lines;
+}
+
+Json Summary::json() const {
+  Json out{{"columns", Json::array()}, {"models", Json::array()}};
+  for (const Column& column : columns_) {
+    const MainScore& score = column.first();
+    // A program may expect one entry of `columns` and `scores` for each task and its settings.
+    const bool is_main = !score.metric.traits().is_of_scorer();
+    out[is_main ? "columns" : wire::kScorerMetric].push_back(
+        {{"name", column.name},
+         {"task", score.task.task()},
+         {"settings", score.settings},
+         {"reported", score.task.reported()},
+         {"higher_is_better", !score.metric.traits().lower_is_better()}});
+  }
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    Json row = summary_row_json(rows_[i]);
+    row["scores"] = Json::object();
+    for (const Column& column : columns_) {
+      const MainScore* score = column.find(i);
+      if (score == nullptr) continue;
+      const char* key = score->metric.traits().is_of_scorer() ? wire::kScorerMetric : "scores";
+      Json& entry = row[key][column.name] = summary_score_json(*score);
+      entry["note"] = wire::join_notes(wire::notes_of(score->task));
+      entry["cut_texts"] = score->task.cut_texts();
+      entry["unfinished_thinking"] = score->task.unfinished_thinking();
+      if (!score->task.misses().empty()) entry["misses"] = wire::misses_json(score->task);
+    }
+    if (rows_[i].run.has_partial()) row["incomplete"] = incomplete_json(rows_[i].run.partial());
+    if (!rows_[i].grouped.is_null()) row["group_by"] = rows_[i].grouped;
+    if (!rows_[i].variant.is_null()) row["variant"] = rows_[i].variant;
+    out["models"].push_back(std::move(row));
+  }
+  return out;
+}
+
+std::string Summary::csv() const {
+  const Json row_fields = summary_row_json({}), score_fields = summary_score_json({});
+  std::vector<Json> header;
+  for (const auto& field : row_fields.items()) header.emplace_back(field.key());
+  for (const Column& column : columns_) {
+    for (const auto& field : score_fields.items()) {
+      header.emplace_back(field.key() == "value" ? column.name : column.name + "_" + field.key());
+    }
+  }
+  const bool is_varied = !rows_.empty() && !rows_.front().variant.is_null();
+  if (is_varied) header.emplace_back("variant");
+  std::string text = csv_record(header);
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    const Json row = summary_row_json(rows_[i]);
+    std::vector<Json> fields(row.begin(), row.end());
+    for (const Column& column : columns_) {
+      const MainScore* score = column.find(i);
+      const Json values = score != nullptr ? summary_score_json(*score) : Json::object();
+      for (const auto& field : score_fields.items()) {
+        fields.push_back(get_or_null(values, field.key()));
+      }
+    }
+    if (is_varied) fields.emplace_back(rows_[i].variant.dump());
+    text += csv_record(fields);
+  }
+  return text;
+}
+
+}  // namespace muster::results
