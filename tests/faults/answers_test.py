@@ -5,7 +5,6 @@ import unittest
 from pathlib import Path
 
 from tests.support.chat_pool import ChatPoolTest
-from tests.support.programs import ROOT
 
 SUMS = [
     {"question": f"How many {what} are {a} and {b}?", "answer": f"Add them.\n#### {a + b}"}
@@ -29,30 +28,13 @@ class Answers(ChatPoolTest):
     def begin(self, replies, **pool_env):
         self.publish_model("lab/chat")
         self.say(replies)
-        engine = {
-            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
-            "MUSTER_STAND_IN": self.folder,
-        }
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine | pool_env)
+        self.start_stand_in_pool("scripted_engine", **pool_env)
 
     def say(self, replies):
         self.write("replies.json", json.dumps(replies))
 
-    def write(self, name, text):
-        Path(self.path(name)).write_text(text)
-        return self.path(name)
-
-    def out(self, *words):
-        done = self.muster(*words, env=self.env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
-
-    def lines(self, *words):
-        return [json.loads(line) for line in self.out(*words, "--json").splitlines()]
-
     def done(self, *flags, model="lab/chat"):
-        return self.lines("run", "--llm_name", model, *flags)[-1]
+        return self.json_lines("run", "--llm_name", model, *flags)[-1]
 
     def test_01_both_metrics_and_the_causes_of_misses_in_every_view(self):
         self.write_splits({"openai/gsm8k/main/train": SUMS, "openai/gsm8k/main/test": SUMS})
@@ -73,7 +55,7 @@ class Answers(ChatPoolTest):
         (samples,) = Path(self.path("out")).rglob("samples_*.jsonl")
         self.assertEqual(len(samples.read_text().splitlines()), 2 * len(SUMS), "one line for each of lm-eval's filters")
         for source in (about["job"], samples):
-            causes = [line["cause"] for line in self.lines("score", source)]
+            causes = [line["cause"] for line in self.json_lines("score", source)]
             self.assertEqual(causes, ["right", "right", "wrong_answer", "no_answer", "cut_at_limit"])
             listed = self.out("score", source, "--show", "wrong_answer")
             self.assertIn("The answer is »9«.", listed)
@@ -82,13 +64,13 @@ class Answers(ChatPoolTest):
         self.say(ABOUT_SUMS | {"pears": "#### 8", "limes": "It is 11."})
         self.hub.others["lab/better"] = self.hub.others["lab/chat"]
         other = self.done("--tasks", "gsm8k", "-f", "0", model="lab/better")["results"]["muster"]["job"]
-        models = self.lines("results", about["job"], other)[-1]["models"]
+        models = self.json_lines("results", about["job"], other)[-1]["models"]
         self.assertEqual([model["scores"]["gsm8k"]["value"] for model in models], [0, 0.2])
         self.assertEqual([model["muster_acc"]["gsm8k muster_acc"]["value"] for model in models], [0.4, 0.8])
         self.assertRegex(self.out("results", about["job"], other), r"\| *gsm8k *\| *gsm8k muster_acc *\|")
-        (compared,) = self.lines("compare", about["job"], other)
+        (compared,) = self.json_lines("compare", about["job"], other)
         self.assertEqual([compared[key][0]["counts"]["only_b"] for key in ("tasks", "muster_acc")], [1, 2])
-        (compared,) = self.lines("compare", about["job"], other, "--metric", "muster_acc")
+        (compared,) = self.json_lines("compare", about["job"], other, "--metric", "muster_acc")
         self.assertEqual(compared["tasks"][0]["metric"], "muster_acc,number")
 
     def test_01_stock_tasks_of_lm_eval_get_a_fitting_scorer(self):
@@ -130,7 +112,7 @@ class Answers(ChatPoolTest):
         self.assertEqual(own["muster"]["job"], first["muster"]["job"])
         self.assertEqual(own["results"]["capitals"]["muster_acc,grade.py:check"], 1)
         self.assertNotIn("muster_acc,contains", own["results"]["capitals"])
-        stored = self.lines("results", first["muster"]["job"], "--grading", "default")[-1]["results"]
+        stored = self.json_lines("results", first["muster"]["job"], "--grading", "default")[-1]["results"]
         self.assertEqual(stored["results"], first["results"], "the pool keeps its own scores")
 
     def test_02_without_math_verify_a_note_replaces_the_metric(self):
@@ -141,7 +123,7 @@ class Answers(ChatPoolTest):
         self.assertEqual([key for key in done["results"]["results"]["formulas"] if "muster" in key], [])
         asked = ("run", "--llm_name", "lab/chat", *job, "--scorer", "math")
         self.assert_fails(self.muster(*asked, env=self.env | {"MUSTER_LM_EVAL": ""}), 78, "pip install")
-        here = self.lines(*asked)[-1]["results"]["results"]["formulas"]
+        here = self.json_lines(*asked)[-1]["results"]["results"]["formulas"]
         self.assertEqual(here["muster_acc,math"], 0.5, "this machine has what the coordinator lacks")
 
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from tests.support.byte_model import write_byte_model
 from tests.support.chat_pool import ChatPoolTest
-from tests.support.programs import ROOT
 
 CAPITALS = "question,answer\nWhat is the capital of France?,Paris\nWhat is the capital of Peru?,Lima\n"
 # The judge's prompt has the response after the question, so its reply is chosen by the response.
@@ -25,27 +24,10 @@ class Gradings(ChatPoolTest):
     def begin(self):
         self.publish_model("lab/chat")
         self.write("replies.json", json.dumps(REPLIES))
-        engine = {
-            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
-            "MUSTER_STAND_IN": self.folder,
-        }
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
-
-    def write(self, name, text):
-        Path(self.path(name)).write_text(text)
-        return self.path(name)
-
-    def succeed(self, *words):
-        done = self.muster(*words, env=self.env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done
-
-    def lines(self, *words):
-        return [json.loads(line) for line in self.succeed(*words, "--json").stdout.splitlines()]
+        self.start_stand_in_pool("scripted_engine")
 
     def scores(self, *words):
-        (task,) = self.lines(*words)[-1]["results"]["results"].values()
+        (task,) = self.json_lines(*words)[-1]["results"]["results"].values()
         return {key: value for key, value in task.items() if key.startswith("muster_acc") and "stderr" not in key}
 
     def test_25_a_functions_verdicts_are_kept_shown_and_compared(self):
@@ -55,7 +37,7 @@ class Gradings(ChatPoolTest):
         job = ("run", "--tasks", self.write("capitals.csv", CAPITALS), "--scorer", function)
         own = {"muster_acc,grade.py:check": 0.5}
         self.assertEqual(self.scores(*job, "--llm_name", "lab/chat", "--name", "own"), own)
-        self.assertEqual(self.lines("jobs")[0]["scores"][0]["muster_acc"], 0.5)
+        self.assertEqual(self.json_lines("jobs")[0]["scores"][0]["muster_acc"], 0.5)
         self.write("replies.json", json.dumps(REPLIES | {"Peru": "Far from the Seine."}))
         self.succeed(*job, "--llm_name", "lab/other", "--name", "other")
         self.assertRegex(self.succeed("compare", "own", "other").stdout, r"(?s)only B 1.*grade\.py:check")
@@ -65,7 +47,7 @@ class Gradings(ChatPoolTest):
         default = {"muster_acc,contains": 0}
         shown = list(self.scores("results", "own").items())
         self.assertEqual(shown, [*own.items(), *default.items()], "a later grading does not lead")
-        self.assertEqual([line["correct"] for line in self.lines("score", "own")], [True, False])
+        self.assertEqual([line["correct"] for line in self.json_lines("score", "own")], [True, False])
         self.assertEqual(self.scores("results", "own", "--grading", "grade"), dict.fromkeys(own, 1) | default)
         self.assertEqual(self.scores("results", "own", "--grading", "default"), default)
         mixed = self.muster("compare", "own", "other", "--grading", "grade", "--metric", "muster_acc", env=self.env)
@@ -76,8 +58,9 @@ class Gradings(ChatPoolTest):
         self.begin()
         job = ("run", "--llm_name", "lab/chat", "--name", "own", "--tasks", self.write("capitals.csv", CAPITALS))
         self.assertIn("lenders", self.succeed(*job, "--scorer", "judge:lab/chat").stderr)
-        self.assertEqual([line["reason"] for line in self.lines("score", "own")], [REPLIES["Seine"], REPLIES["Cusco"]])
-        results = self.lines("results", "own")[-1]["results"]
+        reasons = [line["reason"] for line in self.json_lines("score", "own")]
+        self.assertEqual(reasons, [REPLIES["Seine"], REPLIES["Cusco"]])
+        results = self.json_lines("results", "own")[-1]["results"]
         about = results["muster"]["grading"]["capitals"]
         self.assertEqual(results["results"]["capitals"]["muster_acc," + about["scorer"]], 0.5)
         self.assertEqual((about["judge"], len(about["judge_commit"])), ("lab/chat", 40))
@@ -87,11 +70,11 @@ class Gradings(ChatPoolTest):
         self.succeed("score", "own", *judge)
         self.assertIn("its verdicts are reused", self.succeed("score", "own", *judge).stderr)
         self.succeed("score", "own", *judge, "--rubric", "It names a river.")
-        jobs = self.lines("jobs")
+        jobs = self.json_lines("jobs")
         self.assertEqual(len({grading["scorer"] for row in jobs for grading in row.get("gradings", ())}), 3)
         self.assertEqual([row["private"] for row in jobs if row["tasks"] == "judge"], [True] * 3)
         self.succeed("rm", "own")
-        self.assertEqual(self.lines("jobs"), [])
+        self.assertEqual(self.json_lines("jobs"), [])
 
         prompts = (*job[:-1], self.write("open.csv", "question\nDescribe France.\nDescribe Peru.\n"), *judge)
         self.assert_fails(self.muster(*prompts, env=self.env), 78, "--rubric")
@@ -112,7 +95,7 @@ class Gradings(ChatPoolTest):
     def test_25_a_file_is_judged_locally_and_a_long_text_is_not_graded(self):
         judge = write_byte_model(Path(self.path("plain")), context=128)
         file = self.write("long.csv", "response,target\n" + "word " * 50 + ",Paris\n")
-        (line,) = self.lines("score", file, "--scorer", f"judge:{judge}")
+        (line,) = self.json_lines("score", file, "--scorer", f"judge:{judge}")
         self.assertEqual((line["correct"], line["reason"]), (None, "the text exceeds the judge's context"))
         self.assertNotRegex(self.succeed("score", file, "--scorer", f"judge:{judge}").stderr, "cross-checked|settled")
 

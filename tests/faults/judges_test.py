@@ -7,7 +7,6 @@ from pathlib import Path
 
 from tests.support.byte_model import write_byte_model
 from tests.support.chat_pool import ChatPoolTest
-from tests.support.programs import ROOT
 
 CAPITALS = "question,answer\nFrance?,Paris\nPeru?,Lima\nNorway?,Oslo\nThe Rhone?,Lyon\n"
 TEMPLATE = "{% for m in messages %}<|{{ m.role }}|>{{ m.content }}<|eot|>{% endfor %}<|assistant|>"
@@ -17,12 +16,7 @@ FAILED = "the judge failed 4 of 8 controls"
 class Judges(ChatPoolTest):
     def begin(self, **script):
         self.script(**script)
-        engine = {
-            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/judge_engine.py"),
-            "MUSTER_STAND_IN": self.folder,
-        }
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.start_stand_in_pool("judge_engine")
         self.plain = self.model("plain")  # Without a chat template, a judge starts no Python.
 
     def model(self, name, template=None):
@@ -34,18 +28,6 @@ class Judges(ChatPoolTest):
     def script(self, **script):
         self.write("judge.json", json.dumps(script))
         self.write("requests.jsonl", "")
-
-    def write(self, name, text):
-        Path(self.path(name)).write_text(text)
-        return self.path(name)
-
-    def succeed(self, *words):
-        done = self.muster(*words, env=self.env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done
-
-    def lines(self, *words):
-        return [json.loads(line) for line in self.succeed(*words, "--json").stdout.splitlines()]
 
     def score(self, rows, *flags, judge=None):
         """Returns all that the command prints."""
@@ -75,7 +57,7 @@ class Judges(ChatPoolTest):
         self.succeed("results", "own", "--html", self.path("report.html"))
         for file in (Path(self.path("report.html")), *Path(self.path("out")).glob("*/*.json*")):
             self.assertIn(FAILED, file.read_text(), file)
-        done = self.lines("results", "own")[-1]
+        done = self.json_lines("results", "own")[-1]
         self.assertEqual([FAILED in note for note in done["notes"]][:2], [True, False], "a page shows the first note")
         about = done["results"]["muster"]["grading"]["capitals"]
         self.assertEqual((about["controls"], about["failed_controls"], about["passed"]), (8, 4, False))
@@ -95,7 +77,7 @@ class Judges(ChatPoolTest):
         rows = "question,target,response\nA?,Paris,It is Paris.\nB?,Paris,On the Seine.\nC?,Lima,Cusco.\n"
         judge = ("--scorer", f"rules+judge:{self.plain}", "--port", str(self.port))
         command = ("score", self.write("a.csv", rows), *judge)
-        verdicts = [(line["correct"], line["decided_by"]) for line in self.lines(*command)]
+        verdicts = [(line["correct"], line["decided_by"]) for line in self.json_lines(*command)]
         self.assertEqual(verdicts, [(True, "rules"), (True, "judge"), (False, "judge")])
         self.assertNotIn("It is Paris.", str(self.requests()))
         self.assertRegex(self.succeed(*command).stdout, r"(?s)0\.6667.*passed 6 of 6 controls.*overturned 1 of 2")

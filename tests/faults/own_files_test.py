@@ -2,11 +2,9 @@
 
 import json
 import unittest
-from pathlib import Path
 from typing import Any
 
 from tests.support.chat_pool import ChatPoolTest
-from tests.support.programs import ROOT
 
 MARGINS = """metadata,problem,answer
 "{'topic': 'Sales', 'tags': ['a', 'b']}",What is the margin?,12.5%
@@ -17,15 +15,6 @@ REPLIES = {"margin": "It is 12.48%.", "open": "On March 4, 2021.", "close": "On 
 
 
 class OwnFiles(ChatPoolTest):
-    def write(self, name: str, text: str) -> str:
-        Path(path := self.path(name)).write_text(text)
-        return path
-
-    def out(self, *words: str) -> str:
-        done = self.muster(*words, env=self.env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return str(done.stdout)
-
     def run_file(self, name: str, text: str, *flags: str) -> Any:
         lines = self.out("run", "--llm_name", "lab/chat", "--tasks", self.write(name, text), "--json", *flags)
         return json.loads(lines.splitlines()[-1])
@@ -33,12 +22,7 @@ class OwnFiles(ChatPoolTest):
     def test_01_published_layouts_on_a_pool(self) -> None:
         self.publish_model("lab/chat")
         self.write("replies.json", json.dumps(REPLIES))
-        engine = {
-            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
-            "MUSTER_STAND_IN": self.folder,
-        }
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.start_stand_in_pool("scripted_engine")
         self.check_dates_rounding_and_groups()
         self.check_assertions()
         self.check_questions_without_targets()

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from tests.support.byte_model import END_TOKEN, write_byte_model
 from tests.support.processes import RUN_S, Pool, Process, free_port
-from tests.support.programs import ROOT, WITH_LM_EVAL
+from tests.support.programs import ROOT, STAND_IN_FLAGS, WITH_LM_EVAL
 
 Json = dict[str, Any]
 _Result = TypeVar("_Result")
@@ -148,7 +148,7 @@ class ServePool(Pool):
     def start_scripted(self, workers: int, step_seconds: float = 0, max_texts: int = 32) -> None:
         engine = write_program(self.path("engine"), "tests.serve.stand_in_engine", step_seconds, max_texts)
         self.environment["MUSTER_TRANSFORMERS_ENGINE"] = engine
-        self.scripted_flags = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
+        self.scripted_flags = ["--role", "compute", *STAND_IN_FLAGS]
         self.start_pool([["--role", "storage"]] * 2 + [self.scripted_flags] * workers)
 
     def use_stand_in_for_ask(self) -> None:

@@ -16,6 +16,8 @@ SMOL, NEOX = (os.path.join(MODELS, name) for name in ("SmolLM2-135M-Instruct", "
 WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-engine-transformers")}
 WITH_LM_EVAL = {"MUSTER_LM_EVAL": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-lm-eval")}
 WITH_LLAMA = {"MUSTER_LLAMA_LIBRARY": os.path.join(os.path.dirname(MODELS), "deps/llama")}
+# The flags of a worker whose MUSTER_TRANSFORMERS_ENGINE is a stand-in.
+STAND_IN_FLAGS = ["--engine", "transformers", "--device", "cpu"]
 os.environ["MUSTER_LM_EVAL"] = os.environ["MUSTER_LLAMA_LIBRARY"] = ""
 os.environ["MUSTER_TRANSFORMERS_ENGINE"] = os.environ["MUSTER_VLLM_ENGINE"] = ""
 # Stand-ins start with `env python3`. A version manager's wrapper would take ten times as long as Python's own start.

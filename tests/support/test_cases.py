@@ -4,11 +4,15 @@ import os
 import unittest
 import urllib.error
 import urllib.request
+from collections.abc import Sequence
+from pathlib import Path
+from subprocess import CompletedProcess
+from typing import Any
 
 from .fake_hub import FakeHub
 from .postgres import Postgres
 from .processes import Pool, free_port
-from .programs import NEOX, SMOL
+from .programs import NEOX, SMOL, STAND_IN_FLAGS
 from .waiting import eventually
 
 
@@ -20,6 +24,37 @@ class PoolTest(unittest.TestCase, Pool):
     def setUp(self):
         Pool.__init__(self, insecure=self.insecure)
         self.addCleanup(self.close)  # Not tearDown, which would not see a setUp that fails.
+        self.env: dict[str, str] = {}  # Added to the environment by succeed() and start_stand_in_pool().
+
+    def write(self, name: str, content: str | bytes | Sequence[Any]) -> str:
+        """Writes a file in the pool's folder and returns its path. A list is written as JSON Lines."""
+        if not isinstance(content, (str, bytes)):
+            content = "".join(json.dumps(row) + "\n" for row in content)
+        path = Path(self.path(name))
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content.encode() if isinstance(content, str) else content)
+        return str(path)
+
+    def succeed(self, *words: str, env: dict[str, str] | None = None, code: int = 0) -> CompletedProcess[str]:
+        """Runs a muster command, which must exit with `code`."""
+        done = self.muster(*words, env=self.env | (env or {}))
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def out(self, *words: str, env: dict[str, str] | None = None, code: int = 0) -> str:
+        """The stdout of succeed()."""
+        return self.succeed(*words, env=env, code=code).stdout
+
+    def json_lines(self, *words: str) -> list[Any]:
+        """What the command prints with --json."""
+        return [json.loads(line) for line in self.out(*words, "--json").splitlines()]
+
+    def start_stand_in_pool(self, engine: str, **env: str) -> None:
+        """Starts two storage nodes, and two workers whose engine, tests/support/ENGINE.py, reads the pool's folder."""
+        program = Path(__file__).resolve().with_name(f"{engine}.py")
+        stand_in = {"MUSTER_TRANSFORMERS_ENGINE": str(program), "MUSTER_STAND_IN": self.folder}
+        compute = ["--role", "compute", *STAND_IN_FLAGS]
+        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | stand_in | env)
 
     def run_job(self, *arguments, model=SMOL, env=None):
         """`muster run --json`: the lines of stdout, parsed; fails when it fails."""

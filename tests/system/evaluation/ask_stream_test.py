@@ -15,7 +15,7 @@ from typing import Any
 
 from tests.support import formula_engine
 from tests.support.processes import Process
-from tests.support.programs import NEOX
+from tests.support.programs import NEOX, STAND_IN_FLAGS
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import WAIT_S, eventually
 
@@ -100,7 +100,7 @@ class StreamTest(PoolTest):
     def start_workers(self, count: int, *server_flags: str) -> None:
         self.serve(*server_flags)
         self.start("worker", "--role", "storage")
-        flags = ("--role", "compute", "--engine", "transformers", "--device", "cpu")
+        flags = ("--role", "compute", *STAND_IN_FLAGS)
         self.workers = [self.start("worker", *flags) for _ in range(count)]
         self.coordinate()
         self.server.wait_for("worker .* joined", count + 1)

@@ -23,23 +23,12 @@ CITIES = {"France": "Paris", "Peru": "Lima", "Italy": "Rome", "Spain": "Madrid"}
 
 
 class Decisions(PoolTest):
-    def write(self, name: str, rows: list[dict[str, Any]]) -> str:
-        path = Path(self.path(name))
-        path.parent.mkdir(exist_ok=True)
-        path.write_text("".join(json.dumps(row) + "\n" for row in rows))
-        return str(path)
-
     def quiz(self, folder: str, countries: list[str]) -> str:
         rows = [{"question": f"{one}?", "choices": [CITIES[one], "Oslo"], "answer": "A"} for one in countries]
         return self.write(f"{folder}/quiz.jsonl", rows)
 
     def responses(self, name: str, said: dict[str, str], targets: dict[str, str] = CITIES) -> str:
         return self.write(name, [{"question": one, "target": targets[one], "response": said[one]} for one in said])
-
-    def out(self, *words: str, code: int = 0) -> str:
-        done = self.muster(*words)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout
 
     def compared(self, *words: str, code: int = 0) -> Any:
         return json.loads(self.out("compare", *words, "--json", code=code))

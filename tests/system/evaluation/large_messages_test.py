@@ -7,12 +7,11 @@ from typing import Any
 
 from tests.support import evaluation, formula_engine, wide_lm_eval
 from tests.support.byte_model import write_byte_model
-from tests.support.programs import NEOX
+from tests.support.programs import NEOX, STAND_IN_FLAGS
 from tests.support.test_cases import PoolTest
 
 CHILD = {"MUSTER_LM_EVAL": wide_lm_eval.PROGRAM}
 ENGINE = {"MUSTER_TRANSFORMERS_ENGINE": str(Path(formula_engine.PROGRAM).with_name("checksum_engine.py"))}
-WORKER = ["--engine", "transformers", "--device", "cpu"]
 CHOICES = [f" {letter}" for letter in "ABCDE"]  # With a copy of the prompt each, they would exceed the engine's frame.
 PROMPT = "".join(f"line {number:09}.\n" for number in range(1 << 18))[:-1] + ":"
 
@@ -33,7 +32,7 @@ class LargePrompts(PoolTest):
 
     def test_every_kind_of_request_reaches_the_engines_whole(self) -> None:
         self.assertEqual(len(PROMPT), 4 << 20)
-        self.start_pool([WORKER] * 2, env=ENGINE)
+        self.start_pool([STAND_IN_FLAGS] * 2, env=ENGINE)
         items = [
             choices_of(PROMPT),
             [{"kind": "loglikelihood_rolling", "text": PROMPT}],
@@ -55,7 +54,7 @@ class LargePrompts(PoolTest):
 
 class WideJobs(PoolTest):
     def check_group(self, tasks: int, *flags: str) -> None:
-        self.start_pool([WORKER], env=ENGINE | CHILD)
+        self.start_pool([STAND_IN_FLAGS], env=ENGINE | CHILD)
         group = f"wide_{tasks}"
         results = self.run_job("--tasks", group, "--redundancy", "1", *flags, model=NEOX, env=CHILD)[-1]["results"]
         scores = {name: row["acc,none"] for name, row in results["results"].items()}

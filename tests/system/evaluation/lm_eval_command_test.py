@@ -26,7 +26,7 @@ class LmEvalCommand(HubPoolTest):
             words, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=300, check=False
         )
 
-    def succeed(self, *words, env=None):
+    def run_in_folder(self, *words, env=None):
         done = self.command(*words, env=env)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done
@@ -48,7 +48,7 @@ class LmEvalCommand(HubPoolTest):
         self.start_hub_pool()
         pasted = ("--model", "hf", "--model_args", f'pretrained=lab/tiny,revision={COMMIT},dtype="float"')
         harmless = ("--device", "cuda:0", "--batch_size", "auto")
-        done = self.succeed(MUSTER, "run", *pasted, *harmless, *SMALL_JOB, "-o", "res/tiny.json", "-s")
+        done = self.run_in_folder(MUSTER, "run", *pasted, *harmless, *SMALL_JOB, "-o", "res/tiny.json", "-s")
         self.assertIn("--device has no effect", done.stderr)
         results = json.loads(self.read_one("res/tiny_20*.json"))
         self.assertEqual((results["model_name"], results["config"]["model_revision"]), ("lab/tiny", COMMIT))
@@ -57,7 +57,7 @@ class LmEvalCommand(HubPoolTest):
         self.assertEqual(results["task_hashes"], {"tinyHellaswag": hashlib.sha256(hashes.encode()).hexdigest()})
 
         # The same commit under another name attaches to the finished job.
-        self.succeed(MUSTER, "run", "--llm_name", "lab/tiny", *SMALL_JOB, "-o", "out")
+        self.run_in_folder(MUSTER, "run", "--llm_name", "lab/tiny", *SMALL_JOB, "-o", "out")
         again = json.loads(self.read_one("out/lab__tiny/results_*.json"))
         self.assertEqual(again["muster"]["job"], results["muster"]["job"])
         self.assertEqual((again["config"]["model_revision"], again["config"]["model_sha"]), ("main", COMMIT))
@@ -65,17 +65,17 @@ class LmEvalCommand(HubPoolTest):
         for experiment in ("exp-a", "exp-b"):
             name = f"{experiment}/checkpoint-500"
             shutil.copytree(NEOX, self.path(name))
-            self.succeed(MUSTER, "run", "-a", f"pretrained={name},revision=main", *SMALL_JOB, "-o", "sweep")
+            self.run_in_folder(MUSTER, "run", "-a", f"pretrained={name},revision=main", *SMALL_JOB, "-o", "sweep")
             results = json.loads(self.read_one(f"sweep/{experiment}__checkpoint-500/results_*.json"))
             self.assertEqual(results["model_name"], name)
-        jobs = self.succeed(MUSTER, "jobs").stdout
+        jobs = self.run_in_folder(MUSTER, "jobs").stdout
         for experiment in ("exp-a", "exp-b"):
             self.assertIn(f"|./{experiment}/checkpoint-500", jobs)
 
     def test_send_prints_the_table_of_both_tasks(self):
         self.start_hub_pool()
         send = self.copy_of_send(server=f"127.0.0.1:{self.port}")
-        done = self.succeed(*send, "--llm_name", "lab/tiny", "--limit", "1", env={"MUSTER_SERVER": ""})
+        done = self.run_in_folder(*send, "--llm_name", "lab/tiny", "--limit", "1", env={"MUSTER_SERVER": ""})
         self.assertIn("|tinyMMLU", done.stdout)
         self.assertIn("|tinyHellaswag", done.stdout)
 

@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from tests.support import formula_engine
-from tests.support.programs import DATASETS, MUSTER, NEOX, ROOT
+from tests.support.programs import DATASETS, MUSTER, NEOX, ROOT, STAND_IN_FLAGS
 from tests.support.test_cases import PoolTest
 
 PYTHON = Path(DATASETS).parent / "transformers/bin/python"
@@ -159,7 +159,7 @@ class BuiltInTasks(PoolTest):
         )
         self.assertEqual(reference.returncode, 0, reference.stderr[-3000:])
         env = {"MUSTER_DATA_DIR": DATASETS, "MUSTER_TRANSFORMERS_ENGINE": formula_engine.PROGRAM}
-        self.start_pool([["--engine", "transformers", "--device", "cpu"]], env=env)
+        self.start_pool([STAND_IN_FLAGS], env=env)
         for name, run in all_runs.items():
             ours, theirs = self.path("ours", name), self.path("theirs", name)
             with self.subTest(name):

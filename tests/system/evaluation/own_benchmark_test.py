@@ -48,11 +48,6 @@ print(json.dumps([
 
 
 class OwnBenchmark(PoolTest):
-    def write(self, name, text):
-        with open(self.path(name), "w", encoding="utf-8") as file:
-            file.write(text)
-        return self.path(name)
-
     def write_csv(self, name, rows, encoding="utf-8", delimiter=","):
         with open(self.path(name), "w", encoding=encoding, newline="") as file:
             csv.writer(file, delimiter=delimiter).writerows(rows)

@@ -7,7 +7,7 @@ from typing import Any
 
 from tests.support.chat_pool import ChatPoolTest
 from tests.support.processes import free_port
-from tests.support.programs import NEOX, ROOT
+from tests.support.programs import NEOX
 
 QUIZ = "id,question,answer,topic,secret\n1,France?,Paris,old,s1\n2,Peru?,Lima,\x1b[2Jnew,s2\n3,Italy?,Rome,old,s3\n"
 FIRST = {"France": "It is Paris.", "Peru": "It is Cusco.", "Italy": "It is Milan."}
@@ -15,15 +15,10 @@ SECOND = FIRST | {"Peru": "It is Lima.", "Italy": "It is Turin."}
 
 
 class OwnColumns(ChatPoolTest):
-    def write(self, name: str, text: str) -> str:
-        Path(path := self.path(name)).write_text(text)
-        return path
-
-    def out(self, *words: str) -> str:
-        done = self.muster(*words, env=self.env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertNotIn("\x1b", done.stdout)
-        return done.stdout
+    def out(self, *words: str, env: dict[str, str] | None = None, code: int = 0) -> str:
+        printed = super().out(*words, env=env, code=code)
+        self.assertNotIn("\x1b", printed)
+        return printed
 
     def last_line(self, *words: str) -> Any:
         return json.loads(self.out(*words, "--json").splitlines()[-1])
@@ -39,12 +34,7 @@ class OwnColumns(ChatPoolTest):
 
     def test_on_a_pool(self) -> None:
         self.publish_model("lab/chat")
-        engine = {
-            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
-            "MUSTER_STAND_IN": self.folder,
-        }
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.start_stand_in_pool("scripted_engine")
         self.check_columns()
         self.check_leading_verdict()
         self.check_misses_in_the_terminal()

@@ -77,9 +77,7 @@ class Routes(ChatPoolTest, PagesTest):
         shutil.copytree(PARTS / "tasks", self.path("tasks"))
         for name, rows in FILES.items():
             Path(self.path(name)).write_text(join_lines(rows))
-        engine = {"MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/thinking_engine.py")}
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.start_stand_in_pool("thinking_engine")
         self.database = os.path.join(self.server.state, "server.db")
         account = ("--email", f"{USER}@example.org", "--database", self.database, "--password_stdin")
         self.command(MUSTER, "user", "create", USER, *account, typed=PASSWORD)

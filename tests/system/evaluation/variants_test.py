@@ -6,7 +6,6 @@ import unittest
 from pathlib import Path
 
 from tests.support.chat_pool import ChatPoolTest
-from tests.support.programs import ROOT
 
 CAPITALS = "question,answer\nFrance?,Paris\nPeru?,Lima\nItaly?,Rome\nChile?,Santiago\n"
 # The part that occurs last in a prompt chooses the reply, so each prompt ends with its own word.
@@ -21,18 +20,8 @@ class Variants(ChatPoolTest):
         self.publish_model("lab/chat")
         Path(self.path("replies.json")).write_text(json.dumps(REPLIES))
         Path(self.path("capitals.csv")).write_text(CAPITALS)
-        engine = {
-            "MUSTER_TRANSFORMERS_ENGINE": str(ROOT / "tests/support/scripted_engine.py"),
-            "MUSTER_STAND_IN": self.folder,
-        }
-        compute = ["--role", "compute", "--engine", "transformers", "--device", "cpu"]
-        self.start_pool([["--role", "storage"]] * 2 + [compute] * 2, env=self.env | engine)
+        self.start_stand_in_pool("scripted_engine")
         self.job = ("run", "--llm_name", "lab/chat", "--tasks", self.path("capitals.csv"))
-
-    def succeed(self, *words):
-        done = self.muster(*words, env=self.env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done
 
     def ranking(self, *words):
         summary = json.loads(self.succeed(*words, "--json").stdout.splitlines()[-1])

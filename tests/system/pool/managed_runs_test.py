@@ -31,17 +31,12 @@ class ManagedRuns(HubPoolTest):
         made = self.muster("token", "create", "--role", "researcher", "--owner", name, "--uses", "1000", "--json")
         return {"MUSTER_TOKEN": json.loads(made.stdout)["word"]}
 
-    def succeed(self, env: Env, *words: str) -> str:
-        done = self.muster(*words, env=env)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return str(done.stdout)
-
     def accepted(self, env: Env, *words: str) -> Any:
         """The first line of `muster run --json`."""
-        return json.loads(self.succeed(env, "run", "--json", *words).splitlines()[0])
+        return json.loads(self.out("run", "--json", *words, env=env).splitlines()[0])
 
     def jobs(self, env: Env) -> dict[str, Any]:
-        rows = map(json.loads, self.succeed(env, "jobs", "--json").splitlines())
+        rows = map(json.loads, self.out("jobs", "--json", env=env).splitlines())
         return {row["job"]: row for row in rows}
 
     def stored_records(self, job: str) -> int:
@@ -52,10 +47,10 @@ class ManagedRuns(HubPoolTest):
         self.serve()
         ada, bob = self.ada, self.bob
         job = self.accepted(ada, *MODEL, *JOB, "--name", "first")["job"]
-        self.assertRegex(self.succeed(ada, "jobs"), rf"{job}\|first\s*\|done.*acc_norm \(raw\) \d")
+        self.assertRegex(self.out("jobs", env=ada), rf"{job}\|first\s*\|done.*acc_norm \(raw\) \d")
         self.assertEqual(self.jobs(ada)[job]["scores"][0]["task"], "tinyHellaswag")
-        self.assertEqual(self.succeed(ada, "results", "first"), self.succeed(ada, "results", job))
-        self.assertIn(job, self.succeed(ada, "why", "first"))
+        self.assertEqual(self.out("results", "first", env=ada), self.out("results", job, env=ada))
+        self.assertIn(job, self.out("why", "first", env=ada))
         self.assert_fails(self.muster("rm", job, env=bob), 77, "another user's")
         self.assert_fails(self.muster("rm", "first", env=bob), 78, "no run named 'first'")
 
@@ -63,10 +58,10 @@ class ManagedRuns(HubPoolTest):
         self.accepted(ada, *MODEL, *JOB, "--name", "second")
         self.assertEqual([self.jobs(env)[job]["name"] for env in (ada, bob)], ["second", "his"])
         self.assert_fails(self.muster("private", "second", env=ada), 1, "stays public")
-        self.assertIn("stays in the pool", self.succeed(ada, "rm", "second"))
+        self.assertIn("stays in the pool", self.out("rm", "second", env=ada))
         self.assertEqual(self.jobs(ada)[job]["researcher"], "")
 
-        self.succeed(bob, "private", "his")
+        self.out("private", "his", env=bob)
         self.assertEqual(self.jobs(ada), {})
         self.assertEqual(self.accepted(bob, *MODEL, *JOB)["job"], job)
         self.assertEqual(self.accepted(bob, *MODEL, *JOB, "--force")["run"], 2)
@@ -76,10 +71,10 @@ class ManagedRuns(HubPoolTest):
         self.assertNotEqual(public["job"], job)
 
         self.assertGreater(self.stored_records(job), 0)
-        self.assertEqual(json.loads(self.succeed(bob, "rm", "his", "--json"))["removed_runs"], 2)
+        self.assertEqual(json.loads(self.out("rm", "his", "--json", env=bob))["removed_runs"], 2)
         eventually(lambda: self.stored_records(job) == 0, "the storage node keeps the records")
         self.assertEqual(self.accepted(ada, *MODEL, *JOB)["job"], public["job"])
-        self.succeed(ada, "rm", public["job"][:8])
+        self.out("rm", public["job"][:8], env=ada)
         again = self.accepted(ada, *MODEL, *JOB)
         self.assertEqual((again["job"], again["run"]), (public["job"], 2))
 
@@ -94,21 +89,21 @@ class ManagedRuns(HubPoolTest):
         questions = Path(self.path("confidential.jsonl"))
         questions.write_text(json.dumps({"question": "Which?", "choices": ["a", "b"], "answer": 0}) + "\n")
         sweep = ("--llm_name", self.path("run", "checkpoint-*"), "--share_weights", "--redundancy", "1")
-        self.succeed(ada, "run", *sweep, "--tasks", str(questions), "--name", "lr3")
-        self.succeed(ada, "rename", "lr3", "best")
+        self.out("run", *sweep, "--tasks", str(questions), "--name", "lr3", env=ada)
+        self.out("rename", "lr3", "best", env=ada)
         ids = {row["name"]: job for job, row in self.jobs(ada).items()}
         self.assertEqual(set(ids), {"best/checkpoint-10", "best/checkpoint-20"})
-        self.assertIn("checkpoint-20", self.succeed(ada, "results", "best"))
-        self.succeed(ada, "compare", "best/checkpoint-10", "best/checkpoint-20")
+        self.assertIn("checkpoint-20", self.out("results", "best", env=ada))
+        self.out("compare", "best/checkpoint-10", "best/checkpoint-20", env=ada)
         self.assert_fails(self.muster("compare", "best", "best", env=ada), 2, *ids.values())
 
-        self.succeed(ada, "rename", "best/checkpoint-20", "best/checkpoint-10")
+        self.out("rename", "best/checkpoint-20", "best/checkpoint-10", env=ada)
         self.assert_fails(self.muster("rm", "best", env=ada), 2, *ids.values())
         self.assert_fails(self.muster("rename", "best", "3fa9c2", env=ada), 2, "looks like a job id")
         state = Path(self.server.state)
-        self.succeed(ada, "rm", ids["best/checkpoint-20"])
+        self.out("rm", ids["best/checkpoint-20"], env=ada)
         self.assertTrue(any((state / "shared-weights").iterdir()))
-        self.succeed(ada, "rm", "best")
+        self.out("rm", "best", env=ada)
         self.assertEqual(list((state / "shared-weights").iterdir()), [])
         for file in state.glob("server.db*"):
             self.assertNotIn(b"confidential", file.read_bytes(), file)
@@ -123,11 +118,11 @@ class ManagedRuns(HubPoolTest):
         waiting = (*MODEL, "--tasks", "tinyHellaswag", "--limit", "1", "--quorum_wait", "600", "--detach")
         job = self.accepted(self.ada, *waiting)["job"]
         self.accepted(self.bob, *waiting, "--name", "his")
-        self.succeed(self.ada, "rename", job, "slow")
+        self.out("rename", job, "slow", env=self.ada)
         self.assert_fails(self.muster("rm", "slow", env=self.ada), 1, f"muster cancel {job}")
-        self.succeed(self.ada, "cancel", "slow")
-        self.assertIn("stays in the pool", self.succeed(self.ada, "rm", "slow"))
-        self.assertIn("is removed", self.succeed(self.bob, "rm", "his"))
+        self.out("cancel", "slow", env=self.ada)
+        self.assertIn("stays in the pool", self.out("rm", "slow", env=self.ada))
+        self.assertIn("is removed", self.out("rm", "his", env=self.bob))
 
 
 if __name__ == "__main__":

@@ -24,10 +24,6 @@ TOKEN = r"muster_[\w-]{80}"
 
 
 class UpTest(PoolTest):
-    def write(self, name, text):
-        Path(self.path(name)).write_bytes(text if isinstance(text, bytes) else text.encode())
-        return self.path(name)
-
     def begin(self, *command, env=None, **more):
         self.daemons.append(Process(command, env={**self.environment, **(env or {})}, **more))
         return self.daemons[-1]
