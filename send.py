@@ -17,9 +17,10 @@ BUILD_DIRECTORY = Path(__file__).resolve().parent / "build" / "release" / "bin"
 EXIT_CANNOT_EXECUTE = 126
 EXIT_NOT_FOUND = 127
 
-# The container gets these variables, and all that begin with MUSTER_ or HF_.
+# The container gets these variables, and all that begin with one of PREFIXES.
 VARIABLES = {"HUGGING_FACE_HUB_TOKEN", "TRANSFORMERS_OFFLINE", "TERM", "NO_COLOR", "TZ", "USER"}
 VARIABLES |= {"https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"}
+PREFIXES = ("MUSTER_", "HF_", "OPENAI_")
 # These name files or folders, which are mounted. So are the caches of Hugging Face's libraries.
 READ_PATHS = ["MUSTER_DATA_DIR", "MUSTER_IRT_FILE", "HF_TOKEN_PATH"]
 READ_PATHS += ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"]
@@ -116,18 +117,31 @@ def describe_docker(docker: str) -> str:
     return info.stdout
 
 
-def network_flags(daemon: str, login: Path) -> list[str]:
-    if sys.platform == "linux" and "Docker Desktop" not in daemon:
-        return ["--network=host"]
-    # Docker runs in a virtual machine, from which the host has another name.
+def network_flags(daemon: str, login: Path, arguments: list[str]) -> list[str]:
     host, colon, port = os.environ.get("MUSTER_SERVER", "").partition(":")
-    if host in ("localhost", "127.0.0.1") or not (host or login.exists()):
-        os.environ["MUSTER_SERVER"] = "host.docker.internal" + colon + port
-    return []
+    is_loopback = host in ("localhost", "127.0.0.1") or not (host or login.exists())
+    if sys.platform != "linux" or "Docker Desktop" in daemon:
+        # Docker runs in a virtual machine, from which the host has another name.
+        if is_loopback:
+            os.environ["MUSTER_SERVER"] = "host.docker.internal" + colon + port
+        return []
+    names_server = any(argument.partition("=")[0] in ("--ip", "--local") for argument in arguments)
+    if "rootless" in daemon and is_loopback and not names_server:
+        advice = "Set SERVER on line 13 to this machine's network address."
+        print(f"send.py: rootless Docker may not reach a server on localhost. {advice}", file=sys.stderr)
+    return ["--network=host"]
 
 
-def user_flags(daemon: str) -> list[str]:
-    if "rootless" in daemon:
+def appears_as_root(docker: str, own_folder: Path) -> bool:
+    """Whether a container sees the caller's files as root's, as in some versions of Docker Desktop for Linux."""
+    flags = ["--rm", "--pull=never", "--network=none", "--entrypoint=stat", mount_flag(own_folder, False)]
+    command = [docker, "run", *flags, IMAGE, "--format=%u", container_path(own_folder)]
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True).stdout.strip() == b"0"
+
+
+def user_flags(docker: str, daemon: str, own_folder: Path) -> list[str]:
+    is_linux_desktop = sys.platform == "linux" and "Docker Desktop" in daemon
+    if "rootless" in daemon or (is_linux_desktop and appears_as_root(docker, own_folder)):
         return ["--user=0:0"]  # The container's root is the caller.
     if not hasattr(os, "getuid"):
         return []
@@ -144,7 +158,8 @@ def docker_command(arguments: list[str]) -> list[str]:
     warn_of_hidden_files(arguments, mounts)
     # With a read-only root, writing outside the mounts is an error instead of a file that vanishes.
     flags = ["--rm", "--pull=never", "--init", "--no-healthcheck", "--read-only", f"--tmpfs={SCRATCH}:mode=1777"]
-    flags += [*user_flags(daemon), *network_flags(daemon, paths["XDG_CONFIG_HOME"] / "muster" / "login.json")]
+    settings = paths["XDG_CONFIG_HOME"] / "muster"
+    flags += [*user_flags(docker, daemon, settings), *network_flags(daemon, settings / "login.json", arguments)]
     flags += [mount_flag(path, is_written) for path, is_written in mounts.items()]
     flags += [f"--workdir={container_path(Path.cwd())}"]
     if sys.stdout.isatty() and sys.stderr.isatty():
@@ -153,7 +168,7 @@ def docker_command(arguments: list[str]) -> list[str]:
     flags += [f"--env={name}={value}" for name, value in values.items()]
     # Docker takes these values from its environment, so that no token appears in a process's arguments.
     for name, value in os.environ.items():
-        is_wanted = name in VARIABLES or name.startswith(("MUSTER_", "HF_"))
+        is_wanted = name in VARIABLES or name.startswith(PREFIXES)
         if is_wanted and name not in values and not (value and name in PROGRAMS):
             flags.append(f"--env={name}")
     return [docker, "run", *flags, IMAGE, "run", *arguments]

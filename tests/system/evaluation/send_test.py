@@ -14,6 +14,8 @@ from tests.support.programs import ROOT
 
 DOCKER = f"""#!{sys.executable}
 import json, os, sys
+if "--entrypoint=stat" in sys.argv:
+    sys.exit(print(os.environ.get("OWNER", "1000")))
 if sys.argv[1] == "run":
     print(json.dumps([sys.argv[2:], dict(os.environ)]))
     sys.exit(69)
@@ -21,6 +23,8 @@ if "DOWN" in os.environ:
     sys.exit("Cannot connect to the Docker daemon")
 print(os.environ.get(sys.argv[1].upper(), "something"))
 """
+# When the tests run as root, this tells the caller's own flags from those for a container's root.
+ROOTS_GROUPS = [4242] if os.getuid() == 0 else None
 
 
 class SendThroughDocker(unittest.TestCase):
@@ -35,7 +39,8 @@ class SendThroughDocker(unittest.TestCase):
     def send(self, *arguments, cwd=None, **env):
         command = [sys.executable, "-S", self.home / "send.py", *arguments]
         env = {"HOME": str(self.home), "PATH": str(self.home), **env}
-        return subprocess.run(command, cwd=cwd or self.work, env=env, capture_output=True, text=True, timeout=60)
+        options = {"capture_output": True, "text": True, "timeout": 60, "extra_groups": ROOTS_GROUPS}
+        return subprocess.run(command, cwd=cwd or self.work, env=env, **options)
 
     def docker_run(self, *arguments, **more):
         """Returns Docker's flags, muster's arguments and Docker's environment."""
@@ -106,6 +111,29 @@ class SendThroughDocker(unittest.TestCase):
 
     def test_the_root_of_rootless_docker_is_the_caller(self):
         self.assertIn("--user=0:0", self.docker_run(INFO="Debian [name=rootless]")[0])
+
+    def test_docker_desktop_for_linux_runs_as_root_if_root_owns_the_callers_files(self):
+        groups = ROOTS_GROUPS or os.getgroups()
+        own = [f"--user={os.getuid()}:{os.getgid()}", *(f"--group-add={group}" for group in groups)]
+        for owner, expected in (("0", ["--user=0:0"]), ("1000", own)):
+            flags = self.docker_run(INFO="Docker Desktop []", OWNER=owner)[0]
+            self.assertEqual([flag for flag in flags if flag.startswith(("--user", "--group-add"))], expected)
+
+    def test_rootless_docker_is_warned_of_a_server_on_localhost(self):
+        for arguments, server, is_warned in (
+            ([], "", True),
+            ([], "localhost:31000", True),
+            ([], "192.0.2.7", False),
+            (["--ip=192.0.2.7"], "", False),
+            (["--local"], "", False),
+        ):
+            done = self.send(*arguments, INFO="Debian [name=rootless]", MUSTER_SERVER=server)
+            self.assertEqual((done.returncode, "may not reach" in done.stderr), (69, is_warned), done.stderr)
+
+    def test_the_key_of_a_served_model_is_passed_on_by_name(self):
+        flags = self.docker_run(OPENAI_API_KEY="secret", OPENAI_BASE_URL="http://192.0.2.7/v1")[0]
+        self.assertLessEqual({"--env=OPENAI_API_KEY", "--env=OPENAI_BASE_URL"}, set(flags))
+        self.assertNotIn("secret", " ".join(flags))
 
 
 if __name__ == "__main__":
