@@ -171,7 +171,7 @@ def _unreadable(path: str, error: Exception) -> TaskError:
         code, problem = Code.NOT_FOUND, "is not cached, and offline mode is on;"
     else:
         code, problem = Code.TRY_LATER, "cannot be downloaded, because the Hugging Face Hub does not answer; retry, or"
-    message = f"the data set {path} {problem} put a copy into the folder {path} of --data_dir"
+    message = f"the data set {path} {problem} put a copy into the folder {path} of --data_dir or MUSTER_DATA_DIR"
     return TaskError(code, message, needs_client=True)
 
 
