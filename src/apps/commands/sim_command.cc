@@ -32,7 +32,7 @@ void add_sim_command(CLI::App& app, cli::Commands& commands) {
         return sim::is_kind(name) ? ""
                                   : "'" + name +
                                         "' is not a fault, scenario or attack; "
-                                        "docs/internals/simulation.md lists them";
+                                        "plan.cc and acts.cc in src/sim/world list them";
       });
   auto liars = std::make_shared<uint64_t>(0);
   command

@@ -18,6 +18,8 @@ namespace muster::roles::coordinator {
 // quorum wait no machine of those on the list could give some item its value, or one alone could
 // while two or more of another class wait for it; and when most votes on an item agree on what none
 // of them says; and when its machines are measured to be three times as fast as those on the list.
+// If no machine on the list is trusted, a trusted machine's class is added at once, provided that
+// the job generates text or lets that machine answer alone.
 // A class is asked for until the server has committed it; nothing else is meanwhile.
 //
 // To see whether one is due costs a look at all items that are wanted; so of changes that follow
