@@ -4,7 +4,8 @@ the right one, no accepted job is lost, nothing that all stores of the view held
 them lives. Ends with how soon lost processes were noticed and a histogram of recovery times.
 
 The plan follows from --seed; what the pool makes of it does not. Every node's line passes through a small
-relay of this program, which cuts and delays it: that needs no privileges, as network namespaces would."""
+relay of this program, which cuts and delays it: that needs no privileges, as network namespaces would.
+Every second worker is far, with a round trip of 150 ms and 1 MB/s upstream; one of them stores at first."""
 import argparse
 import contextlib
 import json
@@ -41,6 +42,7 @@ class Node:
         self.state = pool.path(name)
         self.relay = None if name == "server" else pool.relay()
         self.daemon, self.ails = None, set()
+        self.usual_delay = 0.0
         self.machine = None  # Its id, as it last said.
 
     def start(self):
@@ -66,6 +68,9 @@ class ChaosPool(Pool):
             self.add(name, "coordinator")
         for number in range(1, WORKERS + 1):
             self.add(f"w{number}", "worker", "--threads", "1", "--owner", f"owner-{number}")
+            if number % 2 == 0:
+                node = self.nodes[f"w{number}"]
+                node.usual_delay = node.relay.make_far().delay
 
     def add(self, name, role, *arguments):
         self.nodes[name] = Node(self, name, role, *arguments)
@@ -267,7 +272,7 @@ class Chaos:
         node.relay.cut()
 
     def do_slow_line(self, node):
-        node.relay.delay = self.draw.uniform(0.05, 0.5)
+        node.relay.delay = node.usual_delay + self.draw.uniform(0.05, 0.5)
 
     def do_blip(self, node):
         node.relay.blip()
@@ -299,7 +304,7 @@ class Chaos:
         elif kind == "cut":
             node.relay.mend()
         elif kind == "slow line":
-            node.relay.delay = 0.0
+            node.relay.delay = node.usual_delay
         elif kind == "full disk" and node.alive():
             resource.prlimit(node.daemon.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
         node.ails.discard(kind)
