@@ -203,7 +203,7 @@ std::string model_args(const pb::JobRow& row) {
   }
   std::string args =
       "pretrained=" + (model.path().empty() ? model.name() : wire::checkpoint_path(model.path()));
-  if (row.is_imported()) return args;  // Its files may not tell the rest.
+  if (!wire::route_of(row).records_settings()) return args;
   if (model.path().empty()) args += ",revision=" + model.commit();
   return args + ",dtype=" + model.dtype() + option_args(model.options());
 }

@@ -29,7 +29,9 @@ Route route_of(const pb::JobRow& run) {
   const auto is_reported = [](const pb::TaskResult& task) { return task.reported(); };
   Route route =
       derive_route(run.request(), false, std::any_of(tasks.begin(), tasks.end(), is_reported));
-  if (run.model().has_served() && route.scored_by == ScoredBy::kClient)
+  if (run.model().has_served()) route.answered_by = AnsweredBy::kServer;
+  if (run.is_imported()) route.answered_by = AnsweredBy::kImport;
+  if (route.answered_by == AnsweredBy::kServer && route.scored_by == ScoredBy::kClient)
     route.scored_by = ScoredBy::kCollector;
   return route;
 }

@@ -22,6 +22,13 @@ enum class ScoredBy : uint8_t {
   kCollector,  // lm-eval in the command that asked a served model, before it kept the run.
 };
 
+// Who answers a job's items.
+enum class AnsweredBy : uint8_t {
+  kPool,    // Workers, whose answers can be cross-checked.
+  kServer,  // Another program behind a chat API, which the client asks.
+  kImport,  // An earlier run of any program. Only its files are known.
+};
+
 // When a job gets its items.
 enum class ItemSupply : uint8_t {
   kFixed,     // All of them are known before the first is leased.
@@ -38,6 +45,7 @@ struct Route {
   bool uses_lm_eval = false;  // lm-eval made the prompts, or applied the chat template to them.
   bool is_reported = false;   // The scores that the submitter computed have arrived.
   ItemSupply supply = ItemSupply::kFixed;
+  AnsweredBy answered_by = AnsweredBy::kPool;  // Only the route of a run knows it.
 
   [[nodiscard]] bool is_built_in() const { return built_by == BuiltBy::kCatalog; }
   [[nodiscard]] bool is_upload() const { return built_by == BuiltBy::kSubmitter; }
@@ -47,6 +55,12 @@ struct Route {
   [[nodiscard]] bool is_own_benchmark() const {
     return is_upload() && !is_reported && scored_by != ScoredBy::kCollector;
   }
+
+  // Whether the run records how its answers were made: the model's options, the generation settings
+  // and the end of thinking. Otherwise an absent setting is unknown, and need not be the default.
+  [[nodiscard]] bool records_settings() const { return answered_by != AnsweredBy::kImport; }
+  // Whether the model gets messages, and applies its chat template itself.
+  [[nodiscard]] bool sends_messages() const { return answered_by == AnsweredBy::kServer; }
 
   // Whether items arrive while the job runs. They are then in the row's appended pages instead of
   // the manifest, only the server knows their number, and their kinds and sizes are not declared.

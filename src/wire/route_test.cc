@@ -52,6 +52,15 @@ TEST(Route, AnOpenJobTakesAppendsAndMayEndWithUnansweredItems) {
   }
 }
 
+TEST(Route, TellsWhoAnswered) {
+  const Route pool = route_of(stored("request { manifest: 'm' }"));
+  const Route served = route_of(stored("request { manifest: 'm' } model { served {} }"));
+  const Route imported = route_of(stored("request { manifest: 'm' } is_imported: true"));
+  EXPECT_TRUE(pool.records_settings() && !pool.sends_messages());
+  EXPECT_TRUE(served.records_settings() && served.sends_messages());
+  EXPECT_TRUE(!imported.records_settings() && !imported.sends_messages());
+}
+
 TEST(Route, ATaskHasItsOwn) {
   const pb::JobRow row = stored(
       "request { lm_eval {} } result { tasks {} tasks { gated: true } tasks { uploaded: true } }");

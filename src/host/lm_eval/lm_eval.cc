@@ -12,6 +12,7 @@
 #include "wire/bounds.h"
 #include "wire/job_limits.h"
 #include "wire/pages/asked_items.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::host {
@@ -228,7 +229,7 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
     }
     task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
   }
-  if (job.model().has_served()) {  // The server has the template.
+  if (wire::route_of(job).sends_messages()) {
     for (const auto& [task, item] : std::exchange(items, {}))
       set_rendered_prompt(item->messages.dump(-1, ' ', false, Json::error_handler_t::replace),
                           Json(), *item);

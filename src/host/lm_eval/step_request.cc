@@ -10,6 +10,7 @@
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/shared_weights.h"
+#include "wire/route.h"
 #include "wire/runs/audience.h"
 
 namespace muster::host {
@@ -134,7 +135,7 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
                 "the chat template is inside a GGUF file that transformers expands",
                 Cause::kNeedsClient);
   }
-  if (job.model().has_served()) {
+  if (wire::route_of(job).sends_messages()) {
     json["sends_messages"] = true;
     return json;
   }

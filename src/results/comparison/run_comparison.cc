@@ -191,8 +191,8 @@ class RunComparer {
     out.has_samples = a.has_samples() || b.has_samples();
     out.reported = a.result.reported() || b.result.reported();
     out.task_of_b = b.result.task();
-    // The files of an imported run do not have all its settings.
-    if (!a.run.row.is_imported() && !b.run.row.is_imported())
+    if (wire::route_of(a.run.row).records_settings() &&
+        wire::route_of(b.run.row).records_settings())
       out.settings_difference = describe_difference(a.settings(), b.settings());
     pair_documents(a, b, out);
     if (out.common == 0) return out;
@@ -331,7 +331,8 @@ class RunComparer {
     const bool is_paired = pair_by_position(a, b, out);
     // The digest of an imported task lacks the generation settings, so it differs for equal
     // prompts.
-    const bool has_import = a.run.row.is_imported() || b.run.row.is_imported();
+    const bool has_import = !wire::route_of(a.run.row).records_settings() ||
+                            !wire::route_of(b.run.row).records_settings();
     if ((is_paired && !has_import) || !sources_.questions) return;
     if (const Status paired = pair_by_question(a, b, out); !paired && !is_paired)
       out.obstacle = paired.error().message;
