@@ -30,6 +30,7 @@ constexpr Row kRows[] = {
     {Body::kRefused, kServer, kLine | kClient},
     {Body::kHeartbeat, kServer | kNode, kServer | kLine},
     {Body::kCaughtUp, kStorage, kServer},
+    {Body::kCopyProgress, kStorage, kServer},
     {Body::kStoreState, kStorage, kServer},
     {Body::kPoolStateSeen, kCoordinator | kWorker | kStorage, kServer},
     {Body::kHolding, kWorker, kServer},
