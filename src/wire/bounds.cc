@@ -220,6 +220,7 @@ const std::vector<Bound> kListedBounds = {
     binary("JobRow.frozen_digest"),
     binary("JobRow.manifest"),
     binary("JobRow.options_digest"),
+    {"JobRow.imported_settings", 64u << 10},
     name("JobRow.coordinator"),
     list("JobRow.assignments", kAssignments),
     {"JobRow.numeric_classes", kClass, kClasses},
