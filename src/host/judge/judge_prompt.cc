@@ -154,6 +154,50 @@ std::string_view take_judges_word(std::string_view& rest) {
   return word;
 }
 
+// `rest` follows the word. "No doubt" and "Correct answer" are no verdicts.
+std::optional<bool> verdict_of_word(std::string_view word, std::string_view rest) {
+  constexpr std::string_view kEnds[] = {".",  ",",  ":",  ";",      "!",     "(",
+                                        "\r", "\n", "- ", "\u2013", "\u2014"};
+  if (!rest.empty() &&
+      std::ranges::none_of(kEnds, [&](std::string_view end) { return rest.starts_with(end); }))
+    return std::nullopt;
+  if (word == "yes" || word == "correct") return true;
+  if (word == "no" || word == "incorrect") return false;
+  return std::nullopt;
+}
+
+// Whether the rest of a reply takes its verdict back. A reason may also say yes or no, as in "No,
+// the response says yes.", so a later verdict counts only if the judge presents it as its own.
+bool retracts_verdict(bool verdict, std::string_view rest) {
+  bool starts_sentence = false, is_quoted = false, names_verdict = false;
+  bool has_doubt = false, is_undecided = false;
+  for (std::string_view previous; !rest.empty();) {
+    if (const char sign = rest.front(); sign < 'a' || sign > 'z') {
+      is_quoted ^= sign == '"';
+      if (sign == '.' || sign == '!' || sign == '\n') starts_sentence = true;
+      if (sign == '.' || sign == '!') names_verdict = false;
+      rest.remove_prefix(1);
+      continue;
+    }
+    const std::string_view before = rest;
+    const std::string_view word = take_judges_word(rest);
+    const bool is_first = std::exchange(starts_sentence, false), was_quoted = is_quoted;
+    is_quoted ^= std::ranges::count(before.substr(0, before.size() - rest.size()), '"') % 2 == 1;
+    const bool is_label = rest.starts_with(':'), is_denied = std::exchange(previous, word) == "not";
+    if (was_quoted) continue;
+    // A model without a chat template may go on to invent the next case.
+    if (is_first && is_label && (word == "question" || word == "rubric")) break;
+    is_undecided |= word == "wait" && (is_first || rest.starts_with(','));
+    has_doubt |= is_undecided || word == "correction" || word == "actually";
+    names_verdict |= word == "verdict" || word == "final" || (word == "correct" && is_label);
+    const auto later = is_label ? std::nullopt : verdict_of_word(word, rest);
+    if (!later || !(is_first || names_verdict || has_doubt)) continue;
+    if ((*later != is_denied) != verdict) return true;
+    is_undecided = false;
+  }
+  return is_undecided;
+}
+
 }  // namespace
 
 std::string judge_question(const std::string& rubric, const Json& shown, const Sample& sample) {
@@ -214,18 +258,25 @@ void escape_chat_tokens(std::vector<Json>& chats, const std::vector<std::string>
 }
 
 std::optional<bool> read_judge_verdict(std::string_view reply) {
-  constexpr std::string_view kEnds[] = {".",  ",",  ":",  ";",      "!",     "(",
-                                        "\r", "\n", "- ", "\u2013", "\u2014"};
   const std::string text = lower(reply);
   std::string_view rest = text, word = take_judges_word(rest);
-  if ((word == "verdict" || word == "answer" || word == "reply") && rest.starts_with(':'))
-    word = take_judges_word(rest);
-  if (!rest.empty() &&
-      std::ranges::none_of(kEnds, [&](std::string_view end) { return rest.starts_with(end); }))
-    return std::nullopt;
-  if (word == "yes" || word == "correct") return true;
-  if (word == "no" || word == "incorrect") return false;
-  return std::nullopt;
+  if (rest.starts_with(':')) {
+    std::string_view tail = rest;
+    const std::string_view next = take_judges_word(tail);
+    // "Correct:" may precede a reason, or be the label of "Correct: No".
+    const bool has_value = next == "false" || next == "true" || verdict_of_word(next, tail);
+    if (word == "incorrect" && has_value) return std::nullopt;
+    if (word == "verdict" || word == "answer" || word == "reply" ||
+        (word == "correct" && has_value)) {
+      word = next;
+      rest = tail;
+    }
+  }
+  const std::optional<bool> verdict = verdict_of_word(word, rest);
+  // The quotation marks around a verdict, as in "No.", do not open a quotation.
+  const std::string read = text.substr(0, static_cast<size_t>(rest.data() - text.data()));
+  if (std::ranges::count(read, '"') % 2 == 1) rest.remove_prefix(rest.find('"') + 1);
+  return verdict && retracts_verdict(*verdict, rest) ? std::nullopt : verdict;
 }
 
 }  // namespace muster::host

@@ -27,7 +27,8 @@ Json judge_chat(bool has_rubric, std::string question);
 void escape_chat_tokens(std::vector<Json>& chats, const std::vector<std::string>& tokens);
 
 // Whether the judge accepts the response. Absent unless the reply begins with a verdict that stands
-// alone: a later one may be quoted from the response, and "No doubt" is none.
+// alone: a later one may be quoted from the response, and "No doubt" is none. Also absent if the
+// judge changes its mind, as in "Yes. Wait, the final verdict is No."
 std::optional<bool> read_judge_verdict(std::string_view reply);
 
 }  // namespace muster::host

@@ -45,5 +45,22 @@ TEST(JudgePrompt, OnlyAVerdictAtTheBeginningCounts) {
     EXPECT_FALSE(read_judge_verdict(reply).has_value()) << reply;
 }
 
+TEST(JudgePrompt, AVerdictThatTheJudgeTakesBackIsNone) {
+  for (const char* reply :
+       {"Yes. Wait, the response names Bergen. So the final verdict is No.",
+        "Yes. Wait, the response names", "No. Actually, it is correct.", "Yes.\nNo.",
+        "Yes. Actually, it is not correct.", "Yes.\n**Verdict:**\nIncorrect", "Yes. Correct: No",
+        "Incorrect: No", "Correct: False", "\"Yes.\" Final answer: no"})
+    EXPECT_FALSE(read_judge_verdict(reply).has_value()) << reply;
+  for (const char* reply :
+       {"Correct: No", "**Correct:** no, it names Bergen", "No, the response says yes.",
+        "No. The response is not correct.", "No. Correct: Oslo", "No. Wait, is it Oslo? No.",
+        "No. Actually, it says \"yes\".", "No.\n\nQuestion: Why?\nSame answer?\nYes."})
+    EXPECT_EQ(read_judge_verdict(reply), std::optional(false)) << reply;
+  for (const char* reply : {"Correct: Yes", "Correct: it names Oslo.", "Correct: no error is made.",
+                            "Yes, both say no.", "Yes. Both say to wait."})
+    EXPECT_EQ(read_judge_verdict(reply), std::optional(true)) << reply;
+}
+
 }  // namespace
 }  // namespace muster::host
