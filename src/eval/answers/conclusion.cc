@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eval/answers/language.h"
 #include "eval/answers/numerals.h"
 #include "eval/answers/text.h"
 
@@ -16,10 +17,8 @@ const PhraseList kAdmissions = phrase_list(
     "scratch that|or actually|or rather|sorry, it|on second thought|actually, no|actually no");
 
 bool has_correction(std::string_view text) {
-  return mentions(text, kAdmissions) ||
-         mentions(text, {"wait", "actually", "mistake", "sorry", "apologies", "reconsider", "hmm",
-                         "recheck", "re-check", "double-check", "recalculate", "re-evaluate",
-                         "corrected", "revised", "等等", "不对"});
+  static const PhraseList kCorrections = phrases_of(&Language::corrections);
+  return mentions(text, kAdmissions) || mentions(text, kCorrections);
 }
 
 enum class Sequel : uint8_t { kReplaces, kHedges, kComments, kRunsOn };

@@ -105,16 +105,13 @@ bool is_same_moment(const Moment& said, const Moment& target) {
 }  // namespace
 
 int take_month(std::string_view& text) {
-  static const PhraseList kMonths = phrase_list(  // Twelve per language.
-      "january february march april may june july august september october november december "
-      "jan feb mar apr may jun jul aug sep oct nov dec "
-      "januar februar märz april mai juni juli august sept oktober november dezember "
-      "janvier février mars avril mai juin juillet août septembre octobre novembre décembre "
-      "enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre "
-      "janeiro fevereiro março abril maio junho julho agosto setembro outubro novembro dezembro "
-      "gennaio febbraio marzo aprile maggio giugno luglio agosto settembre ottobre nov dicembre "
-      "января февраля марта апреля мая июня июля августа сентября октября ноября декабря",
-      ' ');
+  static const PhraseList kMonths = [] {
+    PhraseList months;
+    for (const std::string_view names : phrases_of(&Language::months)) {
+      for (const std::string_view name : phrase_list(names, ' ')) months.push_back(name);
+    }
+    return months;
+  }();
   const std::string_view start = text;
   if (!take(text, kMonths)) return 0;
   return static_cast<int>(std::ranges::find(kMonths, lower(before(start, text))) -

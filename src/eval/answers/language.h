@@ -1,56 +1,97 @@
 #pragma once
 
+#include <map>
+#include <span>
+#include <string_view>
+
 #include "eval/answers/text.h"
 
-// The words that the rules know in several languages. Only ASCII letters match in either case.
+// The words that the rules know in several languages. language.cc has one table per language. The
+// rules do not detect a response's language, so each list below joins the words of all languages.
+// A word that means something else in English therefore belongs under `false_friends` or nowhere.
 namespace muster::eval::answers {
 
-inline const PhraseList kAnswerNouns = phrase_list(
-    "answer|answers|antwort|antwoord|réponse|respuesta|resposta|risposta|odpowiedź|cevap|jawaban|"
-    "Ответ|ответ|答案|答え|正解|정답|उत्तर|คำตอบ|الإجابة|الجواب");
-inline const PhraseList kAnswerAdjectives = phrase_list(
-    " correcta| correcte| correta| corretta| final| finale| exacte| giusta| certa| الصحيحة");
-inline const PhraseList kAnswerLinks = phrase_list(
-    "is|:|=|are|should be|must be|will "
-    "be|remains|—|是|为|為|选|は|은|ist|lautet|est|es|é|è|คือ|هي|هو");
-inline const PhraseList kQuestionNouns = phrase_list(
-    "question|q|problem|exercise|user|human|frage|aufgabe|pregunta|pergunta|questão|problema|"
-    "domanda|vraag|pytanie|soru|swali|pertanyaan|câu "
-    "hỏi|Вопрос|Задача|问题|题目|問題|質問|질문|문제|"
-    "प्रश्न|প্রশ্ন|ప్రశ్న|คำถาม|โจทย์|سؤال|السؤال");
+// Each field has phrases between "|", unless its comment says otherwise. Only ASCII letters match
+// in either case, and they are written in lower case.
+struct Language {
+  // A marker is a noun, perhaps an adjective, and a link or brackets: "respuesta correcta es".
+  std::string_view answer_nouns{}, answer_adjectives{}, answer_links{};
+  std::string_view finals{};     // Before the noun, as in "final answer".
+  std::string_view disowning{};  // Before the noun, these make it no marker: "wrong answer".
+  std::string_view choosing{};   // Markers of an option's letter that need no link.
+  std::string_view question_nouns{};
 
-inline const PhraseList kOr = phrase_list(
-    "or|oder|ou|o| u |oppure|lub|albo|eller|veya|atau|hoặc|или|либо|或者|或|还是|または|또는|या|أو|"
-    "หรือ");
-inline const PhraseList kAnd = phrase_list("and|&|und|et|y|e|и|和|と");
-inline const PhraseList kConcluding = phrase_list(
-    "so|thus|therefore|hence|overall|but|however|actually|sondern|aber|donc|mais|pero|所以|因此|"
-    "但");
+  std::string_view ors{}, ands{}, concluding{};
+  std::string_view nots{};     // These deny what follows them.
+  std::string_view is_nots{};  // These deny what precedes them.
+  std::string_view copulas{};  // Between a candidate and one of `wrongs`.
+  std::string_view wrongs{}, rights{}, disbelief{}, corrections{};
+  std::string_view yeses{}, noes{};
 
-// These deny what follows them.
-inline const PhraseList kNot = phrase_list(
-    "not|isn't|wasn't|aren't|can't|cannot|never|neither|nor|rather than|instead "
-    "of|non-|non|≠|\\neq|"
-    "nicht|kein|keine|weder|pas|no es|no son|não é|não|non è|niet|inte|nie|bukan|tidak|không phải|"
-    "không|не|Не|不是|并非|不|没有|没|沒|ไม่ใช่|ไม่|ليس|ليست");
-// These deny what precedes them.
-inline const PhraseList kIsNot = phrase_list(
-    "is not|isn't|was not|wasn't|are not|aren't|cannot be|can't be|did not|didn't|is no longer|"
-    "ist nicht|ist es nicht|n'est pas|no es|não é|non è|is niet|не|不是|ではな|ではあり|じゃな|"
-    "이 아|가 아|değil|नहीं");
-inline const PhraseList kWrong = phrase_list(
-    "wrong|incorrect|falsch|faux|fausse|incorrecte|incorrecta|incorrecto|incorreta|errada|errata|"
-    "sbagliata|неверно|неверный|неверен|不正确|不对|错|誤り|間違|不正解|틀");
+  // The letters that label options in place of A, B, C. An entry has all forms of one letter.
+  std::string_view option_labels{};
+  std::string_view option_nouns{}, option_suffixes{};  // Before and after an option's letter.
+  std::string_view closings{};                         // These end a sentence after the answer.
 
-inline const PhraseList kYes =
-    phrase_list("y|yeah|yep|ja|oui|sí|si|sì|sim|tak|evet|да|Да|是的|是|对|有|はい|네|예|ใช่|نعم|हाँ");
-inline const PhraseList kNo = phrase_list(
-    "n|nope|nein|nee|nej|non|não|nie|hayır|нет|Нет|不是|不对|没有|否|不|いいえ|아니요|아니오|ไม่ใช่|"
-    "لا|नहीं");
+  std::string_view signs{};       // Before a negative number.
+  std::string_view non_signs{};   // These end like a sign, as "au moins" does.
+  std::string_view negatives{};   // Right after a negative number.
+  std::string_view below_zero{};  // After a negative number and its unit.
+  std::string_view operators{};   // Between two numbers.
+  std::string_view functions{};   // The number after one of these is part of a formula.
+  // An entry is a power of ten and its words, between spaces. Words with 0 only begin like a scale.
+  std::string_view scales{};
+  std::string_view parts{};  // The same for denominators, as in "2 Drittel".
+  std::string_view over{};   // Between a numerator and its denominator.
+  std::string_view under{};  // Between a denominator and its numerator, as in "3分之2".
+  std::string_view mixed{};  // Between a whole number and such a fraction.
+  std::string_view halves{}, percents{};
+  // English words that are another scale or a denominator here, as "Billion" is 10^12 in German.
+  std::string_view false_friends{};
+  // Frequent words that English lacks, if the language writes a decimal comma.
+  std::string_view decimal_comma_words{};
+  std::string_view months{};  // Sets of twelve names, between spaces.
 
-// Frequent words of languages that write a decimal comma, which English lacks.
-inline const PhraseList kDecimalCommaWords = phrase_list(
-    "ist|sind|il|und|sie|das|antwort|beträgt|kostet|sont|les|une|réponse|coûte|es|una|tiene|cuesta|"
-    "respuesta|é|uma|resposta|è|sono|risposta|het|een|zijn|är|cevap|adalah|là|Ответ|ответ|это|и|в");
+  std::string_view article{};   // If it is attached to its noun.
+  std::string_view prefixes{};  // Attached prepositions and conjunctions, also with the article.
+};
+using LanguageField = std::string_view Language::*;
+
+std::span<const Language> languages();
+
+// One field of all languages. The longest phrase is first, so take() finds the longest match.
+PhraseList phrases_of(LanguageField field);
+
+// A field such as `scales`, of all languages.
+class NumberWords {
+ public:
+  explicit NumberWords(LanguageField field);
+
+  // Removes a word, with a space before it, and returns its number. Otherwise returns 0.
+  int take_from(std::string_view& text) const;
+  [[nodiscard]] const PhraseList& words() const { return words_; }
+
+ private:
+  PhraseList words_;
+  std::map<std::string_view, int> numbers_;
+};
+
+inline const PhraseList kAnswerNouns = phrases_of(&Language::answer_nouns);
+inline const PhraseList kAnswerLinks = phrases_of(&Language::answer_links);
+inline const PhraseList kQuestionNouns = phrases_of(&Language::question_nouns);
+inline const PhraseList kOr = phrases_of(&Language::ors);
+inline const PhraseList kAnd = phrases_of(&Language::ands);
+inline const PhraseList kConcluding = phrases_of(&Language::concluding);
+inline const PhraseList kNot = phrases_of(&Language::nots);
+inline const PhraseList kIsNot = phrases_of(&Language::is_nots);
+inline const PhraseList kCopulas = phrases_of(&Language::copulas);
+inline const PhraseList kWrong = phrases_of(&Language::wrongs);
+inline const PhraseList kYes = phrases_of(&Language::yeses);
+inline const PhraseList kNo = phrases_of(&Language::noes);
+inline const PhraseList kOptionSuffixes = phrases_of(&Language::option_suffixes);
+inline const PhraseList kOperators = phrases_of(&Language::operators);
+inline const PhraseList kFunctions = phrases_of(&Language::functions);
+inline const PhraseList kDecimalCommaWords = phrases_of(&Language::decimal_comma_words);
+inline const NumberWords kScales(&Language::scales);
 
 }  // namespace muster::eval::answers

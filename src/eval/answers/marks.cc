@@ -12,6 +12,17 @@ namespace {
 constexpr size_t kMaxMarkBytes = 1000;
 constexpr size_t kMarksAtEachEnd = 32;
 constexpr size_t kMinSolutionBytes = 60;
+constexpr size_t kMaxLeadBytes = 60;
+constexpr size_t kMaxLabelWords = 6;
+
+struct Brackets {
+  std::string_view open, close;
+};
+// The first ones also enclose the label of a following section, such as "【解析】".
+constexpr size_t kSectionBrackets = 4;
+constexpr Brackets kBrackets[] = {{"【", "】"}, {"〖", "〗"}, {"[", "]"},   {"<", ">"},
+                                  {"(", ")"},   {"{", "}"},   {"〔", "〕"}, {"〈", "〉"},
+                                  {"《", "》"}, {"「", "」"}, {"『", "』"}, {"«", "»"}};
 
 // A mark whose content has not been read yet, so that finding it takes constant time.
 struct Marker {
@@ -19,6 +30,7 @@ struct Marker {
   Firmness firmness;
   size_t begin, end;
   std::string_view closer;  // Of a box. "}" and "\n" have rules of their own.
+  bool is_bracketed = false;
 };
 
 void skip_emphasis(std::string_view& text) {
@@ -50,10 +62,58 @@ std::optional<Marker> box_marker(std::string_view text, size_t at) {
   return Marker{MarkKind::kBox, Firmness::kFinal, at, text.size() - rest.size(), closer};
 }
 
+bool is_label_text(std::string_view text) {
+  return count_words(text) <= kMaxLabelWords && std::ranges::all_of(text, [](char c) {
+           return is_alpha(c) || !is_ascii(c) || is_any(c, " *_");
+         });
+}
+
+// Reads the brackets around a noun, as in "【参考答案】". `lead` then ends before them.
+bool take_brackets(std::string_view& lead, std::string_view& rest) {
+  std::string_view tail = rest;
+  while (rest.size() - tail.size() < 4 && is_any(char_at(tail, 0), " *")) tail.remove_prefix(1);
+  take(tail, {":"});
+  for (const auto& [open, close] : kBrackets) {
+    const size_t at = tail.starts_with(close) ? lead.rfind(open) : std::string_view::npos;
+    if (at == std::string_view::npos || !is_label_text(lead.substr(at + open.size()))) continue;
+    const std::string_view outside = lead.substr(0, at);
+    if (is_alpha(char_at(lead, at - 1))) return false;  // Code, or a command of LaTeX.
+    tail.remove_prefix(close.size());
+    skip_emphasis(tail);
+    take(tail, kAnswerLinks);
+    // Within a line, the label may also follow its answer, as in "B. Paris (correct answer)".
+    const std::string_view next = trimmed(first_line(tail.substr(0, kMaxLeadBytes)));
+    const bool has_content = !next.empty() && !opens_with(next, {".", ",", ";", "。"});
+    if (!starts_line(outside) &&
+        (!has_content || (open == "(" && !closes_with(outside, {".", "。"}))))
+      return false;
+    lead = outside;
+    rest = tail;
+    return true;
+  }
+  return false;
+}
+
+// The text before the next section's label, or before a tag such as "<eoa>".
+std::string_view before_next_label(std::string_view text) {
+  for (size_t at = 1; at < text.size(); ++at) {
+    for (const auto& [open, close] : std::span(kBrackets).first(kSectionBrackets)) {
+      if (text[at] != open[0] || !text.substr(at).starts_with(open)) continue;
+      std::string_view name = text.substr(at + open.size(), kMaxLeadBytes);
+      take(name, {"/"});
+      const size_t size = name.find(close);
+      if (size == std::string_view::npos || size < 3 || !is_label_text(name.substr(0, size)))
+        continue;
+      const bool has_section = count_words(after(text, name.substr(0, size))) > 0;
+      if ((open == "<" || has_section) && !skip_markup(text.substr(0, at)).empty())
+        return text.substr(0, at);
+    }
+  }
+  return text;
+}
+
 // Reads what links the noun "answer" to its content.
 std::optional<Firmness> take_link(std::string_view& rest, bool is_heading) {
-  take(rest, {" choice", " option", " letter"});
-  take(rest, kAnswerAdjectives);
   if (take(rest, {" to", " for"})) {
     const size_t verb = find_phrase(first_line(rest.substr(0, 100)), {"is", ". ", ", "});
     if (verb == std::string_view::npos) return std::nullopt;
@@ -77,24 +137,44 @@ bool describes_answer(std::string_view rest) {
          opens_with(rest, {" by", " from", " using", " than", " to"});
 }
 
+const PhraseList kChoosing = phrases_of(&Language::choosing);
+
+// "故选B". Before anything but a letter, such a verb is part of the reasoning.
+std::optional<Marker> choice_marker(std::string_view text, size_t at) {
+  std::string_view rest = text.substr(at);
+  if (!take(rest, kChoosing)) return std::nullopt;
+  std::string_view letter = rest.substr(0, 12);
+  take(letter, {":"});
+  if (!is_upper(char_at(skip_markup(letter), 0))) return std::nullopt;
+  return Marker{MarkKind::kPhrase, Firmness::kPlain, at, text.size() - rest.size()};
+}
+
 std::optional<Marker> phrase_marker(std::string_view text, size_t at) {
+  static const PhraseList kFinals = phrases_of(&Language::finals),
+                          kDisowning = phrases_of(&Language::disowning),
+                          kAdjectives = phrases_of(&Language::answer_adjectives);
   std::string_view rest = text.substr(at);
   const bool is_answer = take(rest, kAnswerNouns);
   const bool is_option = !is_answer && take(rest, {"option", "choice"});
-  if (!is_answer && !is_option && !take(rest, {"value", "result"})) return std::nullopt;
+  if (!is_answer && !is_option && !take(rest, {"value", "result"})) return choice_marker(text, at);
 
-  const size_t window = std::min<size_t>(at, 60);
+  const size_t window = std::min(at, kMaxLeadBytes);
   std::string_view lead = text.substr(at - window, window);
-  const bool is_final = take_last(lead, {"final", "最终"});
+  const bool is_final = take_last(lead, kFinals);
   const bool is_right = take_last(lead, {"correct", "right", "best", "closest", "appropriate"});
   if (!is_answer && !is_final && !(is_option && is_right)) return std::nullopt;
-  if (closes_with(
-          lead, {"wrong", "incorrect", "your", "their", "his", "her", "'s", "previous", "original",
-                 "earlier", "initial", "if the", "whether the", "each", "不"})) {
-    return std::nullopt;
-  }
+  if (closes_with(lead, kDisowning)) return std::nullopt;
   if (take(rest, {"\":", "':", "\" :"})) {
     return Marker{MarkKind::kJson, Firmness::kFinal, at, text.size() - rest.size()};
+  }
+  take(rest, {" choice", " option", " letter"});
+  take(rest, kAdjectives);
+  if (take_brackets(lead, rest)) {
+    return Marker{.kind = MarkKind::kPhrase,
+                  .firmness = Firmness::kFinal,
+                  .begin = at - window + lead.size(),
+                  .end = text.size() - rest.size(),
+                  .is_bracketed = true};
   }
   const bool is_label = starts_line(lead);
   const auto firmness = take_link(rest, is_label);
@@ -150,7 +230,9 @@ std::string_view phrase_content(std::string_view rest) {
 }
 
 Mark read_mark(std::string_view text, const Marker& marker) {
-  const std::string_view rest = text.substr(marker.end, kMaxMarkBytes);
+  std::string_view rest = text.substr(marker.end, kMaxMarkBytes);
+  if (marker.is_bracketed || (marker.closer == "[/" && !has(rest, marker.closer)))
+    rest = before_next_label(rest);
   std::string_view content;
   if (marker.kind == MarkKind::kJson) {
     content = json_content(rest);
@@ -166,9 +248,17 @@ Mark read_mark(std::string_view text, const Marker& marker) {
     if (marker.closer == "$") content = first_sentence(content);
   }
   content = trimmed(content);
-  const bool is_asked = marker.kind == MarkKind::kPhrase && content.ends_with('?');
-  return {marker.kind, is_asked ? Firmness::kTentative : marker.firmness,
-          before(text, after(text, content)).substr(marker.begin), content};
+  Mark mark{marker.kind, marker.firmness, before(text, after(text, content)).substr(marker.begin),
+            content};
+  if (marker.kind == MarkKind::kPhrase && content.ends_with('?')) {
+    mark.firmness = Firmness::kTentative;
+  } else if (marker.is_bracketed && count_words(content) > kMaxLabelWords &&
+             count_words(after(rest, content)) > 0) {
+    // Before several sentences, the label may only introduce the solution.
+    mark.kind = MarkKind::kOpening;
+    mark.firmness = Firmness::kPlain;
+  }
+  return mark;
 }
 
 // A hash of three bytes, in either case.
@@ -181,7 +271,8 @@ std::vector<Marker> markers_in(std::string_view text) {
   static const auto kStarts = [] {
     std::bitset<1U << 15> starts;
     for (const PhraseList& list :
-         {kAnswerNouns, phrase_list(R"(opt cho val res \bo \fb \fr <an <fi <|b [an ###)", ' ')}) {
+         {kAnswerNouns, kChoosing,
+          phrase_list(R"(opt cho val res \bo \fb \fr <an <fi <|b [an ###)", ' ')}) {
       for (const std::string_view start : list) starts.set(trigram_at(start, 0));
     }
     return starts;

@@ -8,7 +8,7 @@
 namespace muster::eval::answers {
 
 enum class MarkKind : uint8_t {
-  kPhrase,   // "The answer is 70." Its content is the rest of the sentence.
+  kPhrase,   // "The answer is 70." or "【答案】70". Its content is the rest of the sentence.
   kOpening,  // "Answer:" at the start of the text, where it may introduce the reasoning.
   kBox,      // \boxed{70}, <answer>70</answer> or "#### 70".
   kJson,     // "answer": "70". Its content still has JSON's escapes.

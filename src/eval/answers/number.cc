@@ -121,10 +121,8 @@ double rounding_share(const Quantity& target) {
 // The values may differ by the share `tolerance`.
 bool has_target_value(std::string_view question, const Numeral& given, const Quantity& target,
                       double tolerance) {
-  static const PhraseList kScales = phrase_list(
-      "thousand thousands million millions billion billions trillion trillions millionen millones "
-      "lakh lakhs crore crores",
-      ' ');
+  static const PhraseList kEnglishScales =
+      phrase_list("thousand thousands million millions billion billions trillion trillions", ' ');
   const Numeral& wanted = target.number;
   const auto agree = [&](std::string_view a, std::string_view b) {
     return is_same_value(a, b) || (tolerance > 0 && is_near_value(a, b, tolerance));
@@ -132,7 +130,7 @@ bool has_target_value(std::string_view question, const Numeral& given, const Qua
   if (agree(given.value, wanted.value)) return true;
   if (agree(given.unscaled, wanted.value)) {
     const bool may_be_unit = is_any(given.text.back(), "KMB");
-    return mentions(question, kScales) ||
+    return mentions(question, kEnglishScales) || mentions(question, kScales.words()) ||
            (may_be_unit &&
             (target.unit == given.text.substr(given.text.size() - 1) ||
              mentions(question, {"kelvin", "temperature", "concentration", "molarity"})));
@@ -151,6 +149,16 @@ bool counts_other_things(const Quantity& given, const Quantity& target, std::str
            !given.noun.ends_with("ss");
   return !target.noun.empty() && (is_plural || !given.unit.empty()) &&
          !has(lower(reply), target.noun.substr(0, 3));
+}
+
+// In "Es ist 1 Billion" or "La réponse est 2 tiers", the English reading is another number.
+bool has_false_friend(const Case& c, std::string_view number) {
+  static const PhraseList kFalseFriends = phrases_of(&Language::false_friends);
+  const std::string_view tail = after(c.reply, number);
+  return (closes_with(number, kFalseFriends) ||
+          (tail.starts_with(' ') && opens_with(tail.substr(1), kFalseFriends))) &&
+         mentions(c.reply, kDecimalCommaWords) && !mentions(c.reply, {"the"}) &&
+         !mentions(c.targets[0], kFalseFriends) && !mentions(c.question, kFalseFriends);
 }
 
 }  // namespace
@@ -201,6 +209,7 @@ Judgement judge_number(const Case& c) {
       c.reply, {[&](const Mark& mark) { return number_under_mark(chooser, mark, c.reply); },
                 [&](std::string_view text) { return unmarked_number(chooser, text); }})};
   if (judgement.found.outcome != Outcome::kAnswer) return judgement;
+  if (has_false_friend(c, judgement.found.where)) return {};
   Quantity given = quantity_at(c.reply, before(c.reply, judgement.found.where).size());
   given.number.value = judgement.found.answer;
   for (const std::string& text : c.targets) {

@@ -95,14 +95,11 @@ bool is_operand(const Candidate& candidate) {
   return closes_with(
              lead, {"+", "/",    "×",    "÷",    "·", "^",  "\\times", "\\cdot", "\\div", "\\sqrt",
                     "√", "sqrt", "frac", "\\pm", "±", "ln", "log",     "sin",    "cos",   "tan"}) ||
-         candidate.lead.ends_with("_{");
+         closes_with(lead, kFunctions) || candidate.lead.ends_with("_{");
 }
 
 // Whether words join two neighbours in a calculation, as in "140 plus 25" or "15% of 1100 is 165".
 bool is_worded_operation(const std::vector<Numeral>& numerals, size_t second) {
-  static const PhraseList kOperators = phrase_list(
-      "plus|minus|times|divided by|multiplied by|added to|subtracted from|to the power "
-      "of|mal|geteilt durch|fois|moins|más|menos|加|减|乘以|除以");
   if (second == 0 || second >= numerals.size()) return false;
   std::string_view gap =
       without_number_prefix(between(numerals[second - 1].text, numerals[second].text));
@@ -160,7 +157,7 @@ bool are_alternatives(const Candidate& a, const Candidate& b, bool allows_list) 
       (!closes_with(without_number_prefix(a.lead), {"from"}) && take(link, {"to"}));
   const bool has_comma = take(link, {",", ";"});
   link = skip_markup(link);
-  const bool has_and = take(link, {"and"});
+  const bool has_and = take(link, kAnd);
   if (has_comma && a.unit.empty() && opens_with(b.unit, {"are", "were"})) return false;
   return skip_markup(link).empty() &&
          (is_range || has_and || allows_list || (has_comma && a.lead.empty()));

@@ -8,6 +8,7 @@
 #include <numeric>
 #include <utility>
 
+#include "eval/answers/language.h"
 #include "eval/answers/text.h"
 
 namespace muster::eval::answers {
@@ -15,6 +16,8 @@ namespace {
 
 constexpr size_t kMaxDigits = 200;
 constexpr size_t kMaxFractionDigits = 9;  // A mixed number then fits 64 bits.
+
+constexpr std::string_view kMyriadDigits = "零一二三四五六七八九";
 
 // digits × 10^exponent
 struct Decimal {
@@ -128,21 +131,38 @@ int take_scale(std::string_view& text) {
   return take(text, {" trillion"}) ? 12 : 0;
 }
 
-// "5m" are metres, but "$5m" are millions.
-int take_prose_scale(std::string_view& text, bool is_money) {
-  static const std::pair<int, PhraseList> kScales[] = {
-      {9, phrase_list("bn| bn| mrd| milliarde| milliarden| milliard| milliards| miliardi| bilhões| "
-                      "mil millones| млрд| миллиарда| миллиардов")},
-      {6,
-       phrase_list(
-           " mio| mln| millionen| millions| millón| millones| milione| milioni| milhão| milhões| "
-           "miljoen| milyon| juta| triệu| млн| миллион| миллиона| миллионов| مليون| ล้าน")},
-      {3, phrase_list("k| tausend| mille| mil| mila| ribu| тыс| тысяч| тысячи| ألف| हजार")},
-      {5, phrase_list(" lakh| lakhs| लाख")},
-      {7, phrase_list(" crore| crores| करोड़")}};
-  for (const auto& [scale, names] : kScales) {
-    if (take(text, names)) return scale;
+// Scales that rise multiply, as in "5 mil millones".
+int take_foreign_scale(std::string_view& text) {
+  for (int total = 0, last = 0;;) {
+    std::string_view rest = text;
+    const int scale = kScales.take_from(rest);
+    if (scale <= last) return total;
+    total += last = scale;
+    text = rest;
   }
+}
+
+// Scales that fall add up, as in "3 millones 500 mil". `number` has the exponent of the first.
+// `takes_units`: digits without a scale may follow, as in "5 mil 300".
+void add_lower_scales(std::string_view& text, bool takes_units, Decimal& number) {
+  for (std::string_view rest = text; take(rest, {" "}); takes_units = true) {
+    if (take(rest, kAnd)) take(rest, {" "});
+    const Decimal part = take_decimal(rest);
+    const int scale = take_foreign_scale(rest);
+    const int64_t zeros = number.exponent - scale - std::ssize(part.digits);
+    if (part.digits.empty() || part.exponent != 0 || zeros < 0 ||
+        (scale == 0 && (!takes_units || number.exponent > 3)))
+      return;
+    number.digits.append(zeros, '0').append(part.digits);
+    number.exponent = scale;
+    text = rest;
+  }
+}
+
+// "5m" are metres, but "$5m" are millions.
+int take_abbreviated_scale(std::string_view& text, bool is_money) {
+  if (take(text, {"bn", " bn"})) return 9;
+  if (take(text, {"k"})) return 3;
   if (!is_money && !is_upper(char_at(text, 0))) return 0;
   return take(text, {"m", " m", "mn"}) ? 6
          : take(text, {"b", " b"})     ? 9
@@ -214,6 +234,80 @@ bool take_percent(std::string_view& text) {
   return take(text, {"%", " %", "\\%", " \\%", "\\,\\%", " percent", " per cent"});
 }
 
+// Like take(), with an optional space before the phrase.
+bool take_spaced(std::string_view& text, Phrases phrases) {
+  std::string_view rest = text.substr(text.starts_with(' ') ? 1 : 0);
+  if (!take(rest, phrases)) return false;
+  text = rest;
+  return true;
+}
+
+// The 3 of "2 Drittel" or "2 sur 3", or else 0.
+uint64_t take_denominator(std::string_view& text) {
+  static const NumberWords kParts(&Language::parts);
+  static const PhraseList kOver = phrases_of(&Language::over);
+  if (const int part = kParts.take_from(text)) return part;
+  std::string_view rest = text;
+  if (!take_spaced(rest, kOver)) return 0;
+  take(rest, {" "});
+  const uint64_t below = take_integer(rest).value_or(0);
+  if (below == 0 || (char_at(rest, 0) == '.' && is_digit(char_at(rest, 1)))) return 0;
+  text = rest;
+  return below;
+}
+
+// One part of a fraction such as "百分之二十五点五". Its digits are empty if there is none.
+Decimal take_fraction_part(std::string_view& text) {
+  std::string_view rest = text.substr(text.starts_with(' ') ? 1 : 0);
+  Decimal number;
+  if (const auto numeral = myriad_numeral_at(rest, 0)) {
+    number.digits = numeral->value;
+    rest = after(rest, numeral->text);
+  } else if (is_digit(char_at(rest, 0))) {
+    number = take_decimal(rest);
+  } else {
+    constexpr size_t kZeros[] = {2, 2, 3, 3, 4, 4, 4};
+    for (int i = 0, index = 0; i < 2 && (index = take_character(rest, "百백千천万萬만")) >= 0; ++i)
+      number.digits.append(i == 0 ? "1" : "").append(kZeros[index], '0');
+  }
+  if (number.digits.empty()) return number;
+  text = rest;
+  if (!take(rest, {"点", "點"})) return number;
+  for (int digit = 0; (digit = take_character(rest, kMyriadDigits)) >= 0; --number.exponent) {
+    number.digits += static_cast<char>('0' + digit);
+    text = rest;
+  }
+  return number;
+}
+
+// Chinese, Japanese and Korean name the denominator first: "3分之2", "1と3分の2" or "百分之五".
+std::optional<Numeral> inverted_fraction_at(std::string_view text) {
+  static const PhraseList kUnder = phrases_of(&Language::under),
+                          kMixed = phrases_of(&Language::mixed);
+  std::string_view rest = text;
+  Decimal whole{"0"}, below = take_fraction_part(rest);
+  if (!below.digits.empty() && take_spaced(rest, kMixed))
+    whole = std::exchange(below, take_fraction_part(rest));
+  if (below.digits.empty() || !take_spaced(rest, kUnder)) return std::nullopt;
+  const Decimal above = take_fraction_part(rest);
+  const bool is_formula = is_alpha(char_at(rest, 0)) || opens_with(rest, {"\\", "√", "π"}) ||
+                          opens_with(rest, kFunctions);
+  if (above.digits.empty() && !is_formula) return std::nullopt;
+  Numeral numeral{.text = before(text, rest), .is_spelled = !has_digit(before(text, rest))};
+  const auto is_integer = [](const Decimal& part) {
+    return part.exponent == 0 && !part.digits.empty() && part.digits.size() <= kMaxFractionDigits;
+  };
+  if (!above.digits.empty() && below.digits == "100" && opens_with(text, {"百", "백"})) {
+    numeral.value = decimal_text(above);
+    numeral.hundredth = decimal_text({above.digits, above.exponent - 2});
+  } else if (is_integer(whole) && is_integer(above) && is_integer(below)) {
+    const uint64_t denominator = std::stoull(below.digits);
+    numeral.value = fraction_text(
+        std::stoull(whole.digits) * denominator + std::stoull(above.digits), denominator);
+  }
+  return numeral;
+}
+
 // Reads an unsigned number in digits. Its value stays empty if it is malformed.
 Numeral take_unsigned(std::string_view& text, bool is_prose, bool is_money) {
   if (const auto fraction = take_fraction(text, is_prose)) {
@@ -241,17 +335,66 @@ Numeral take_unsigned(std::string_view& text, bool is_prose, bool is_money) {
                                      part->second)};
     }
   }
+  if (is_prose && number.exponent == 0 && number.digits.size() <= kMaxFractionDigits) {
+    if (const uint64_t below = take_denominator(text))
+      return {.value = fraction_text(std::stoull(number.digits), below)};
+  }
   number.exponent += take_power_of_ten(text);
   Numeral numeral;
   int scale = take_scale(text);
-  if (scale == 0 && is_prose) scale = take_prose_scale(text, is_money);
+  const int foreign_scale = is_prose && scale == 0 ? take_foreign_scale(text) : 0;
+  scale += foreign_scale;
+  if (scale == 0 && is_prose) scale = take_abbreviated_scale(text, is_money);
   if (scale > 0) {
+    const size_t size = text.size();
     numeral.unscaled = decimal_text(number);
     number.exponent += scale;
+    if (is_prose && number.exponent == scale) add_lower_scales(text, foreign_scale > 0, number);
+    if (text.size() < size) numeral.unscaled.clear();
   }
   numeral.value = decimal_text(number);
-  if (take_percent(text)) numeral.hundredth = decimal_text({number.digits, number.exponent - 2});
+  static const PhraseList kPercents = phrases_of(&Language::percents);
+  if (take_percent(text) || (is_prose && take_spaced(text, kPercents)))
+    numeral.hundredth = decimal_text({number.digits, number.exponent - 2});
   return numeral;
+}
+
+// Removes a word such as "负" or "moins" from `rest`, a part of `text`, if it is a number's sign.
+bool take_sign_word(std::string_view text, std::string_view& rest) {
+  static const PhraseList kSigns = phrases_of(&Language::signs),
+                          kNonSigns = phrases_of(&Language::non_signs);
+  const size_t at = before(text, rest).size();
+  std::string_view tail = rest;
+  if (!take(tail, kSigns) || ends_letter(text, at) || closes_with(before(text, tail), kNonSigns))
+    return false;
+  // It follows an operand, as in "3胜2负", "10 moins 3" or "10 pommes moins 3".
+  std::string_view lead = text.substr(0, at);
+  take_last(lead, {"%", ")"});
+  if (lead.ends_with(' ')) lead.remove_suffix(1);
+  if (opens_with(rest, kOperators) && !closes_with(lead, kAnswerLinks)) {
+    const size_t size = lead.size();
+    while (size - lead.size() < 40 && !lead.empty() &&
+           (is_alpha(lead.back()) || !is_ascii(lead.back())))
+      lead.remove_suffix(1);
+    if (lead.ends_with(' ')) lead.remove_suffix(1);
+  }
+  if (is_digit(char_at(lead, lead.size() - 1))) return false;
+  take(tail, {" "});
+  rest = tail;
+  return true;
+}
+
+// Whether one of the phrases follows a number, at once or after a unit of up to two words.
+bool follows_unit(std::string_view tail, Phrases phrases) {
+  tail = tail.substr(0, 100);
+  for (int words = 0; !take_spaced(tail, phrases); ++words) {
+    const size_t end = tail.find(' ', 1);
+    if (words == 2 || end == std::string_view::npos ||
+        tail.substr(0, end).find_first_of("0123456789,.;:\n") != std::string_view::npos)
+      return false;
+    tail.remove_prefix(end);
+  }
+  return true;
 }
 
 // After an operand, "-" subtracts or joins.
@@ -278,6 +421,19 @@ size_t count_decimals(std::string_view value) {
 bool agrees_to_decimals(double a, double b, size_t decimals) {
   return std::abs(a - b) <
          std::max(std::pow(10.0, -static_cast<double>(decimals)), 1e-15 * std::abs(a));
+}
+
+// The fraction or myriad number with which `rest` starts. Its sign starts at `at` in the text.
+// Its `text` is empty if it is part of a word, as numerals such as "一" often are.
+std::optional<Numeral> east_asian_numeral(std::string_view text, size_t at, std::string_view rest) {
+  if (is_ascii(char_at(rest, 0)) && !is_digit(char_at(rest, 0))) return std::nullopt;
+  if (auto fraction = inverted_fraction_at(rest)) return fraction;
+  auto numeral = myriad_numeral_at(rest, 0);
+  if (!numeral || has_digit(numeral->text)) return numeral;
+  const std::string_view lead = text.substr(0, at);
+  const bool is_stated = at == 0 || closes_with(lead, kAnswerLinks) || closes_with(lead, kCopulas);
+  return is_stated && count_words(after(rest, numeral->text).substr(0, 9)) <= 1 ? *numeral
+                                                                                : Numeral();
 }
 
 }  // namespace
@@ -331,7 +487,8 @@ std::optional<Numeral> spelled_numeral_at(std::string_view text, size_t at) {
 }
 
 std::optional<Numeral> myriad_numeral_at(std::string_view text, size_t at) {
-  constexpr double kFactors[] = {10, 10, 100, 100, 1e3, 1e3, 1e4, 1e4, 1e4, 1e8, 1e8, 1e8, 1e12};
+  constexpr double kFactors[] = {10,  10,  100, 100, 1e3, 1e3,  1e4,
+                                 1e4, 1e4, 1e8, 1e8, 1e8, 1e12, 1e12};
   std::string_view rest = text.substr(at);
   double total = 0, group = 0, last_factor = 0;
   for (int i = 0; i < 16; ++i) {
@@ -339,12 +496,15 @@ std::optional<Numeral> myriad_numeral_at(std::string_view text, size_t at) {
     const bool is_spaced = i > 0 && take(next, {" "}), has_zero = i > 0 && take(next, {"零"});
     const bool has_digits = is_digit(char_at(next, 0));
     double count = has_digits ? approximate_value(decimal_text(take_decimal(next))).value_or(0)
-                              : take_character(next, "零一二三四五六七八九");
+                              : take_character(next, kMyriadDigits);
+    // Without a scale, 两 may be a unit of weight.
+    if (count < 0 && opens_with(next, {"两百", "两千", "两万", "两亿"}) && take(next, {"两"}))
+      count = 2;
     if (count < 0 && i == 0 && !next.starts_with("十")) break;
     std::string_view scaled = next.substr(has_digits && next.starts_with(' '));
-    const int index = opens_with(scaled, {"千米", "千克", "千瓦", "만큼"})
+    const int index = opens_with(scaled, {"千米", "千克", "千瓦", "만큼", "조각"})
                           ? -1
-                          : take_character(scaled, "十십百백千천万萬만亿億억兆");
+                          : take_character(scaled, "十십百백千천万萬만亿億억兆조");
     if (index < 0) {
       if (count < 0 || (i == 0 && has_digits) || (is_spaced && count < 100)) break;
       group += i > 0 && count < 10 && !has_zero ? count * last_factor / 10 : count;  // "3万5"
@@ -375,15 +535,15 @@ std::optional<Numeral> numeral_at(std::string_view text, size_t at, Notation not
       (is_word_start && take(rest, {"negative ", "minus "}) && !is_digit(char_at(text, at - 2))) ||
       (may_be_sign(text, at) && take(rest, {"-", "−", "–"}));
   if (is_negative) take(rest, {"$", "\\$", "€", "£"});
-  if (!is_negative) rest = text.substr(at);
-  auto numeral =
-      is_prose && !is_alpha(char_at(rest, 0)) ? myriad_numeral_at(rest, 0) : std::nullopt;
-  if (numeral) {
-    // Within a sentence, numerals such as "一" are more often parts of words.
+  if (!is_negative) {
+    rest = text.substr(at);
+    is_negative = is_prose && take_sign_word(text, rest);
+  }
+  std::optional<Numeral> numeral;
+  if (const auto east_asian = is_prose ? east_asian_numeral(text, at, rest) : std::nullopt) {
+    if (east_asian->text.empty()) return std::nullopt;
+    numeral = east_asian;
     rest = after(text, numeral->text);
-    const bool is_stated = at == 0 || closes_with(text.substr(0, at), {"是", "为", "有", "は"});
-    if (!has_digit(numeral->text) && (!is_stated || count_words(rest.substr(0, 9)) > 1))
-      return std::nullopt;
   } else if (std::string_view part = rest;
              is_prose && take(part, {"\\frac{", "\\dfrac{"}) &&
              has(part.substr(0, part.substr(0, 14).find("}{") + 3), "-")) {
@@ -405,6 +565,12 @@ std::optional<Numeral> numeral_at(std::string_view text, size_t at, Notation not
     if (rest.size() == size) return std::nullopt;
   }
   if (!numeral) return std::nullopt;
+  static const PhraseList kNegatives = phrases_of(&Language::negatives),
+                          kBelowZero = phrases_of(&Language::below_zero),
+                          kHalves = phrases_of(&Language::halves);
+  // The half may be that of the unit, of the scale or of another thing.
+  if (is_prose && follows_unit(rest, kHalves)) numeral = Numeral();
+  is_negative |= is_prose && (follows_unit(rest, kBelowZero) || take_spaced(rest, kNegatives));
   numeral->text = before(text, rest).substr(at);
   for (std::string* value : {&numeral->value, &numeral->hundredth, &numeral->unscaled}) {
     if (is_negative && !value->empty() && *value != "0") value->insert(0, 1, '-');
@@ -417,7 +583,7 @@ std::vector<Numeral> numerals_in(std::string_view prose) {
   for (size_t at = 0; at < prose.size(); ++at) {
     const char c = lower(prose[at]);
     const bool may_start =
-        is_lower(c) ? !is_alpha(char_at(prose, at - 1)) && is_any(c, "zotfsenm")
+        is_lower(c) ? !is_alpha(char_at(prose, at - 1)) && is_any(c, "zotfsenmh")
                     : is_digit(c) || is_any(c, "-.\\") || static_cast<uint8_t>(c) >= 0xC0;
     if (!may_start) continue;
     if (auto numeral = numeral_at(prose, at, Notation::kProse)) {

@@ -20,7 +20,8 @@ struct Numeral {
   bool is_spelled = false;
 };
 
-// Prose also has "70k", "3 Millionen", "7万", "3 / 4", "10^5" and "0.\overline{6}".
+// Prose also has "70k", "3 / 4", "10^5", "0.\overline{6}", and the signs, fractions and scales of
+// other languages, as in "负5", "3分之2" and "3 Millionen".
 enum class Notation : uint8_t { kFormula, kProse };
 
 // The number that starts at `at`, with its sign.

@@ -35,9 +35,8 @@ bool ends_clause(std::string_view tail) {
 
 // Whether the words around a capital call it the choice.
 bool is_called_choice(std::string_view lead, std::string_view tail) {
-  return opens_with(skip_markup(tail), {"is correct", "is right", "is the correct", "is the best",
-                                        "is the answer", "is the right", "正确", "が正",
-                                        "ist richtig", "is also", "could also", "might also"}) ||
+  static const PhraseList kRight = phrases_of(&Language::rights);
+  return opens_with(skip_markup(tail), kRight) ||
          closes_with(lead, {"choose", "pick", "select", "go with", "going with", "either"}) ||
          (ends_clause(tail) &&
           closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,", "but"}));
@@ -45,11 +44,14 @@ bool is_called_choice(std::string_view lead, std::string_view tail) {
 
 // Any letter may be a variable, so one counts only if it is announced, set off, or comes first.
 bool names_option(std::string_view lead, char letter, std::string_view tail, bool follows_mark) {
+  static const PhraseList kOptionNouns = phrases_of(&Language::option_nouns);
   const bool is_capital = is_upper(letter), is_word = is_ordinary_word(letter, tail);
-  if (closes_with(lead, {"option", "choice", "letter", "answer", "选项", "选"})) {
-    return is_capital || !is_word;
-  }
+  if (closes_with(lead, kOptionNouns)) return is_capital || !is_word;
   if (is_word) return false;
+  // A sentence that opens with "A项" usually goes on to discuss that option.
+  if (std::string_view rest = trimmed(tail); take(rest, kOptionSuffixes)) {
+    return is_capital && (follows_mark || count_words(rest) == 0 || is_called_choice(lead, rest));
+  }
   const bool is_first = count_words(lead) == 0;
   const bool is_set_off = (closes_with(lead, {"(", "["}) && opens_with(tail, {")", "]"})) ||
                           (lead.ends_with("**") && opens_with(tail, {"**", ".", ")", ":"}));
@@ -153,6 +155,7 @@ Finding letter_under_mark(const Options& options, const Mark& mark, std::string_
   }
   const bool names_other =
       opens_with(skip_markup(mark.content), {"none", "neither", "unknown"}) ||
+      !target_letters(options, mark.content).empty() ||
       (count_words(mark.content) == 1 && letter_in(Options(Problem()), mark.content, true));
   return names_other && options.letter_of(mark.content) == 0
              ? Finding{Outcome::kUnfit, "", mark.content}
@@ -230,8 +233,10 @@ Finding option_by_text(const Options& options, std::string_view first, std::stri
 
 // A lone capital that ends the sentence, in any language. Some put a verb after it.
 Finding closing_letter(const Options& options, std::string_view sentence) {
+  static const PhraseList kClosings = phrases_of(&Language::closings);
   std::string_view lead = sentence;
-  while (take_last(lead, {".", "!", "。", "।", "\"", "」", "です", "だ", "입니다", "है", "'dir"})) {
+  while (take_last(lead, {".", "!", "。", "।", "\"", "」"}) || take_last(lead, kClosings) ||
+         take_last(lead, kOptionSuffixes)) {
   }
   const size_t at = lead.find_last_not_of(" *");
   if (!options.has_letter(char_at(lead, at)) || !stands_alone(sentence, at)) return {};

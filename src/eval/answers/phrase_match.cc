@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eval/answers/language.h"
 #include "eval/answers/text.h"
 
 namespace muster::eval::answers {
@@ -31,9 +32,24 @@ bool has_extra_letter(std::string_view longer, std::string_view shorter) {
          longer.substr(at + 1) == shorter.substr(at);
 }
 
+// Arabic and Hebrew attach articles and prepositions, as in "بالقاهرة" for "القاهرة".
+bool differs_by_prefix(std::string_view said, std::string_view word) {
+  constexpr size_t kMinStemBytes = 6;  // With two letters, a prefix often makes another word.
+  static const PhraseList kArticles = phrases_of(&Language::article),
+                          kPrefixes = phrases_of(&Language::prefixes);
+  for (const std::string_view article : kArticles) {
+    if (word.starts_with(article) && word.size() >= article.size() + kMinStemBytes)
+      word.remove_prefix(article.size());
+  }
+  if (word.size() < kMinStemBytes || !said.ends_with(word)) return false;
+  said.remove_suffix(word.size());
+  return said.empty() || std::ranges::count(kPrefixes, said) > 0;
+}
+
 // `a` may also be an inflection of `b`.
 bool is_same_word(const Word& a, const Word& b, bool is_name) {
   if (a.plain == b.plain) return true;
+  if (!is_ascii(a.plain[0]) && differs_by_prefix(a.plain, b.plain)) return true;
   if (a.plain[0] != b.plain[0]) return false;
   if (is_name && (has_extra_letter(a.plain, b.plain) || has_extra_letter(b.plain, a.plain)))
     return true;
@@ -161,7 +177,7 @@ Places PhraseMatcher::find_words(std::span<const Word> target) const {
   const std::span<const Word> words = words_;
   Places places;
   for (size_t at = 0, count = 0; at < words.size() && count < kMaxMentions; ++at) {
-    if (words[at].plain[0] != target[0].plain[0]) continue;
+    if (is_ascii(target[0].plain[0]) && words[at].plain[0] != target[0].plain[0]) continue;
     const size_t size = match_size(words.subspan(at), target, is_name);
     if (size == 0) continue;
     if (target.size() == 1 && words.size() > 1 && is_everyday_word(words[at], target[0])) continue;

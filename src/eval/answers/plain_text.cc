@@ -4,7 +4,9 @@
 
 #include <array>
 #include <numeric>
+#include <utility>
 
+#include "eval/answers/option_labels.h"
 #include "eval/answers/text.h"
 
 namespace muster::eval::answers {
@@ -139,15 +141,19 @@ Character character_at(std::string_view text, size_t at) {
   return size > 0 ? Character{code, static_cast<size_t>(size)} : Character{};
 }
 
-PlainText::PlainText(std::string_view original, char decimal_separator) {
+PlainText::PlainText(std::string_view original, char decimal_separator, std::string_view labels) {
   origins.reserve(original.size() + 1);
   int32_t previous = 0;
   for (size_t at = 0; at < original.size();) {
     size_t size = 0;
     while (at + size < original.size() && is_ascii(original[at + size])) ++size;
-    const Character next = size > 0 ? Character{static_cast<uint8_t>(original[at + size - 1]), size}
-                                    : character_at(original, at);
-    const std::string plain = next.code < 0x80 ? "" : plain_character(next.code, previous);
+    Character next = size > 0 ? Character{static_cast<uint8_t>(original[at + size - 1]), size}
+                              : character_at(original, at);
+    std::string plain = next.code < 0x80 ? "" : plain_character(next.code, previous);
+    if (PlainLabel label = plain_label_at(labels, original, at, previous); !label.text.empty()) {
+      plain = std::move(label.text);
+      next.size = label.size;
+    }
     text += plain.empty() ? original.substr(at, next.size) : std::string_view(plain);
     origins.resize(text.size(), static_cast<uint32_t>(at));
     std::iota(origins.end() - size, origins.end(), static_cast<uint32_t>(at));

@@ -8,6 +8,7 @@
 #include "eval/answers/formula.h"
 #include "eval/answers/language.h"
 #include "eval/answers/number.h"
+#include "eval/answers/option_labels.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/reply.h"
 #include "eval/answers/types.h"
@@ -97,11 +98,11 @@ struct ResponseReader {
   const Problem& problem;
   const Options& options;
   const Conventions& conventions;
-  std::string_view response;
+  std::string_view response, labels;
 
   [[nodiscard]] Reading read_as(const TypedTargets& targets, char separator) const {
     Type type = targets.type;
-    const PlainText plain(response, type == judge_number ? separator : '\0');
+    const PlainText plain(response, type == judge_number ? separator : '\0', labels);
     const std::string question =
         type == judge_number ? PlainText(problem.question, separator).text : problem.question;
     const std::string_view text = without_echo(question, plain.text);
@@ -134,6 +135,8 @@ struct ResponseReader {
       ++last;
     const size_t begin = plain.origins[at], end = plain.origins[last];
     Reading reading = reading_of(type, judgement, response.substr(begin, end - begin));
+    if (type == judge_option || type == judge_option_set)
+      reading.answer = with_own_labels(labels, reading.answer);
     reading.begin = begin;
     reading.end = end;
     if (judgement.doubt == Doubt::kRounding && scorer == Scorer::kRounded) {
@@ -183,14 +186,10 @@ std::optional<Scorer> to_scorer(std::string_view name) {
 
 Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
                     const Conventions& conventions) {
-  Problem plain{PlainText(problem.question).text, problem.choices, problem.targets};
-  for (auto* texts : {&plain.choices, &plain.targets}) {
-    for (std::string& text : *texts) {
-      if (!std::ranges::all_of(text, is_ascii)) text = PlainText(text).text;
-    }
-  }
+  const std::string_view labels = option_labels_of(problem, response);
+  const Problem plain = plain_problem(problem, labels);
   const Options options(plain);
-  const ResponseReader reader{scorer, plain, options, conventions, response};
+  const ResponseReader reader{scorer, plain, options, conventions, response, labels};
   const std::string_view target = plain.targets.empty() ? "" : final_answer_of(plain.targets[0]);
   if (!has_digit(target)) return reader.read('.');
 
@@ -213,9 +212,10 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
   }
   if (reading.score == 0 && conventions.decimal_separator == 0 &&
       PlainText(target, '.').has_ambiguous_number)
-    is_ambiguous |= ResponseReader{scorer, plain, options, {.decimal_separator = ','}, response}
-                        .read(separator)
-                        .score == 1;
+    is_ambiguous |=
+        ResponseReader{scorer, plain, options, {.decimal_separator = ','}, response, labels}
+            .read(separator)
+            .score == 1;
   if (is_ambiguous) reading.doubt = Doubt::kSeparator;
   return reading;
 }

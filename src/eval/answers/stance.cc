@@ -8,10 +8,7 @@ namespace {
 
 constexpr size_t kMaxClauseBytes = 200;
 
-const PhraseList kDisbelief = phrase_list(
-    "not think|don't think|not believe|don't believe|i doubt|wouldn't say|would not say|not true "
-    "that|"
-    "not sure|unlikely that|unlikely to be|glaube nicht|pense pas|crois pas|no creo|不认为");
+const PhraseList kDisbelief = phrases_of(&Language::disbelief);
 const PhraseList kNaming =
     phrase_list("known|called|referred|named|spelled|simply|just|more|short|so");
 
@@ -58,9 +55,8 @@ std::string_view clause_after(std::string_view text, std::string_view where) {
 bool calls_wrong(std::string_view tail) {
   take(tail, {")"});
   tail = skip_markup(first_line(tail.substr(0, kMaxClauseBytes)));
-  take(tail, {"is ", "are ", "would be ", "ist ", "sind ", "est ", "es ", "está ", "è ", "是", "は",
-              "는 "});
-  return opens_with(tail, kWrong);
+  take(tail, kOptionSuffixes);
+  return opens_with(tail, kWrong) || (take(tail, kCopulas) && opens_with(tail, kWrong));
 }
 
 bool is_disbelieved(std::string_view text, std::string_view where) {

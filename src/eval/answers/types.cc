@@ -4,6 +4,7 @@
 
 #include "eval/answers/formula.h"
 #include "eval/answers/number.h"
+#include "eval/answers/option_labels.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/text.h"
 
@@ -123,6 +124,7 @@ Scorer fitting_scorer(std::span<const Problem> problems) {
 }
 
 bool can_judge(Scorer scorer, const Problem& problem) {
+  if (scorer == Scorer::kLetter && !option_labels_of(problem, "").empty()) return true;
   return std::ranges::any_of(problem.targets, [&](const std::string& target) {
     if (scorer == Scorer::kContains || scorer == Scorer::kRounded) return !trimmed(target).empty();
     if (scorer == Scorer::kMath) return may_be_formula(target);

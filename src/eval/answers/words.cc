@@ -29,7 +29,8 @@ bool is_written_without_spaces(int32_t code) {
 
 void append_folded(int32_t code, std::string& plain) {
   constexpr std::pair<int32_t, std::string_view> kWithoutDecomposition[] = {
-      {U'ø', "o"}, {U'ł', "l"}, {U'đ', "d"}, {U'ı', "i"}, {U'æ', "ae"}, {U'œ', "oe"}};
+      {U'ø', "o"},  {U'ł', "l"}, {U'đ', "d"}, {U'ı', "i"}, {U'æ', "ae"},
+      {U'œ', "oe"}, {U'ة', "ه"}, {U'ی', "ي"}, {U'ک', "ك"}, {U'\u0640', ""}};
   std::array<int32_t, 20> parts{};
   int boundary = 0;
   const auto count = utf8proc_decompose_char(
@@ -37,8 +38,8 @@ void append_folded(int32_t code, std::string& plain) {
       static_cast<utf8proc_option_t>(UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD),
       &boundary);
   for (const int32_t part : std::span(parts).first(std::clamp<ptrdiff_t>(count, 0, parts.size()))) {
-    // Other marks, such as the vowels of Hindi, distinguish words.
-    if ((part >= 0x300 && part <= 0x36F) || (part >= 0x64B && part <= 0x652)) continue;
+    // Accents, and Arabic's vowels and hamza, are often omitted. Other marks distinguish words.
+    if ((part >= 0x300 && part <= 0x36F) || (part >= 0x64B && part <= 0x655)) continue;
     const auto* known = std::ranges::find_if(kWithoutDecomposition,
                                              [&](const auto& pair) { return pair.first == part; });
     if (known != std::end(kWithoutDecomposition)) {

@@ -7,7 +7,7 @@
 
 namespace muster::wire {
 
-const uint32_t kRulesEdition = 1;
+const uint32_t kRulesEdition = 2;
 
 namespace {
 
