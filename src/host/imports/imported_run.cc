@@ -25,6 +25,7 @@
 #include "wire/results/judge_check.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/notes.h"
+#include "wire/results/overturned_misses.h"
 #include "wire/score_limits.h"
 
 namespace muster::host {
@@ -138,10 +139,14 @@ ResponseSet imported_responses(const SampledTask& samples, const eval::TaskData&
   return set;
 }
 
+const Json& stored_grading_of(const ImportedTask& task) {
+  return get_or_null(get_or_null(get_or_null(*task.results, "muster"), "grading"),
+                     task.samples.name);
+}
+
 // Gives the verdicts that the samples have, as if the judge or the function had just run.
 GradedSet stored_verdicts(const ImportedTask& task) {
-  const Json& about =
-      get_or_null(get_or_null(get_or_null(*task.results, "muster"), "grading"), task.samples.name);
+  const Json& about = stored_grading_of(task);
   const auto text = [&](const char* key) {
     return printable(get_string(about, key).value_or(""), 128);
   };
@@ -157,6 +162,8 @@ GradedSet stored_verdicts(const ImportedTask& task) {
     graded.judge_check = wire::judge_check_from_json(check);
     if (graded.judge_check->controls() > 0)
       graded.notes.push_back(wire::controls_in_words(*graded.judge_check));
+    for (std::string& note : wire::overturned_misses_in_words(*graded.judge_check))
+      graded.notes.push_back(std::move(note));
   }
   graded.info.set_version(text("version"));
   graded.info.set_judge(text("judge"));
@@ -196,6 +203,12 @@ Status restore_grading(const ImportedTask& task, const eval::TaskData& data, con
       return fail(Code::kDataLoss, "its verdicts do not give the " + metric->name() +
                                        " of its results file; write both again");
     }
+  }
+  // The verdicts of rules+judge are those of the rules that wrote the files.
+  const int64_t edition = get_int(stored_grading_of(task), "rules_edition").value_or(0);
+  for (pb::Metric& metric : *result.mutable_metrics()) {
+    if (metric.traits().is_of_scorer())
+      metric.mutable_traits()->set_rules_edition(static_cast<uint32_t>(edition));
   }
   if (!run.grading) run.grading.emplace().set_leads(true);
   *run.grading->mutable_info() = *result.mutable_grading() = *applied.info;

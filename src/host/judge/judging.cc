@@ -16,6 +16,7 @@
 #include "wire/bounds.h"
 #include "wire/results/grades.h"
 #include "wire/results/judge_check.h"
+#include "wire/results/overturned_misses.h"
 
 namespace muster::host {
 namespace {
@@ -38,6 +39,26 @@ std::string reason_in(const JudgeReply& reply) {
 
 std::string count_among(size_t count, size_t all) {
   return std::to_string(count) + " of " + std::to_string(all);
+}
+
+// Counts what the judge did with the misses of the rules, and adds the notes on that.
+void report_overturned_misses(const GradedSet& by_rules, GradedSet& graded) {
+  int64_t asked = 0, overturned = 0;
+  double right = 0;
+  for (size_t i = 0; i < graded.readings.size(); ++i) {
+    right += by_rules.readings[i].score;
+    if (graded.deciders[i] != pb::Grade::JUDGE) continue;
+    ++asked;
+    overturned += graded.readings[i].score >= 1 ? 1 : 0;
+  }
+  pb::JudgeCheck& check = *graded.judge_check;
+  check.set_asked(asked);
+  check.set_overturned(overturned);
+  check.set_rules_score(right / static_cast<double>(graded.readings.size()));
+  for (std::string& note : wire::overturned_misses_in_words(check)) {
+    const bool leads = note.starts_with("warning") && !wire::has_failed_controls(check);
+    graded.notes.insert(leads ? graded.notes.begin() : graded.notes.end(), std::move(note));
+  }
 }
 
 // One grading of one set.
@@ -128,7 +149,9 @@ class JudgeSession {
     Hasher version;
     version.add_field(answered_.identity);
     version.add_field(info.prompt_hash());
-    if (by_rules_ != nullptr) version.add_field("rules " + std::to_string(wire::kRulesEdition));
+    // The metric has the edition of the rules. With that in the hash, a new edition would rename
+    // the score, and nothing would show that an older run had the same judge.
+    if (by_rules_ != nullptr) version.add_field("rules 1");
     info.set_version(version.finish_sha256().hex().substr(0, kHashDigits));
     std::string name = wire::fit_text(printable(answered_.label), kMaxLabelNameBytes);
     std::ranges::replace(name, ',', '_');  // It would end the name of a metric.
@@ -144,6 +167,10 @@ class JudgeSession {
       if (reply.failure == kBeyondJudgesContext) continue;
       check.set_controls(check.controls() + 1);
       if (verdict_in(reply) != is_right) check.set_failed_controls(check.failed_controls() + 1);
+      if (is_right) continue;
+      check.set_wrong_controls(check.wrong_controls() + 1);
+      if (verdict_in(reply).value_or(false))
+        check.set_accepted_wrong_controls(check.accepted_wrong_controls() + 1);
     }
     return check;
   }
@@ -214,7 +241,7 @@ class JudgeSession {
 
   // Views that have room for one note show the first.
   void add_notes(GradedSet& graded) const {
-    pb::JudgeCheck& check = *graded.judge_check;
+    const pb::JudgeCheck& check = *graded.judge_check;
     std::vector<std::string>& notes = graded.notes;
     if (has_suspect_agreement(check)) {
       notes.push_back(std::string("warning: the judge ") +
@@ -224,13 +251,7 @@ class JudgeSession {
     }
     notes.push_back(has_rubric() ? "the judge is untested, because a rubric has no known verdicts"
                                  : wire::controls_in_words(check));
-    if (by_rules_ != nullptr) {
-      const size_t asked = accepted_ + rejected_ + graded.ungraded.size();
-      check.set_asked(static_cast<int64_t>(asked));
-      check.set_overturned(static_cast<int64_t>(accepted_));
-      notes.push_back("the judge overturned " + count_among(accepted_, asked) +
-                      " misses of the scorer '" + by_rules_->info.scorer() + "'");
-    }
+    if (by_rules_ != nullptr) report_overturned_misses(*by_rules_, graded);
     add_notes_on_inputs(notes);
     const std::string& name = answered_.name;
     const std::string& commit = answered_.commit;
@@ -261,6 +282,39 @@ class JudgeSession {
 Result<GradedSet> grade_by_judge(const Judging& judging, const ResponseSet& set,
                                  std::span<const Sample> samples, const GradedSet* by_rules) {
   return JudgeSession(judging, set, samples, by_rules).grade();
+}
+
+Result<GradedSet> grade_by_stored_verdicts(const pb::TaskResult& task, const pb::ItemScores& stored,
+                                           std::span<const Sample> samples,
+                                           const GradedSet& by_rules) {
+  GradedSet graded{.info = task.grading(),
+                   .readings = by_rules.readings,
+                   .has_votes = false,
+                   .judge_check = task.judge_check()};
+  if (wire::count_of(pb::MISS_NOT_GRADED, task) > 0)
+    return fail(Code::kUnsupported, "the judge has left some answers ungraded");
+  size_t unseen = 0;
+  for (size_t i = 0; i < samples.size(); ++i) {
+    const pb::Grade& grade = stored.items(static_cast<int>(i)).grade();
+    eval::answers::Reading& reading = graded.readings[i];
+    const bool is_decided = reading.score >= 1 || eval::files::is_blank(samples[i].response);
+    graded.deciders.push_back(is_decided ? pb::Grade::RULES : pb::Grade::JUDGE);
+    if (is_decided) {
+      reading.reason.insert(0, "by the rules: ");
+      continue;
+    }
+    if (grade.decided_by() != pb::Grade::JUDGE) ++unseen;
+    if (grade.miss() == pb::MISS_NONE) reading = {.score = 1};
+    reading.reason = grade.reason();
+  }
+  if (unseen > 0) {
+    return fail(Code::kUnsupported, "they miss " + count_among(unseen, samples.size()) +
+                                        " texts on which the judge gave no verdict");
+  }
+  if (task.judge_check().controls() > 0)
+    graded.notes.push_back(wire::controls_in_words(task.judge_check()));
+  report_overturned_misses(by_rules, graded);
+  return graded;
 }
 
 Error judge_needs_rubric(const std::string& where) {

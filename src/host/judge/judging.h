@@ -24,6 +24,12 @@ struct Judging {
 Result<GradedSet> grade_by_judge(const Judging& judging, const ResponseSet& set,
                                  std::span<const Sample> samples, const GradedSet* by_rules);
 
+// Repeats the task's grading by rules+judge with other readings of the rules, without asking the
+// judge. `stored` has one item per sample. kUnsupported: it has no verdict on one of their misses.
+Result<GradedSet> grade_by_stored_verdicts(const pb::TaskResult& task, const pb::ItemScores& stored,
+                                           std::span<const Sample> samples,
+                                           const GradedSet& by_rules);
+
 // The error for questions that a judge could only guess about. `where` names them.
 Error judge_needs_rubric(const std::string& where);
 

@@ -9,7 +9,9 @@
 #include "host/judge/controls.h"
 #include "host/judge/rubric.h"
 #include "host/scores/sources.h"
+#include "wire/results/grades.h"
 #include "wire/results/judge_check.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::host {
 namespace {
@@ -108,9 +110,74 @@ TEST_F(JudgingTest, AfterTheRulesOnlyTheirMissesAreAsked) {
               ElementsAre(pb::Grade::RULES, pb::Grade::JUDGE, pb::Grade::JUDGE, pb::Grade::RULES));
   EXPECT_EQ(graded.grades[1].reason(), "by the judge: Yes.");
   EXPECT_EQ(scorer_metrics(set_, graded).metrics.front().value(), 0.5);
-  EXPECT_THAT(graded.notes, Contains(HasSubstr("overturned 1 of 2 misses")));
+  EXPECT_THAT(
+      graded.notes,
+      Contains(HasSubstr("overturned 1 of 2 misses of the rules, which alone score 0.2500")));
+  EXPECT_THAT(graded.notes, Contains(HasSubstr("accepted 0 of 4 wrong controls")));
+  EXPECT_THAT(graded.notes, Not(Contains(HasSubstr("warning"))));
+  EXPECT_EQ(scorer_metrics(set_, graded).metrics.front().traits().rules_edition(),
+            wire::kRulesEdition);
   EXPECT_THAT(graded.info.scorer(), testing::StartsWith("rules+judge:judge:"));
   EXPECT_NE(graded.info.version(), grade(fair_reply).info.version());
+}
+
+TEST_F(JudgingTest, AJudgeThatPassesButAcceptsAWrongControlGetsAWarning) {
+  add("Paris", "Paris");
+  add("Lima", "Cusco");
+  add("Oslo", "Bergen");
+  add("Bern", "Basel");
+  const auto lenient = [](const std::string& question) {
+    return field_of(question, "Reference") == "Lima" ? "Yes." : fair_reply(question);
+  };
+  const GradedSet graded = grade(lenient, true);
+  EXPECT_FALSE(wire::has_failed_controls(*graded.judge_check));
+  EXPECT_THAT(graded.notes.front(),
+              testing::ContainsRegex("^warning: .* 1 of 4 wrong controls.* own score of 0.2500"));
+
+  // A results file keeps the counts, and the notes of many tasks are summed.
+  pb::JobRow row;
+  for (const char* name : {"a", "b", "c", "d"}) {
+    pb::TaskResult& task = *row.mutable_result()->add_tasks();
+    task.set_task(name);
+    task.set_items(4);
+    task.mutable_grading()->set_scorer(graded.info.scorer());
+    *task.mutable_judge_check() = *graded.judge_check;
+    *task.mutable_judge_check() = wire::judge_check_from_json(wire::judge_check_json(task));
+    pb::Note& note = *task.add_notes();
+    note.set_kind(pb::Note::SCORER);
+    note.set_text(graded.notes.front());
+  }
+  const std::vector<std::string> lines = wire::result_notes(row.result());
+  EXPECT_THAT(lines, Contains(HasSubstr("all tasks: warning: the judge accepted 4 of 16 wrong")));
+  EXPECT_THAT(lines, Contains(HasSubstr("4 of 12 misses of the rules, which alone score 0.2500")));
+}
+
+TEST_F(JudgingTest, StoredVerdictsCompleteOtherRules) {
+  add("Paris", "Paris");
+  add("Lima", "synonym");
+  add("Oslo", "Bergen");
+  const GradedSet first = grade(fair_reply, true);
+  pb::TaskResult task;
+  *task.mutable_grading() = first.info;
+  pb::ItemScores stored;
+  for (const pb::Grade& one : first.grades) *stored.add_items()->mutable_grade() = one;
+  const auto judge = [&](const ResponseSet&, std::span<const Sample> samples,
+                         const GradedSet* by_rules) {
+    return grade_by_stored_verdicts(task, stored, samples, *by_rules);
+  };
+  const auto scores = [&] {
+    std::string digits;
+    const auto graded = grade_responses(set_, {.judge = judge, .has_rules_first = true});
+    if (!graded) return graded.error().message;
+    for (const eval::answers::Reading& one : graded->readings) digits += one.score == 1 ? '1' : '0';
+    return digits;
+  };
+  EXPECT_EQ(scores(), "110");
+  // Other targets stand for other rules.
+  set_.problems[2].targets = {"Bergen"};
+  EXPECT_EQ(scores(), "111");
+  set_.problems[0].targets = {"Lyon"};
+  EXPECT_EQ(scores(), "they miss 1 of 3 texts on which the judge gave no verdict");
 }
 
 TEST_F(JudgingTest, WithARubricManyEqualVerdictsGetAWarning) {

@@ -216,7 +216,7 @@ ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded) {
   ScorerMetrics result;
   for (pb::Metric& metric : *scores.result.mutable_metrics()) {
     metric.mutable_traits()->set_is_of_scorer(true);
-    if (graded.info.kind() == pb::GradingInfo::RULES)
+    if (graded.info.kind() == pb::GradingInfo::RULES || !graded.deciders.empty())
       metric.mutable_traits()->set_rules_edition(wire::kRulesEdition);
     result.metrics.push_back(std::move(metric));
   }

@@ -5,6 +5,8 @@
 #include <set>
 #include <string_view>
 
+#include "wire/results/grades.h"
+
 namespace muster::wire {
 
 bool has_failed_controls(const pb::JudgeCheck& check) {
@@ -47,6 +49,12 @@ Json judge_check_json(const pb::TaskResult& task) {
             {"passed", check.controls() == 0 ? Json() : Json(!has_failed_controls(check))}};
   if (has_failed_controls(check)) json["warning"] = controls_in_words(check);
   if (is_after_rules) json.update({{"asked", check.asked()}, {"overturned", check.overturned()}});
+  if (!check.has_rules_score()) return json;
+  const pb::Metric* metric = scorer_metric(task.metrics());
+  json.update({{"wrong_controls", check.wrong_controls()},
+               {"accepted_wrong_controls", check.accepted_wrong_controls()},
+               {"rules_score", check.rules_score()},
+               {"rules_edition", metric == nullptr ? 0 : metric->traits().rules_edition()}});
   return json;
 }
 
@@ -59,6 +67,10 @@ pb::JudgeCheck judge_check_from_json(const Json& json) {
   check.set_failed_controls(count("failed_controls"));
   check.set_asked(count("asked"));
   check.set_overturned(count("overturned"));
+  check.set_wrong_controls(count("wrong_controls"));
+  check.set_accepted_wrong_controls(count("accepted_wrong_controls"));
+  if (const Json& score = get_or_null(json, "rules_score"); score.is_number())
+    check.set_rules_score(std::clamp(score.get<double>(), 0.0, 1.0));
   return check;
 }
 

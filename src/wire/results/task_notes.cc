@@ -17,6 +17,7 @@
 #include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
+#include "wire/results/overturned_misses.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 
@@ -136,6 +137,8 @@ void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lin
   if (tasks > kMaxNamedTasks) {
     lines.push_back(std::to_string(tasks) +
                     " tasks have notes on their answers; the results file has them all.");
+    for (const std::string& note : overturned_misses_in_words(summed_judge_checks(result)))
+      lines.push_back("all tasks: " + note);
   }
   if (has_metric) lines.emplace_back(kAboutScorerMetric);
 }
