@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "base/disk/spool.h"
 #include "base/printable.h"
 #include "client/gradings.h"
 #include "client/job_pages.h"
+#include "host/judge/judging.h"
 #include "host/scores/final_answers.h"
 #include "host/scores/group_results.h"
 #include "host/scores/problems.h"
@@ -15,6 +17,7 @@
 #include "host/scores/task_grades.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/judge_check.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 
@@ -39,6 +42,10 @@ bool may_have_texts(const pb::TaskResult& task) {
 
 bool has_scorer_metric(const pb::TaskResult& task) {
   return wire::scorer_metric(task.metrics()) != nullptr;
+}
+
+std::string scorer_name_of(const pb::Metric& metric) {
+  return wire::split_metric_name(metric.name()).filter;
 }
 
 // The names of a task, or of a group with everything in it.
@@ -150,14 +157,14 @@ Result<std::vector<roles::Responses>> read_settled(wire::ItemCursor answers,
   return settled;
 }
 
-Result<GradedTask> grade_stored_task(const EndedRun& run, const eval::TaskData& task,
+Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskData& task,
                                      uint32_t repeats, const host::Grading& grading,
                                      pb::TaskResult& result, pb::ItemScores& scores) {
   GradedTask graded;
   if (!may_have_texts(result)) return graded;
   scores.set_task(task.task);
-  MUSTER_TRY(const auto settled, read_settled(run.answers(task.task), task,
-                                              scores.items().empty() ? &scores : nullptr));
+  MUSTER_TRY(const auto settled,
+             read_settled(std::move(answers), task, scores.items().empty() ? &scores : nullptr));
   const host::AnsweredPart part(task, settled);
   MUSTER_TRY(host::AnsweredTask answered, host::final_answers(part, settled, repeats));
   if (!answered.has_only_texts() || std::cmp_not_equal(scores.items_size(), settled.size()))
@@ -202,12 +209,54 @@ Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGr
     pb::TaskResult result = wire::with_item_metrics(stored);
     pb::ItemScores scores;
     MUSTER_TRY(const GradedTask graded,
-               grade_stored_task(run, task, row.request().repeats(), grading, result, scores));
+               grade_stored_task(run.answers(task.task), task, row.request().repeats(), grading,
+                                 result, scores));
     if (asked.on_task) MUSTER_TRY_STATUS(asked.on_task(graded));
     if (!asked.grading.is_automatic())
       MUSTER_TRY_STATUS(collected.add(graded, std::move(result), std::move(scores)));
   }
   return collected.finish(pool);
+}
+
+std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task) {
+  const pb::Metric* metric = wire::scorer_metric(task.metrics());
+  if (metric == nullptr) return std::nullopt;
+  const std::string name = scorer_name_of(*metric);
+  if (!eval::answers::to_scorer(name) && !name.starts_with(wire::kRulesAndJudge))
+    return std::nullopt;
+  return metric->traits().rules_edition();
+}
+
+Result<pb::ItemScores> regrade_by_current_rules(wire::ItemCursor answers,
+                                                const eval::TaskData& task, pb::JobRow& run) {
+  auto& tasks = *run.mutable_result()->mutable_tasks();
+  const auto stored = std::ranges::find(tasks, task.task, &pb::TaskResult::task);
+  if (stored == tasks.end() || !rules_edition_of(*stored))
+    return fail(Code::kNotFound, "the run has no score of " + task.task + " by rules");
+  pb::TaskResult result = *stored;
+  result.clear_grading();
+  pb::ItemScores scores;
+  host::Grading grading{
+      .scorer = eval::answers::to_scorer(scorer_name_of(*wire::scorer_metric(stored->metrics())))};
+  if (!grading.scorer) {
+    grading.scorer = eval::answers::to_scorer(run.request().scorer());
+    grading.has_rules_first = true;
+    // `scores` still has the stored grades when this is called.
+    grading.judge = [&](const host::ResponseSet&, std::span<const host::Sample> samples,
+                        const host::GradedSet* by_rules) {
+      return host::grade_by_stored_verdicts(*stored, scores, samples, *by_rules);
+    };
+  }
+  MUSTER_TRY(const GradedTask graded,
+             grade_stored_task(std::move(answers), task, run.request().repeats(), grading, result,
+                               scores));
+  if (graded.applied.failure) return fail(*graded.applied.failure);
+  if (!graded.applied.info || scores.items_size() != stored->items())
+    return fail(Code::kUnsupported, "some items have no generated text");
+  if (stored->has_grading()) *result.mutable_grading() = stored->grading();
+  *stored = std::move(result);
+  host::add_group_grades(*run.mutable_result());
+  return scores;
 }
 
 bool lacks_requested_math(const pb::JobRow& row) {

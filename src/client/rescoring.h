@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,7 +42,7 @@ struct GradedTask {
 // Applies host::grade_task() to a task of an ended run. A task with an overlaid grading keeps that.
 // If `scores` has no items, it first gets the stored ones. Documents with a failed item are removed
 // from it, with a note.
-Result<GradedTask> grade_stored_task(const EndedRun& run, const eval::TaskData& task,
+Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskData& task,
                                      uint32_t repeats, const host::Grading& grading,
                                      pb::TaskResult& result, pb::ItemScores& scores);
 
@@ -56,6 +58,18 @@ struct RunGrading {
 // the result and kept with the run; `pool.on_news` says why if it cannot be kept. A task that the
 // scorer does not suit gets a note, and it is an error if that applies to all.
 Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGrading& asked);
+
+// Of the task's muster_acc. Absent unless rules computed it, alone or before a judge.
+std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task);
+
+// Replaces the muster_acc of the run's finished task `task.task`, and of its groups, with that of
+// the current rules. Returns the scores of all its items, and stores nothing. The scorer stays the
+// same, and a judge's stored verdicts are reused.
+//
+// On an error the row is unchanged. kUnsupported: the rules now miss a text that the judge has not
+// seen, or this machine lacks the scorer. Other errors are those of `answers`.
+Result<pb::ItemScores> regrade_by_current_rules(wire::ItemCursor answers,
+                                                const eval::TaskData& task, pb::JobRow& run);
 
 // Whether the job asks for the scorer math, and its coordinator could not apply that.
 bool lacks_requested_math(const pb::JobRow& row);

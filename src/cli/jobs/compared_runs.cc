@@ -12,6 +12,7 @@
 #include "base/printable.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/pool_comparison.h"
+#include "cli/jobs/rules_editions.h"
 #include "cli/jobs/run_lookup.h"
 #include "client/gradings.h"
 #include "client/imported_files.h"
@@ -265,7 +266,9 @@ Result<ComparedRuns> ComparedRunFinder::find(const Request& request) {
     }
     if (!has_grading) return fail(graded.error());
   }
-  return ComparedRuns{std::move(a.parts), std::move(b.parts)};
+  ComparedRuns runs{std::move(a.parts), std::move(b.parts)};
+  MUSTER_TRY_STATUS(align_rules_editions(runs, print_finder_note));
+  return runs;
 }
 
 std::string compared_run_label(const ComparedRun& run) {
