@@ -97,11 +97,11 @@ class Finding(Exception):
 
 
 class Fuzzer:
-    """The program of one target. What it said last, and what it has found, is in `findings` beside its folder."""
+    """The fuzz program, for one target. What it said last, and what it has found, is in `findings` beside its folder."""
     INTERRUPTED = (72, -2, -15)  # libFuzzer's code; the signals, before it handles them.
 
     def __init__(self, folder, name):
-        self.program = folder / f"fuzz_{name}"
+        self.command = [str(folder / "fuzz"), f"--target={name}"]
         self.findings = folder.parent / "findings" / name
         self.findings.mkdir(parents=True, exist_ok=True)
 
@@ -132,7 +132,7 @@ class Fuzzer:
             raise KeyboardInterrupt
         log = self.findings.with_suffix(".log")
         with log.open("wb") as file:
-            process = subprocess.Popen([self.program, *arguments], stdout=file, stderr=file, env={"ASAN_OPTIONS": SANITIZER, **os.environ})
+            process = subprocess.Popen([*self.command, *arguments], stdout=file, stderr=file, env={"ASAN_OPTIONS": SANITIZER, **os.environ})
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
         said = log.read_text(errors="replace")
@@ -142,7 +142,7 @@ class Fuzzer:
         if found or process.returncode != 0:
             why = re.search(r"^(muster: invariant broken.*|.*ERROR: .*|.*runtime error.*|Slowest unit.*)$", said, re.M)
             lines = [why[1] if why else f"it ended with {process.returncode}", f"all that it said: {log}"]
-            raise Finding("\n  ".join(lines + [f"again: {self.program} {path}" for path in found]))
+            raise Finding("\n  ".join(lines + [f"again: {' '.join(self.command)} {path}" for path in found]))
         return said, usage.ru_utime + usage.ru_stime
 
 

@@ -6,7 +6,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::answers_target {
 
 void run(std::string_view input) {
   using eval::answers::Scorer;
@@ -133,4 +133,6 @@ std::vector<std::string> words() {
           "。"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("answers", {run, seeds, words});
+
+}  // namespace muster::fuzz::answers_target

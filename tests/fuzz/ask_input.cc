@@ -16,7 +16,7 @@
 #include "wire/pages/pages.h"
 #include "wire/results/report.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::ask_input_target {
 namespace {
 
 // The manifest's digest, or the error.
@@ -103,4 +103,6 @@ std::vector<std::string> words() {
   return {"\n", "\r\n", "\xef\xbb\xbf", "null", "\\u0000", "-1", "4294967296", "\"context\":\"\","};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("ask_input", {run, seeds, words});
+
+}  // namespace muster::fuzz::ask_input_target

@@ -9,7 +9,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::backup_file_target {
 namespace {
 
 constexpr long long kNewest = 9;
@@ -79,4 +79,6 @@ std::vector<std::string> words() {
           "\"schema\":", "{\"end\":", "\"lines\":"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("backup_file", {run, seeds, words});
+
+}  // namespace muster::fuzz::backup_file_target

@@ -12,7 +12,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::benchmark_file_target {
 namespace {
 
 namespace files = eval::files;
@@ -164,4 +164,6 @@ std::vector<std::string> words() {
           "\"tool_calls\":"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("benchmark_file", {run, seeds, words});
+
+}  // namespace muster::fuzz::benchmark_file_target

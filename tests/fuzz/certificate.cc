@@ -12,7 +12,7 @@
 #include "wire/bounds.h"
 #include "wire/records/keys.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::certificate_target {
 namespace {
 
 struct Pool : KnownPool {
@@ -91,4 +91,6 @@ std::vector<std::string> words() {
           std::string("\x55\x1d\x11", 3)};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("certificate", {run, seeds, words});
+
+}  // namespace muster::fuzz::certificate_target

@@ -8,7 +8,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::checkpoint_index_target {
 namespace {
 
 constexpr size_t kMemory = 64 << 10, kMemoryPerByte = 100;
@@ -52,4 +52,6 @@ std::vector<std::string> words() {
   return {"\"weight_map\":{", "\"..\"", "\"x/y\"", "\\u0000", "\\u002f", "\".\"", "/", "\"\""};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("checkpoint_index", {run, seeds, words});
+
+}  // namespace muster::fuzz::checkpoint_index_target

@@ -10,7 +10,7 @@
 #include "base/digest.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::config_file_target {
 namespace {
 
 using apps::ConfigFile;
@@ -95,4 +95,6 @@ std::vector<std::string> words() {
           "true",  "inf",        "0b",  "[[",     "\xC2\xA0"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("config_file", {run, seeds, words});
+
+}  // namespace muster::fuzz::config_file_target

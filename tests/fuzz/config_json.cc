@@ -10,7 +10,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::config_json_target {
 namespace {
 
 using engine::DecoderSpec;
@@ -189,4 +189,6 @@ std::vector<std::string> words() {
   return out;
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("config_json", {run, seeds, words});
+
+}  // namespace muster::fuzz::config_json_target

@@ -1,5 +1,5 @@
 // A target under libFuzzer, which brings main(). Besides libFuzzer's own flags:
-//   fuzz_NAME --seeds DIR    writes the seeds into DIR, and the words to DIR.dict
+//   fuzz --target=NAME --seeds DIR    writes the seeds into DIR, and the words to DIR.dict
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -11,6 +11,8 @@
 #include "target.h"
 
 namespace {
+
+const muster::fuzz::Target* target = nullptr;
 
 std::string quoted(const std::string& word) {
   std::string out = "\"";
@@ -24,19 +26,20 @@ std::string quoted(const std::string& word) {
 
 void write_seeds(const std::filesystem::path& folder) {
   std::filesystem::create_directories(folder);
-  for (const std::string& seed : muster::fuzz::seeds()) {
+  for (const std::string& seed : target->seeds()) {
     const std::string name = muster::sha256(seed).hex().substr(0, 40);
     std::ofstream(folder / name, std::ios::binary) << seed;
   }
   std::ofstream words(folder.string() + ".dict");
-  for (const std::string& word : muster::fuzz::words()) words << quoted(word);
+  for (const std::string& word : target->words()) words << quoted(word);
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
-  if (*argc == 3 && std::string_view((*argv)[1]) == "--seeds") {
-    write_seeds((*argv)[2]);
+  target = &muster::fuzz::select_target(*argc > 1 ? (*argv)[1] : "");
+  if (*argc == 4 && std::string_view((*argv)[2]) == "--seeds") {
+    write_seeds((*argv)[3]);
     std::exit(0);
   }
   return 0;
@@ -46,7 +49,7 @@ extern "C" size_t LLVMFuzzerMutate(uint8_t* data, size_t size, size_t most);
 
 // Every other change keeps the input's format, where it has one that is known here.
 extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* data, size_t size, size_t most, unsigned seed) {
-  static const muster::fuzz::JsonChanges json(muster::fuzz::seeds(), muster::fuzz::words());
+  static const muster::fuzz::JsonChanges json(target->seeds(), target->words());
   muster::Rng rng(seed);
   std::string input(reinterpret_cast<const char*>(data), size);
   const bool changed =
@@ -56,6 +59,6 @@ extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* data, size_t size, size_t mos
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  muster::fuzz::run({reinterpret_cast<const char*>(data), size});
+  target->run({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::database_address_target {
 
 void run(std::string_view input) {
   static const std::string kSecret = "kept-to-itself";
@@ -37,4 +37,6 @@ std::vector<std::string> words() {
           "%40",           "[",           "]",     ":",     ",",     "@"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("database_address", {run, seeds, words});
+
+}  // namespace muster::fuzz::database_address_target

@@ -14,7 +14,7 @@
 #include "wire/bounds.h"
 #include "wire/segments.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::engine_message_target {
 namespace {
 
 constexpr uint32_t kMaxTokens = 3;
@@ -130,4 +130,6 @@ std::vector<std::string> words() {
           "-1",           "null",           "[]",         R"("segment")", R"("context")"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("engine_message", {run, seeds, words});
+
+}  // namespace muster::fuzz::engine_message_target

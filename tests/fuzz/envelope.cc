@@ -18,7 +18,7 @@
 #include "wire/bounds.h"
 #include "wire/line_rules.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::envelope_target {
 namespace {
 
 using google::protobuf::FieldDescriptor;
@@ -193,4 +193,6 @@ std::vector<std::string> words() {
           "\xc3\xa9"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("envelope", {run, seeds, words});
+
+}  // namespace muster::fuzz::envelope_target

@@ -1,7 +1,7 @@
 // A target without libFuzzer: its seeds, and a fixed number of mutations of them.
-//   fuzz_NAME --runs N [--seed N]    the same inputs each time
-//   fuzz_NAME PATH...                these inputs: files, or folders of them
-// An input that ends the process is left in the folder as NAME.finding, to be run alone.
+//   fuzz --target=NAME --runs N [--seed N]    the same inputs each time
+//   fuzz --target=NAME PATH...                these inputs: files, or folders of them
+// An input that ends the process is left beside the program as fuzz.NAME.finding, to be run alone.
 #include <fcntl.h>
 #include <sanitizer/common_interface_defs.h>
 #include <unistd.h>
@@ -18,6 +18,7 @@
 
 namespace {
 
+const muster::fuzz::Target* target = nullptr;
 std::string finding;       // Where the input goes that ends the process.
 std::string_view in_hand;  // The input that is being run.
 
@@ -35,7 +36,7 @@ void on_abort(int) {  // Of a MUSTER_CHECK, or of an exception that nobody caugh
 
 void run(std::string_view input) {
   in_hand = input;
-  muster::fuzz::run(input);
+  target->run(input);
 }
 
 int run_files(int count, char** names) {
@@ -59,8 +60,8 @@ int run_files(int count, char** names) {
 }
 
 int run_mutations(uint64_t runs, uint64_t seed) {
-  const auto seeds = muster::fuzz::seeds();
-  muster::fuzz::Mutations mutations(seeds, muster::fuzz::words(), muster::Rng(seed));
+  const auto seeds = target->seeds();
+  muster::fuzz::Mutations mutations(seeds, target->words(), muster::Rng(seed));
   for (const std::string& input : seeds) run(input);
   for (uint64_t i = 0; i < runs; ++i) run(mutations.next());
   std::printf("%zu seeds, %llu mutations: nothing found\n", seeds.size(),
@@ -71,11 +72,13 @@ int run_mutations(uint64_t runs, uint64_t seed) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  finding = std::string(argv[0]) + ".finding";
+  const std::string flag = argc > 1 ? argv[1] : "";
+  target = &muster::fuzz::select_target(flag);
+  finding = std::string(argv[0]) + "." + flag.substr(flag.find('=') + 1) + ".finding";
   std::signal(SIGABRT, on_abort);
   __sanitizer_set_death_callback(keep_input);
-  const bool fixed = (argc == 3 || argc == 5) && std::string_view(argv[1]) == "--runs";
-  if (!fixed) return run_files(argc - 1, argv + 1);
-  return run_mutations(std::strtoull(argv[2], nullptr, 10),
-                       argc == 5 ? std::strtoull(argv[4], nullptr, 10) : 1);
+  const bool fixed = (argc == 4 || argc == 6) && std::string_view(argv[2]) == "--runs";
+  if (!fixed) return run_files(argc - 2, argv + 2);
+  return run_mutations(std::strtoull(argv[3], nullptr, 10),
+                       argc == 6 ? std::strtoull(argv[5], nullptr, 10) : 1);
 }

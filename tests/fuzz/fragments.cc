@@ -11,7 +11,7 @@
 #include "target.h"
 #include "wire/bounds.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::fragments_target {
 namespace {
 
 constexpr size_t kPieces = 3;
@@ -76,4 +76,6 @@ std::vector<std::string> seeds() { return {{0, 0, 1, 0, 2, 0}, {2, 0, 0, 0, 2, 0
 
 std::vector<std::string> words() { return {std::string(2, '\0')}; }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("fragments", {run, seeds, words});
+
+}  // namespace muster::fuzz::fragments_target

@@ -19,7 +19,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::frame_cbor_target {
 namespace {
 
 constexpr size_t kMemory = 64 << 10, kMemoryPerByte = 120;
@@ -196,4 +196,6 @@ std::vector<std::string> words() {
       "\x1b", "\x5f", "\x7f", "\xc1", "\x62id", "\x64type", "\x68requests"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("frame_cbor", {run, seeds, words});
+
+}  // namespace muster::fuzz::frame_cbor_target

@@ -8,7 +8,7 @@
 #include "known_chance.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::greeting_target {
 
 using identity::greeting_for_test;
 using identity::read_server_name;
@@ -34,4 +34,6 @@ std::vector<std::string> words() {
           std::string("\x16\x03\x01", 3)};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("greeting", {run, seeds, words});
+
+}  // namespace muster::fuzz::greeting_target

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::http_request_target {
 
 void run(std::string_view input) {
   const auto path = http_path(input);
@@ -26,4 +26,6 @@ std::vector<std::string> words() {
   return {"GET ", "HEAD ", " HTTP/1.1\r\n", "\r\n\r\n", "?", "/readyz", "http://"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("http_request", {run, seeds, words});
+
+}  // namespace muster::fuzz::http_request_target

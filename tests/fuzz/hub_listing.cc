@@ -18,7 +18,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::hub_listing_target {
 namespace {
 
 using io::HubFile;
@@ -159,4 +159,6 @@ std::vector<std::string> words() {
           "%2f"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("hub_listing", {run, seeds, words});
+
+}  // namespace muster::fuzz::hub_listing_target

@@ -5,7 +5,7 @@
 #include "host/scores/score_report.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::job_scores_target {
 namespace {
 
 void check_evaluation(const host::JobScores& scores, uint32_t repeats) {
@@ -44,4 +44,6 @@ std::vector<std::string> seeds() {
 
 std::vector<std::string> words() { return {"null", "1e308", "-1", "[]", "{}", "\"g\",", "pass@1"}; }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("job_scores", {run, seeds, words});
+
+}  // namespace muster::fuzz::job_scores_target

@@ -15,7 +15,7 @@
 #include "wire/bounds.h"
 #include "wire/records/keys.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::join_request_target {
 namespace {
 
 // A pool, and somebody who asks, with a token and with a certificate.
@@ -123,4 +123,6 @@ std::vector<std::string> words() {
           "muster:role:"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("join_request", {run, seeds, words});
+
+}  // namespace muster::fuzz::join_request_target

@@ -9,7 +9,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::json_target {
 namespace {
 
 constexpr size_t kMostBytes = 1 << 20, kDeepest = 64;
@@ -60,4 +60,6 @@ std::vector<std::string> words() {
           "\\u0000", "\\ud83d\\ude00", "1e999", "-0",      "\xef\xbb\xbf"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("json", {run, seeds, words});
+
+}  // namespace muster::fuzz::json_target

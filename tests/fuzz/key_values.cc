@@ -11,7 +11,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::key_values_target {
 namespace {
 
 void check_merge(const std::string& first, const std::string& second) {
@@ -61,4 +61,6 @@ std::vector<std::string> words() {
   return {"=", ",", "'", "\"", "[", "]", "{", "}", "None", "True"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("key_values", {run, seeds, words});
+
+}  // namespace muster::fuzz::key_values_target

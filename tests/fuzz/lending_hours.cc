@@ -10,7 +10,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::lending_hours_target {
 namespace {
 
 using cli::LendingHours;
@@ -72,4 +72,6 @@ std::vector<std::string> seeds() {
 
 std::vector<std::string> words() { return {"Sun", "thursday", "-", ",", ":59", ":60", "24", "00"}; }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("lending_hours", {run, seeds, words});
+
+}  // namespace muster::fuzz::lending_hours_target

@@ -11,7 +11,7 @@
 #include "known_pool.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::login_target {
 namespace {
 
 identity::Login good() {
@@ -55,4 +55,6 @@ std::vector<std::string> words() {
           "\\u0000"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("login", {run, seeds, words});
+
+}  // namespace muster::fuzz::login_target

@@ -8,7 +8,7 @@
 #include "eval/model_name.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::names_target {
 namespace {
 
 void check_model_name(std::string_view text) {
@@ -76,4 +76,6 @@ std::vector<std::string> words() {
           "%", "::", "\xc2\x9b", "\xe2\x80\xae", "\xe2\x80\xa8"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("names", {run, seeds, words});
+
+}  // namespace muster::fuzz::names_target

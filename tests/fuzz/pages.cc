@@ -18,7 +18,7 @@
 #include "wire/pages/compression.h"
 #include "wire/pages/page_item.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::pages_target {
 namespace {
 
 using Pages = std::map<std::string, std::string>;
@@ -232,4 +232,6 @@ std::vector<std::string> seeds() {
 
 std::vector<std::string> words() { return {"\xff", "null", "{\"", "\":", "[", "1e308"}; }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("pages", {run, seeds, words});
+
+}  // namespace muster::fuzz::pages_target

@@ -17,7 +17,7 @@
 #include "wire/bounds.h"
 #include "wire/generation_limits.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::parameter_count_target {
 namespace {
 
 Json checked_config(std::string_view text) {
@@ -150,4 +150,6 @@ std::vector<std::string> words() {
           "NaN",         "18446744073709551615", "9223372036854775807", ".bias",    "GGUF"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("parameter_count", {run, seeds, words});
+
+}  // namespace muster::fuzz::parameter_count_target

@@ -18,7 +18,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::pattern_target {
 namespace {
 
 using engine::Pattern;
@@ -173,4 +173,6 @@ std::vector<std::string> words() {
           "*",          "+",          "(?{"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("pattern", {run, seeds, words});
+
+}  // namespace muster::fuzz::pattern_target

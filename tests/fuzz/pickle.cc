@@ -9,7 +9,7 @@
 #include "eval/irt.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::pickle_target {
 namespace {
 
 using namespace std::string_literals;
@@ -91,4 +91,6 @@ std::vector<std::string> words() {
           text("F"), text(">"), dtype("i8"), call("bytes", "")};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("pickle", {run, seeds, words});
+
+}  // namespace muster::fuzz::pickle_target

@@ -6,7 +6,7 @@
 #include "base/printable.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::proxy_answer_target {
 
 using dial::kMostAnswerBytes;
 using dial::read_proxy_answer;
@@ -42,4 +42,6 @@ std::vector<std::string> words() {
   return {"HTTP/1.", "\r\n\r\n", "\n\n", "\r\n", "Proxy-Authenticate: ", "Basic", " 200 ", " 407 "};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("proxy_answer", {run, seeds, words});
+
+}  // namespace muster::fuzz::proxy_answer_target

@@ -22,7 +22,7 @@
 #include "wire/records/record.h"
 #include "wire/records/record_batch.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::record_target {
 namespace {
 
 using wire::OpenedRecord;
@@ -251,4 +251,6 @@ std::vector<std::string> words() {
   return {"\x0a", "\x12 ", "\x1a@", std::string("\1\0", 2), "muster record"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("record", {run, seeds, words});
+
+}  // namespace muster::fuzz::record_target

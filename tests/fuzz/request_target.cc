@@ -7,7 +7,7 @@
 #include "target.h"
 #include "web/http/request.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::request_target_target {
 namespace {
 
 bool is_plain(unsigned char letter) {
@@ -68,4 +68,6 @@ std::vector<std::string> words() {
   return {"%2F", "%00", "%C3%A9", "+", "?", "&", "=", "//", "..", "%"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("request_target", {run, seeds, words});
+
+}  // namespace muster::fuzz::request_target_target

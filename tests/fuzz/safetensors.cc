@@ -16,7 +16,7 @@
 #include "memory.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::safetensors_target {
 namespace {
 
 using engine::TensorView;
@@ -116,4 +116,6 @@ std::vector<std::string> words() {
       "0,",         "[0,0]",       "4611686018427387904"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("safetensors", {run, seeds, words});
+
+}  // namespace muster::fuzz::safetensors_target

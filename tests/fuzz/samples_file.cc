@@ -7,7 +7,7 @@
 #include "host/imports/imported_run.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::samples_file_target {
 
 void run(std::string_view input) {
   const size_t end = std::min(input.find('\n'), input.size());
@@ -59,4 +59,6 @@ std::vector<std::string> words() {
   return {"null", "NaN", "1e308", "-1", "[]", "{}", "\n", "\"g\","};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("samples_file", {run, seeds, words});
+
+}  // namespace muster::fuzz::samples_file_target

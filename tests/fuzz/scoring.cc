@@ -11,7 +11,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::scoring_target {
 namespace {
 
 constexpr size_t kMaxTextBytes = 200;
@@ -75,4 +75,6 @@ std::vector<std::string> words() {
           "]",      "&&",     "{,3}",   "*?",     "++",   "|",   ")",    "gp_irt", "greedy"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("scoring", {run, seeds, words});
+
+}  // namespace muster::fuzz::scoring_target

@@ -7,7 +7,7 @@
 #include "served/chat/reply_text.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::served_reply_target {
 
 void run(std::string_view bytes) {
   if (bytes.empty()) return;
@@ -53,4 +53,6 @@ std::vector<std::string> words() {
           "\"content\":", "\"length\"", "<think>", "</think>", "[THINK]",    "null"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("served_reply", {run, seeds, words});
+
+}  // namespace muster::fuzz::served_reply_target

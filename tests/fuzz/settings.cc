@@ -11,7 +11,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::settings_target {
 namespace {
 
 void check_proxy(std::string_view text) {
@@ -79,4 +79,6 @@ std::vector<std::string> words() {
   return {"http://", "@", ":", "%0a", "%", "[", "]", "/32", "/128", "::ffff:", "*.", ","};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("settings", {run, seeds, words});
+
+}  // namespace muster::fuzz::settings_target

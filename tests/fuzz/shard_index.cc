@@ -9,7 +9,7 @@
 #include "host/model/model_layout.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::shard_index_target {
 
 void run(std::string_view input) {
   static const host::ModelLayout layout =
@@ -48,4 +48,6 @@ std::vector<std::string> words() {
   return {R"("weight_map":)", R"("a.safetensors")", "../", "\\u0000", "\\u001b", "null"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("shard_index", {run, seeds, words});
+
+}  // namespace muster::fuzz::shard_index_target

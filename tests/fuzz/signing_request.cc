@@ -6,7 +6,7 @@
 #include "known_key.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::signing_request_target {
 namespace {
 
 struct Made {
@@ -39,4 +39,6 @@ std::vector<std::string> words() {
           std::string("\x03\x21\x00", 3)};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("signing_request", {run, seeds, words});
+
+}  // namespace muster::fuzz::signing_request_target

@@ -4,7 +4,7 @@
 #include "cli/slurm/slurm_programs.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::slurm_output_target {
 namespace {
 
 void check_id(const std::string& id) {
@@ -34,4 +34,6 @@ std::vector<std::string> words() {
   return {"|", "\n", "\r\n", ";", ":", "-", "4294967296", "UNLIMITED", "COMPLETING", "PerJobLimit"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("slurm_output", {run, seeds, words});
+
+}  // namespace muster::fuzz::slurm_output_target

@@ -7,7 +7,7 @@
 #include "io/smtp/smtp_refusal.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::smtp_reply_target {
 
 void run(std::string_view bytes) {
   const auto outcome = io::outcome_of_refusal(bytes);
@@ -36,4 +36,6 @@ std::vector<std::string> words() {
           " Sender ", " HELO ",  " client host ", "@"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("smtp_reply", {run, seeds, words});
+
+}  // namespace muster::fuzz::smtp_reply_target

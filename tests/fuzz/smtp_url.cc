@@ -11,7 +11,7 @@
 #include "base/printable.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::smtp_url_target {
 namespace {
 
 // Only libcurl's URL parser runs; nothing is resolved or contacted.
@@ -68,4 +68,6 @@ std::vector<std::string> words() {
           "[",       "]",        "/", "?",  "#",      ":65535"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("smtp_url", {run, seeds, words});
+
+}  // namespace muster::fuzz::smtp_url_target

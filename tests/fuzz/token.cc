@@ -6,7 +6,7 @@
 #include "input.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::token_target {
 namespace {
 
 std::string refusal_of(const std::string& word) {
@@ -75,4 +75,6 @@ std::vector<std::string> seeds() {
 
 std::vector<std::string> words() { return {"muster_", "-", "_", "=", "A"}; }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("token", {run, seeds, words});
+
+}  // namespace muster::fuzz::token_target

@@ -9,7 +9,7 @@
 #include "eval/statistics/divergence.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::token_lists_target {
 
 void run(std::string_view input) {
   const auto lists = decode_token_lists(input);
@@ -37,4 +37,6 @@ std::vector<std::string> words() {
   return {"\x80\x7f", "\xc0\xff", "\x40\x1c\xc6", "\x40\x1c\x46"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("token_lists", {run, seeds, words});
+
+}  // namespace muster::fuzz::token_lists_target

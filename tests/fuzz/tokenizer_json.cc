@@ -16,7 +16,7 @@
 #include "small_tokenizers.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::tokenizer_json_target {
 namespace {
 
 using engine::TokenId;
@@ -185,4 +185,6 @@ std::vector<std::string> words() {
   return out;
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("tokenizer_json", {run, seeds, words});
+
+}  // namespace muster::fuzz::tokenizer_json_target

@@ -18,7 +18,7 @@
 #include "small_tokenizers.h"
 #include "target.h"
 
-namespace muster::fuzz {
+namespace muster::fuzz::tokenizer_text_target {
 namespace {
 
 using engine::Bpe;
@@ -186,4 +186,6 @@ std::vector<std::string> words() {
           "\xf0\x9e\x97\xbf"};
 }
 
-}  // namespace muster::fuzz
+const Registration kRegistration("tokenizer_text", {run, seeds, words});
+
+}  // namespace muster::fuzz::tokenizer_text_target
