@@ -71,7 +71,7 @@ cmd_system() {
   setup_models
   [[ ! $1 =~ ^(k8s|manual)$ ]] || setup_datasets
   if [ "$1" = containers ]; then setup_transformers; setup_llama_tests; fi
-  if [ "$1" = systemd ]; then dev package debian; else build release; fi
+  if [ "$1" = systemd ]; then dev package debian; else build release --target programs; fi
   as_root env MUSTER_BIN=$BIN MUSTER_MODELS=$MODELS python3 -m "tests.containers.$1_test" --verbose "${@:2}"
   [ "$*" != k8s ] || as_root env MUSTER_BIN=$BIN MUSTER_MODELS=$MODELS python3 -m tests.containers.manual_test --verbose
 }
