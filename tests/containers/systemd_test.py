@@ -13,10 +13,11 @@ from tests.support.programs import MODELS, NEOX
 from tests.support.waiting import eventually
 
 IMAGE = "muster-systemd"
+# The containers reach no package archive, so the image has all that the package depends on or recommends.
 # systemd mounts the cgroups again, and its cgroup namespace limits them to the container's own.
 DOCKERFILE = """
 FROM debian:bookworm-slim
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends systemd dbus sudo tzdata > /dev/null
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends systemd dbus sudo tzdata bubblewrap > /dev/null
 STOPSIGNAL SIGRTMIN+3
 ENV container=docker
 CMD ["sh", "-c", "umount -R /sys/fs/cgroup && mount --make-rshared / && exec /lib/systemd/systemd"]
