@@ -1,5 +1,5 @@
 # One folder of src/ is one library. `NAME_test` is made of its *_test.cc files; a test of it is called
-# NAME.SUITE.TEST, in the roles' folders NAME.parts.SUITE.TEST.
+# NAME.SUITE, in the roles' folders NAME.parts.SUITE (see unit_suites.cmake).
 #
 #   muster_library(eval DEPS muster_base)
 #   muster_library(engine_tokenizer DEPS muster_base LIBS onig)
@@ -7,7 +7,6 @@
 
 if(MUSTER_TESTS)
   find_package(GTest REQUIRED)
-  include(GoogleTest)
   # mold links the many test programs faster. The programs that are shipped keep the default linker.
   find_program(MUSTER_MOLD mold)
   if(MUSTER_MOLD AND MUSTER_BATCH_SIZE AND NOT MUSTER_FUZZ AND NOT MUSTER_PORTABLE)
@@ -70,6 +69,19 @@ function(muster_optimize_under_sanitizers target)
   endif()
 endfunction()
 
+# Lists a program's cases whenever it is linked, and has ctest make tests of them.
+function(muster_unit_suites target prefix excluded)
+  set(program "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target}")
+  set(listing "${CMAKE_CURRENT_BINARY_DIR}/${target}.cases")
+  add_custom_command(TARGET ${target} POST_BUILD BYPRODUCTS "${listing}" VERBATIM
+    COMMAND "${program}" --gtest_list_tests --gtest_filter=-${excluded} > "${listing}")
+  file(CONFIGURE OUTPUT ${target}.cmake @ONLY CONTENT [[
+include("@CMAKE_SOURCE_DIR@/cmake/unit_suites.cmake")
+add_unit_suites(@prefix@ "@program@" "@listing@" @excluded@)
+]])
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${CMAKE_CURRENT_BINARY_DIR}/${target}.cmake")
+endfunction()
+
 # ALONE and BATCH_SIZE are those of muster_sources().
 function(muster_library name)
   cmake_parse_arguments(ARG "" "BATCH_SIZE" "ALONE;DEPS;FOLDERS;LIBS" ${ARGN})
@@ -110,8 +122,7 @@ function(muster_library name)
     if(name MATCHES "^roles")
       set(prefix "${name}.parts.")  # ./dev test parts
     endif()
-    gtest_discover_tests(${name}_test TEST_PREFIX ${prefix} TEST_FILTER -*/OnPostgres DISCOVERY_TIMEOUT 60
-      PROPERTIES LABELS builds.${name}_test)
+    muster_unit_suites(${name}_test ${prefix} */OnPostgres)
     file(APPEND "${CMAKE_BINARY_DIR}/unit_tests.txt" "${name}_test;${prefix};${CMAKE_CURRENT_SOURCE_DIR};${tests}\n")
     if(name MATCHES "^(io_database|web)$")  # One process shares one PostgreSQL, whose start takes longer than most cases.
       add_test(NAME ${prefix}OnPostgres COMMAND ${name}_test --gtest_filter=*/OnPostgres --gtest_brief=1)
@@ -120,8 +131,12 @@ function(muster_library name)
   endif()
 endfunction()
 
-# muster_test(NAME PROGRAM ARGUMENT...): a test that needs only this program, which `./dev test NAME` then builds.
+# muster_test(NAME PROGRAM ARGUMENT... [LONG]): a test that needs only this program, which `./dev test NAME` then builds.
 function(muster_test name program)
-  add_test(NAME ${name} COMMAND ${program} ${ARGN})
+  cmake_parse_arguments(ARG "LONG" "" "" ${ARGN})
+  add_test(NAME ${name} COMMAND ${program} ${ARG_UNPARSED_ARGUMENTS})
   set_tests_properties(${name} PROPERTIES LABELS builds.${program})
+  if(ARG_LONG)
+    set_property(TEST ${name} APPEND PROPERTY LABELS long)
+  endif()
 endfunction()

@@ -8,6 +8,7 @@ without such a label needs the programs. Prints nothing if no test matches.
 """
 
 import json
+import os
 import re
 import subprocess
 import sys
@@ -19,10 +20,11 @@ INSTANCE = re.compile(r"INSTANTIATE_TEST_SUITE_P\(\s*(\w+),\s*(\w+)")
 
 
 def case_names(source: str) -> Iterator[str]:
-    """The GoogleTest cases of a file, without the names of their parameters."""
+    """The GoogleTest suites and cases of a file, without the names of their parameters."""
     instances = INSTANCE.findall(source)
     for suite, case in CASE.findall(source):
         for instance in [f"{name}/" for name, of in instances if of == suite] or [""]:
+            yield f"{instance}{suite}"
             yield f"{instance}{suite}.{case}"
 
 
@@ -36,7 +38,8 @@ def unit_test_programs(build: Path, pattern: re.Pattern[str]) -> Iterator[str]:
 
 def needs_of_listed_tests(build: Path, pattern: str) -> Iterator[str]:
     command = ["ctest", "--show-only=json-v1", "-R", pattern, "-E", "_NOT_BUILT$"]
-    for test in json.loads(subprocess.check_output(command, cwd=build))["tests"]:
+    listing = subprocess.check_output(command, cwd=build, env=os.environ | {"MUSTER_TEST_PATTERN": pattern})
+    for test in json.loads(listing)["tests"]:
         labels = [label for one in test.get("properties", []) if one["name"] == "LABELS" for label in one["value"]]
         targets = [label.removeprefix("builds.") for label in labels if label.startswith("builds.")]
         yield from targets or ["programs", "environment"]

@@ -42,7 +42,7 @@ cmd_lint() {
   run python3 tools/chores_test.py
   run python3 tools/cache_test.py
   run python3 tools/test_plan_test.py
-  run python3 tools/count_skips_test.py
+  run python3 tools/count_cases_test.py
   lint_build release build/lint
   lint_build sanitize build/lint-sanitize
   GLIBC_TUNABLES=$HUGE_PAGES run python3 tools/check_new_code.py clang-tidy "$@"

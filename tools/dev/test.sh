@@ -34,7 +34,8 @@ PASSED=0 FAILED=0 SKIPPED=0
 UNAVAILABLE=  # Matches the tests that cannot run on this machine.
 LOGS=()
 ctest_preset() {  # PRESET [WORD]
-  local log=build/$1/ctest.log filter=() total failed skips unavailable=0 jobs=$CORES status=0
+  local log=build/$1/ctest.log filter=() total failed counts unavailable=0 jobs=$CORES status=0
+  local -x MUSTER_TEST_PATTERN=${2:-}  # For cmake/unit_suites.cmake.
   [ "$1" != release ] || jobs=$((CORES + 1))  # Pools of processes wait more than they compute.
   if [ -n "${2:-}" ]; then filter=(-R "$2"); else filter=(-LE '^long$'); fi
   if [ -n "$UNAVAILABLE" ]; then
@@ -47,10 +48,9 @@ ctest_preset() {  # PRESET [WORD]
   ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}" 2>&1 | tee "$log" || status=$?
   total=$(sed -n 's/.* tests failed out of \([0-9]*\)$/\1/p' "$log")
   failed=$(sed -n 's/.*tests passed, \([0-9]*\) tests failed out of .*/\1/p' "$log")
-  skips=$(python3 tools/count_skips.py "build/$1/Testing/Temporary/LastTest.log")
-  SKIPPED=$((SKIPPED + unavailable + ${skips% *}))
-  [ -z "$total" ] || PASSED=$((PASSED + total - ${failed:-0} - ${skips#* }))
-  FAILED=$((FAILED + ${failed:-0}))
+  counts=$(python3 tools/count_cases.py "build/$1/Testing/Temporary/LastTest.log" "${total:-0}" "${failed:-0}")
+  read -ra counts <<< "$counts"
+  PASSED=$((PASSED + counts[0])) FAILED=$((FAILED + counts[1])) SKIPPED=$((SKIPPED + counts[2] + unavailable))
   if [ $status != 0 ] && [ "${failed:-0}" = 0 ]; then
     say "ctest exited with code $status before it finished the $1 tests"
     FAILED=$((FAILED + 1))
