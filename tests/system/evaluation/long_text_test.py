@@ -1,4 +1,5 @@
 """Texts of many segments go through a pool with two votes."""
+# ctest: LABELS long
 
 import json
 import re
@@ -80,7 +81,8 @@ class LongTextTest(PoolTest):
         next(worker for worker in self.computers if worker.count(generator)).kill()
         seen = self.coordinator.count(": item 7")
         self.computers.append(self.add_computer())
-        self.coordinator.wait_for(": item 7", seen + 1)
+        # A text runs ahead of its checks. The second lease of a segment is its check, which waits for all earlier ones.
+        self.coordinator.wait_for(": item 7", seen + 2)
         self.coordinator.kill()
         successor = self.start("coordinator", state=self.coordinator.state)
         self.assertEqual(self.answer_of(run), undisturbed)
