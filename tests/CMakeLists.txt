@@ -14,7 +14,7 @@ elseif(MUSTER_WHOLE AND NOT MUSTER_QUICK)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
   muster_test(sim.batches sim_seeds 1 1 batches)
   muster_test(sim.conversations sim_seeds 1 1 conversations)
-  muster_test(sim.liars muster sim --liars 5000)
+  muster_test(sim.liars muster sim --liars 5000 LONG)
   muster_test(sim.detection muster sim --nodes 10000)
   muster_test(sim.scaling muster sim --scale 200)
 endif()
@@ -52,115 +52,134 @@ if(MUSTER_WHOLE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   set(bin "${CMAKE_BINARY_DIR}/bin")
   set(models "${CMAKE_SOURCE_DIR}/build/models")
-  # Runs a Python file as a module from the repository's root, so that it can import tests.support.
+  # A version manager's wrapper takes longer to start than Python does.
+  execute_process(COMMAND "${Python3_EXECUTABLE}" -c "import sys; print(sys.executable, end='')"
+    OUTPUT_VARIABLE python3 COMMAND_ERROR_IS_FATAL ANY)
+  set(transformers_python "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python")
+  set(tools_python "${CMAKE_SOURCE_DIR}/build/deps/tools/bin/python")
+  # add_python_test(NAME PYTHON FILE ARGUMENT... [LABELS LABEL...]) runs a file as a module from the repository's root, so
+  # that it can import tests.support. ./dev test runs a test with the label `long` only by name or with `all`.
   function(add_python_test name python file)
+    cmake_parse_arguments(ARG "" "" "LABELS" ${ARGN})
     cmake_path(ABSOLUTE_PATH file NORMALIZE)
     file(RELATIVE_PATH module "${CMAKE_SOURCE_DIR}" "${file}")
     cmake_path(REMOVE_EXTENSION module)
     string(REPLACE / . module "${module}")
-    add_test(NAME ${name} COMMAND "${python}" -m ${module} ${ARGN} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+    add_test(NAME ${name} COMMAND "${python}" -m ${module} ${ARG_UNPARSED_ARGUMENTS} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+    set_property(TEST ${name} APPEND PROPERTY LABELS ${ARG_LABELS})
   endfunction()
-  # Real processes, sockets, signals and disks. One test a file. The scenarios tell what they took, so they are alone.
-  file(GLOB_RECURSE systems CONFIGURE_DEPENDS system/*_test.py)
-  foreach(file ${systems})
-    get_filename_component(name "${file}" NAME_WE)
-    add_python_test(system.${name} Python3::Interpreter "${file}" --verbose)
-    set_tests_properties(system.${name} PROPERTIES ENVIRONMENT
-      "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
-    if(name MATCHES "^scenario")
-      set_tests_properties(system.${name} PROPERTIES RUN_SERIAL ON)
-    endif()
-  endforeach()
-  # A browser drops its requests when a network interface comes or goes on this machine.
-  foreach(name tutorial journey accounts view_website namespace proxy)
-    set_tests_properties(system.${name}_test PROPERTIES RESOURCE_LOCK interfaces)
-  endforeach()
-  # One test a row, which is one method. The rows of a file are read from it when CMake runs; what waits much
-  # and computes little runs beside others.
+  # A file whose tests are found by a pattern sets their properties itself, in lines such as `# ctest: LABELS long`.
+  # The tests with `RESOURCE_LOCK interfaces` run one at a time, because a browser drops its requests when a network
+  # interface comes or goes.
+  function(set_marked_properties name)
+    foreach(line ${ARGN})
+      string(REGEX REPLACE "^ *# ctest: " "" words "${line}")
+      separate_arguments(words)
+      set_property(TEST ${name} APPEND PROPERTY ${words})
+    endforeach()
+  endfunction()
+  # One test a file.
+  function(add_file_test name python file)
+    add_python_test(${name} "${python}" "${file}" --verbose ${ARGN})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
+    file(STRINGS "${file}" marks REGEX "^# ctest: ")
+    set_marked_properties(${name} ${marks})
+  endfunction()
+  # One test a row, which is one method. An indented `# ctest:` line applies to the next row only.
   function(add_rows folder python)
     file(GLOB files CONFIGURE_DEPENDS ${folder}/*_test.py)
     foreach(file ${files})
       set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
       get_filename_component(name "${file}" NAME_WE)
       string(REGEX REPLACE "_test$" "" name "${name}")
-      file(STRINGS "${file}" lines REGEX "^class |^    def test_")
+      file(STRINGS "${file}" file_marks REGEX "^# ctest: ")
+      file(STRINGS "${file}" lines REGEX "^class |^    def test_|^    # ctest: ")
+      set(row_marks "")
       foreach(line ${lines})
         if(line MATCHES "^class ([A-Za-z0-9]+)")
           set(class ${CMAKE_MATCH_1})
         elseif(line MATCHES "def test_([a-z0-9_]+)")
-          set(row ${CMAKE_MATCH_1})
-          add_python_test(${folder}.${name}.${row} "${python}" "${file}" --verbose ${class}.test_${row})
-          set_tests_properties(${folder}.${name}.${row} PROPERTIES ENVIRONMENT
-            "MUSTER_BIN=${bin};MUSTER_MODELS=${models};PYTHONWARNINGS=ignore::ResourceWarning" TIMEOUT 900)
+          set(test ${folder}.${name}.${CMAKE_MATCH_1})
+          add_python_test(${test} "${python}" "${file}" --verbose ${class}.test_${CMAKE_MATCH_1})
+          set_property(TEST ${test} APPEND PROPERTY ENVIRONMENT PYTHONWARNINGS=ignore::ResourceWarning)
+          set_marked_properties(${test} ${file_marks} ${row_marks})
+          set(row_marks "")
+        elseif(line MATCHES "^    # ctest: ")
+          list(APPEND row_marks "${line}")
         endif()
       endforeach()
     endforeach()
   endfunction()
+  # Real processes, sockets, signals and disks.
+  file(GLOB_RECURSE files CONFIGURE_DEPENDS system/*_test.py)
+  foreach(file ${files})
+    get_filename_component(name "${file}" NAME_WE)
+    add_file_test(system.${name} "${python3}" "${file}")
+  endforeach()
   # A rogue against real processes.
-  add_rows(insider "${CMAKE_SOURCE_DIR}/build/deps/tools/bin/python")
+  add_rows(insider "${tools_python}")
   # What users of such systems met, by its number.
-  add_rows(faults "${Python3_EXECUTABLE}")
+  add_rows(faults "${python3}")
   # The wheel, the .deb and the tarball. ./dev test install adds the installations that download or compile.
-  add_python_test(install.packages Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/install/packages_test.py" --verbose)
-  set_tests_properties(install.packages PROPERTIES LABELS "builds.environment;builds.llama;builds.programs"
-    ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+  add_python_test(install.packages "${python3}" install/packages_test.py --verbose
+    LABELS builds.environment builds.llama builds.programs)
   # The documentation tools, and that the command reference matches the help texts.
-  add_test(NAME docs.tools COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/docs_test.py")
-  add_test(NAME docs.cli_reference COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"
+  add_test(NAME docs.tools COMMAND "${python3}" "${CMAKE_SOURCE_DIR}/tools/docs_test.py")
+  add_test(NAME docs.cli_reference COMMAND "${python3}" "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"
     --check --bin "${bin}")
   # The examples of the README and the manual.
-  add_python_test(docs.transcript Python3::Interpreter docs/transcript_test.py)
-  add_python_test(docs.examples Python3::Interpreter docs/examples.py)
-  add_python_test(docs.slow_examples Python3::Interpreter docs/examples.py --slow)
-  set_tests_properties(docs.examples docs.slow_examples PROPERTIES ENVIRONMENT
-    "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 1800)
-  set_tests_properties(docs.slow_examples PROPERTIES LABELS long)
+  add_python_test(docs.transcript "${python3}" docs/transcript_test.py)
+  add_python_test(docs.examples "${python3}" docs/examples.py)
+  add_python_test(docs.slow_examples "${python3}" docs/examples.py --slow LABELS long)
+  set_tests_properties(docs.examples docs.slow_examples PROPERTIES TIMEOUT 1800)
   # Longer, and with other seeds: ./dev chaos.
-  add_python_test(system.chaos Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/chaos.py"
-    --bin "${bin}" --model "${models}/random-neox" --seed 1 --minutes 0.7)
-  set_tests_properties(system.chaos PROPERTIES RUN_SERIAL ON TIMEOUT 900)
+  add_python_test(system.chaos "${python3}" "${CMAKE_SOURCE_DIR}/tools/chaos.py"
+    --bin "${bin}" --model "${models}/random-neox" --seed 1 --minutes 0.7 LABELS long)
+  set_tests_properties(system.chaos PROPERTIES RUN_SERIAL ON)
   # The pages, on a stand-in for the server: units, sizes, and what they do in a browser. The rest: ./dev site walk.
   add_test(NAME website.pages COMMAND "${CMAKE_SOURCE_DIR}/dev" site)
-  set_tests_properties(website.pages PROPERTIES LABELS builds.environment RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.pages PROPERTIES LABELS "builds.environment;long" RUN_SERIAL ON TIMEOUT 1200)
   add_test(NAME website.quick COMMAND "${CMAKE_SOURCE_DIR}/dev" site quick)
   set_tests_properties(website.quick PROPERTIES LABELS builds.environment RUN_SERIAL ON TIMEOUT 1200)
   # A large job, smaller here; whole by ./dev bench large.
-  add_python_test(system.large "${CMAKE_SOURCE_DIR}/build/deps/tools/bin/python"
-    "${CMAKE_SOURCE_DIR}/bench/large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4)
-  set_tests_properties(system.large PROPERTIES LABELS "builds.environment;builds.programs;builds.muster-large" RUN_SERIAL ON TIMEOUT 900)
+  add_python_test(system.large "${tools_python}"
+    "${CMAKE_SOURCE_DIR}/bench/large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4
+    LABELS builds.environment builds.programs builds.muster-large)
+  set_tests_properties(system.large PROPERTIES RUN_SERIAL ON)
   # The transformers engine (python/tests). Each process spends seconds on imports, so the files are grouped.
   function(add_models_test name)
-    list(TRANSFORM ARGN REPLACE "(.+)" "tests/\\1_test.py")
+    cmake_parse_arguments(ARG "" "" "LABELS" ${ARGN})
+    list(TRANSFORM ARG_UNPARSED_ARGUMENTS REPLACE "(.+)" "tests/\\1_test.py" OUTPUT_VARIABLE files)
     add_test(NAME models.${name} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/python"
-      COMMAND "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" -m pytest -q -rfEs ${ARGN})
+      COMMAND "${transformers_python}" -m pytest -q -rfEs ${files})
     set_tests_properties(models.${name} PROPERTIES ENVIRONMENT
       "MUSTER_BIN=${bin};MUSTER_MODELS=${models};OMP_NUM_THREADS=1" TIMEOUT 900)
+    set_property(TEST models.${name} APPEND PROPERTY LABELS ${ARG_LABELS})
   endfunction()
-  add_models_test(architectures architectures sharing generation batching cards)
+  add_models_test(architectures architectures sharing generation batching cards LABELS long)
   add_models_test(native_engine native_families native_engine text_rules sampling steps gpu_use notes model_sources
     transformers_import)
-  add_models_test(files bad_input convert digest formats)
+  add_models_test(files bad_input convert digest formats LABELS long)
   add_models_test(lm_eval lm_eval plugin chat_faults gguf_metadata tasks_faults math_step)
   add_models_test(lm_eval_tasks tasks tasks_bad_input unsupported_settings)
-  add_models_test(lm_eval_pool pool)
-  add_models_test(lm_eval_pool_tasks tasks_pool)
-  add_models_test(process machine serve)
+  add_models_test(lm_eval_pool pool LABELS long)
+  add_models_test(lm_eval_pool_tasks tasks_pool LABELS long)
+  add_models_test(process machine serve LABELS long)
   add_models_test(api api questions sweeps trainer versions)
   # `muster serve`. The Python of its clients runs the tests, except those that import the endpoint's code.
   function(add_serve_test name environment file)
-    add_python_test(serve.${name} "${CMAKE_SOURCE_DIR}/build/deps/${environment}/bin/python"
-      "${CMAKE_CURRENT_SOURCE_DIR}/serve/${file}_test.py" --verbose ${ARGN})
-    set_tests_properties(serve.${name} PROPERTIES ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+    add_python_test(serve.${name} "${CMAKE_SOURCE_DIR}/build/deps/${environment}/bin/python" serve/${file}_test.py --verbose ${ARGN})
   endfunction()
   add_serve_test(parsing transformers parsing)
   add_serve_test(families transformers families)
   add_serve_test(http harnesses http)
-  add_serve_test(harness harnesses command Harness)
+  add_serve_test(harness harnesses command Harness LABELS long)
   add_serve_test(local harnesses command Flags Local)
-  add_serve_test(slurm harnesses command Slurm)
-  add_serve_test(pool harnesses pool Scripted)
+  add_serve_test(slurm harnesses command Slurm LABELS long)
+  add_serve_test(pool harnesses pool Scripted LABELS long)
   add_serve_test(samples harnesses pool Samples)
-  add_serve_test(cache harnesses pool Cache)
+  add_serve_test(cache harnesses pool Cache LABELS long)
   add_serve_test(faults harnesses pool Faults)
   add_serve_test(inspect harnesses harnesses Harnesses.test_inspect_twice)
   add_serve_test(lm_eval harnesses harnesses Harnesses.test_lm_evals_local_chat_completions)
@@ -168,42 +187,27 @@ if(MUSTER_WHOLE)
   file(GLOB files CONFIGURE_DEPENDS served/*_test.py)
   foreach(file ${files})
     string(REGEX REPLACE ".*/(.*)_test.py" "served.\\1" name "${file}")
-    add_python_test(${name} Python3::Interpreter "${file}" --verbose)
-    set_tests_properties(${name} PROPERTIES ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+    add_file_test(${name} "${python3}" "${file}")
   endforeach()
-  set_tests_properties(served.real_servers PROPERTIES LABELS "builds.chat_servers;builds.programs;long")
   # GGUF files on the llama engine.
   file(GLOB files CONFIGURE_DEPENDS llama/*_test.py)
   foreach(file ${files})
     string(REGEX REPLACE ".*/(.*)_test.py" "llama.\\1" name "${file}")
-    add_python_test(${name} "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" "${file}" --verbose)
-    set_tests_properties(${name} PROPERTIES LABELS "builds.environment;builds.llama;builds.programs"
-      ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
+    add_file_test(${name} "${transformers_python}" "${file}" LABELS builds.environment builds.llama builds.programs)
   endforeach()
-  set_property(TEST llama.architectures APPEND PROPERTY LABELS long)
   # The native tokenizer against transformers.
   add_executable(engine_tokenizer_probe tokenizer/probe.cc)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)
-  add_python_test(engine.tokenizers "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python"
-    "${CMAKE_CURRENT_SOURCE_DIR}/tokenizer/transformers_test.py" --verbose)
-  set_tests_properties(engine.tokenizers PROPERTIES LABELS "builds.environment;builds.engine_tokenizer_probe" ENVIRONMENT
-    "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>;MUSTER_MODELS=${models}" TIMEOUT 900)
+  add_python_test(engine.tokenizers "${transformers_python}" tokenizer/transformers_test.py --verbose
+    LABELS builds.environment builds.engine_tokenizer_probe)
+  set_property(TEST engine.tokenizers APPEND PROPERTY ENVIRONMENT "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>")
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)
     set(items 10)
     if(model MATCHES "^Smol")
       set(items 2)
     endif()
-    add_python_test(parity.${model} Python3::Interpreter "${CMAKE_SOURCE_DIR}/bench/parity.py" "${bin}"
+    add_python_test(parity.${model} "${python3}" "${CMAKE_SOURCE_DIR}/bench/parity.py" "${bin}"
       "${models}/${model}" "${CMAKE_SOURCE_DIR}/tests/data/parity_${model}.jsonl.gz" --items ${items})
-    set_tests_properties(parity.${model} PROPERTIES TIMEOUT 900)
   endforeach()
-  # These would take CI past an hour on two slow cores. ./dev test runs them only by name or with `all`.
-  get_property(long DIRECTORY PROPERTY TESTS)
-  string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
-    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|failed_routes_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages"
-    "serve.(harness|slurm|pool|cache)$" "models.(files|process)$" "sim.liars"
-    "system.(gpu_cards|hashing|large_messages|option_pairs|share_weights)_test")
-  list(FILTER long INCLUDE REGEX "^(${pattern})")
-  set_property(TEST ${long} APPEND PROPERTY LABELS long)
 endif()

@@ -37,6 +37,7 @@ class Tokens(unittest.TestCase):
     def test_05_patterns(self):
         self.check_row(5)
 
+    # ctest: LABELS long
     def test_05_every_code_point_of_real_models(self):
         for name in ("pythia-14m", "SmolLM2-135M-Instruct"):
             with tempfile.TemporaryDirectory() as directory:

@@ -1,5 +1,6 @@
 """H2, H3 and M2 of the review: a store that does not do its duty while its heart beats, and a server that knows less
 than its nodes."""
+# ctest: LABELS long
 import collections
 import os
 import shutil

@@ -1,4 +1,5 @@
 """C7, H4, H9 and L8 of the review: connections without end, that die by halves, that carry a flood or say nothing."""
+# ctest: LABELS long
 import os
 import queue
 import resource

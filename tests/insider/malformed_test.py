@@ -1,5 +1,6 @@
 """C3, C4 and C5 of the review: what is malformed or without end harms neither whom it is said to nor who passes it
 on."""
+# ctest: LABELS long
 import unittest
 
 from tests.insider import wire

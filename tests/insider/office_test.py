@@ -1,5 +1,6 @@
 """H1 and H5 to H8 of the review: what needs no malice. One machine that is wrong, unable, slow to load or for ever at
 its last item, and a job whose model nobody has, harm neither the job nor others."""
+# ctest: LABELS long
 import json
 import os
 import shutil

@@ -1,5 +1,6 @@
 """C1 of the review: no machine is believed when it says what only another may say. Each row is one machine that was
 never lent anything, and what it says while honest leases are out."""
+# ctest: LABELS long
 import unittest
 
 from tests.insider import wire

@@ -1,4 +1,5 @@
 """The engine against one plain sequence in libllama, on a random model of each of llama.cpp's test architectures."""
+# ctest: LABELS long
 
 import subprocess
 import tempfile

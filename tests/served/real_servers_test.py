@@ -1,4 +1,5 @@
 """Ollama and llama-server, with a context of 256 tokens."""
+# ctest: LABELS builds.chat_servers builds.programs long
 
 import json
 import unittest

@@ -1,4 +1,5 @@
 """Failed items and crashed scorers with lm-eval's tasks, `muster ask` and --local. Each job waits for its retries."""
+# ctest: LABELS long
 
 import json
 import shutil

@@ -1,4 +1,5 @@
 """Who can read the samples of a gated task, with the real lm-eval child."""
+# ctest: LABELS long
 
 import json
 import unittest

@@ -1,4 +1,5 @@
 """`muster doctor --benchmark`, with the real engines on the CPU and with stand-in cards that answer wrongly."""
+# ctest: LABELS long
 
 import json
 import os

@@ -1,4 +1,5 @@
 """A worker with several stand-in cards: which engine computes where, and what happens when one fails."""
+# ctest: LABELS long
 
 import json
 import os

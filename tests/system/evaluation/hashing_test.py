@@ -1,4 +1,5 @@
 """A machine's workers read a model's weights once to hash them. python/tests/digest_test.py covers the engines."""
+# ctest: LABELS long
 
 import re
 import unittest

@@ -1,4 +1,5 @@
 """Jobs whose grants or results exceed one envelope: prompts of 4 MiB, and a group of 2,500 tasks."""
+# ctest: LABELS long
 
 import json
 import unittest

@@ -1,6 +1,7 @@
 """Every pair of options either works or is refused, with the reason, before anything is uploaded.
 
 To cover a new option, add it to OPTIONS. If it cannot work with another one, add that pair to REFUSED."""
+# ctest: LABELS long
 
 import contextlib
 import itertools

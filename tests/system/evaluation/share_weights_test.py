@@ -1,4 +1,5 @@
 """--share_weights: workers evaluate a model that they cannot read by themselves."""
+# ctest: LABELS long
 import glob
 import json
 import os

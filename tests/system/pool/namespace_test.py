@@ -1,4 +1,5 @@
 """A pool and a machine that have nothing in common but a wire: the printed command, pasted in another network namespace."""
+# ctest: RESOURCE_LOCK interfaces
 import json
 import unittest
 

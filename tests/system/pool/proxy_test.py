@@ -1,4 +1,5 @@
 """A lender who gets out through a proxy alone: his machine is a network namespace without a way to the server."""
+# ctest: RESOURCE_LOCK interfaces
 import shutil
 import unittest
 

@@ -1,4 +1,5 @@
 """Scenario 1 of the manual with real processes: the flawless run."""
+# ctest: RUN_SERIAL ON
 import json
 import os
 import re

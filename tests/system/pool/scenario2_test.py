@@ -1,5 +1,6 @@
 """Scenario 2 of the manual with real processes: a worker, the coordinator and a storage node are killed
 while a job runs, and the table of the undisturbed run arrives."""
+# ctest: RUN_SERIAL ON
 import json
 import os
 import shutil
