@@ -62,6 +62,8 @@ Effects Storage::step(Instant now, const Event& event) {
   scrub(now, effects);
   compare(now, effects);
   health_.keep(now, next_write_, effects);
+  if (place_ == Place::kOutside && pool_ == state_.pool)
+    retention_.ask_for_list(now, pool_state_, effects);
   refusals_.send_due(now, effects);
   return effects;
 }
@@ -70,7 +72,7 @@ size_t Storage::pending() const {
   size_t copying = 0;
   for (const auto& [source, copies] : copies_) copying += copies.unfinished();
   return writes_.size() + readers_.waiting() + copying + health_.pending() +
-         (dropping_ != 0 ? 1 : 0) + (entering_ != 0 ? 1 : 0);
+         (retention_.is_dropping() ? 1 : 0) + (entering_ != 0 ? 1 : 0);
 }
 
 void Storage::check() const {
@@ -149,6 +151,7 @@ void Storage::take_in(Effects& effects) {
                      : "this machine is now a storage node; copying the existing records");
   }
   if (place_ == Place::kMember && before != Place::kMember) {
+    retention_.note_write({});  // Forces one sweep, which also deletes rows with a damaged key.
     effects.note("storage: ready; the pool keeps " + std::to_string(view_.members().size()) +
                  (view_.members().size() == 1 ? " copy" : " copies"));
   }
@@ -171,20 +174,15 @@ void Storage::enter_pool(Effects& effects) {
   effects.writes.push_back({entering_, std::move(enter)});
 }
 
-// Only a member: whoever is not may hold what the members have lost.
+// Outside the view, only the pool whose records these are decides, and only with its list of kept
+// runs. Such a node tries even if its disk is full, since that may be why it is outside.
 void Storage::drop_what_is_over(Effects& effects) {
-  if (place_ != Place::kMember) kept_on_disk_.reset();  // What comes as a copy now is not counted.
-  if (place_ != Place::kMember || !health_.can_be_written() || dropping_ != 0) return;
-  std::set<RunKey> kept;
-  for (const pb::LiveJob& run : kept_) kept.insert(run_key(run));
-  const bool has_all = kept_on_disk_ && std::includes(kept.begin(), kept.end(),
-                                                      kept_on_disk_->begin(), kept_on_disk_->end());
-  if (has_all) return void(kept_on_disk_ = std::move(kept));  // Nothing is over.
-  MUSTER_PROBE("records of runs that are over are dropped");
-  std::erase_if(state_.seals, [&](const auto& seal) { return !kept.contains(seal.first); });
-  dropping_ = next_write_++;
-  effects.writes.push_back({dropping_, KeepRuns{{kept.begin(), kept.end()}}});
-  kept_on_disk_ = std::move(kept);
+  const bool may_drop = place_ == Place::kOutside
+                            ? pool_ == state_.pool && pool_state_.lists_kept()
+                            : place_ == Place::kMember && health_.can_be_written();
+  if (!may_drop) return;
+  for (const RunKey& run : retention_.drop_unlisted(kept_, next_write_, effects))
+    state_.seals.erase(run);
 }
 
 const pb::LiveJob* Storage::kept(const RunKey& run) const { return find_run(kept_, run); }
@@ -269,6 +267,7 @@ WriteId Storage::write(std::vector<StoredRecord> records, bool copied, Effects& 
   pending.copied = copied;
   copied_writes_ += copied ? 1 : 0;
   for (const StoredRecord& record : records) {
+    retention_.note_write(record.run);
     pending.jobs.insert(record.run.job);
     ++pending.records[record.author];
     pending.bytes += record.bytes.size();
@@ -318,7 +317,6 @@ void Storage::on_stored(Instant now, const Stored& stored, Effects& effects) {
     if (stored.outcome != Outcome::kDone) return on_write_failed(now, stored.why, effects);
     if (!state_.pool.empty()) state_.seals.clear();
     state_.pool = entering_pool_;
-    kept_on_disk_.reset();
     return take_in(effects);
   }
   const DiskHealth::Probed probed = health_.settle(stored, effects);
@@ -328,12 +326,8 @@ void Storage::on_stored(Instant now, const Stored& stored, Effects& effects) {
     drop_what_is_over(effects);
     return health_.tell(effects);
   }
-  if (stored.id == dropping_) {
-    dropping_ = 0;
-    if (stored.outcome != Outcome::kDone) {
-      kept_on_disk_.reset();
-      return on_write_failed(now, stored.why, effects);
-    }
+  if (retention_.settle(stored)) {
+    if (stored.outcome != Outcome::kDone) return on_write_failed(now, stored.why, effects);
     return drop_what_is_over(effects);  // The list may have changed meanwhile.
   }
   auto found = writes_.find(stored.id);
@@ -356,7 +350,7 @@ void Storage::on_stored(Instant now, const Stored& stored, Effects& effects) {
 
 // A disk that hangs says nothing; the others are told all the same.
 void Storage::watch_disk(Instant now, Effects& effects) {
-  const bool owes = !writes_.empty() || entering_ != 0 || dropping_ != 0;
+  const bool owes = !writes_.empty() || entering_ != 0 || retention_.is_dropping();
   if (!health_.is_overdue(now, owes, effects)) return;
   on_write_failed(now, "the disk has not responded for 10 s", effects);
 }

@@ -14,6 +14,7 @@
 #include "roles/storage/disk_health.h"
 #include "roles/storage/one_answers.h"
 #include "roles/storage/readers.h"
+#include "roles/storage/retention.h"
 #include "roles/storage/run_copies.h"
 #include "roles/storage/storage_state.h"
 #include "wire/records/keys.h"
@@ -43,10 +44,10 @@ namespace muster::roles::storage {
 //
 // With another pool, one whose server never knew what is here, it begins from nothing.
 //
-// What the server lists neither as live nor as kept, a member drops; it takes and offers nothing of
-// it either, so it does not come back. Invariant: an acknowledgement leaves only after the write is
-// durable (Effects::send, `after`). Keeps nothing in memory that the store does not have: a restart
-// is a new object.
+// What the server lists neither as live nor as kept, a member or former store drops (Retention); it
+// takes and offers nothing of it either, so it does not come back. Invariant: an acknowledgement
+// leaves only after the write is durable (Effects::send, `after`). Keeps nothing in memory that the
+// store does not have: a restart is a new object.
 //
 // A run that is sealed at an epoch takes no settled records and no seals of coordinators of
 // lower epochs any more; copies from other stores pass. Seals are records themselves: durable,
@@ -130,11 +131,8 @@ class Storage final : public Role {
   pb::View view_;
   // In order of their keys. kept_: with those that are live.
   std::vector<pb::LiveJob> live_, kept_;
-  // Records are on disk of these runs at most; none: that is not known, since nothing was dropped
-  // yet, or in vain.
-  std::optional<std::set<RunKey>> kept_on_disk_;
-  WriteId dropping_ = 0;  // Under way.
-  WriteId entering_ = 0;  // The same: EnterPool.
+  Retention retention_{std::move(state_.runs)};
+  WriteId entering_ = 0;  // EnterPool, under way.
   std::string pool_;      // That the server speaks for.
   std::string entering_pool_;
   pb::PoolState pool_state_;                        // The last one.

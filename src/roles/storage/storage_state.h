@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "wire/records/run_key.h"
@@ -17,6 +18,7 @@ struct StorageState {
     std::string record;  // A serialised pb::SignedRecord.
   };
   std::map<wire::RunKey, Seal> seals;  // By run: of the highest epoch.
+  std::set<wire::RunKey> runs{};       // Of which it has records.
 };
 
 }  // namespace muster::roles::storage

@@ -183,6 +183,7 @@ TEST_F(StorageTest, NamesAMemberThatLetsItCopyNothing) {
 }
 
 TEST_F(StorageTest, LooksForWhatIsOverOnlyWhenARunHasGone) {
+  Storage node{"me", {.store_id = "store", .runs = {{"b", 0}}}, keys};
   uint64_t revision = 0;
   const auto drops = [&](const std::vector<std::string>& jobs) {
     pb::Envelope envelope;
@@ -193,12 +194,16 @@ TEST_F(StorageTest, LooksForWhatIsOverOnlyWhenARunHasGone) {
     member.set_machine("me");
     member.set_store_id("store");
     for (const std::string& job : jobs) state.add_live()->set_job(job);
-    return settle(storage.step(now, Received{envelope}));
+    const Effects effects = node.step(now, Received{envelope});
+    for (const RecordWrite& write : effects.writes)
+      (void)node.step(now, Stored{write.id, Outcome::kDone, ""});
+    return effects.writes.size();
   };
-  EXPECT_EQ(drops({"b"}), 1u) << "nobody knows what was there before";
+  EXPECT_EQ(drops({"b"}), 1u) << "a new member sweeps once";
   EXPECT_EQ(drops({"b", "a"}), 0u);
   EXPECT_EQ(drops({"a"}), 1u);
   EXPECT_EQ(drops({"a"}), 0u);
+  EXPECT_EQ(drops({}), 0u) << "it has no records of that run";
 }
 
 TEST_F(StorageTest, CopiesNoFasterThanItsDiskWrites) {

@@ -37,6 +37,7 @@ void RecordDisk::put(const roles::PutRecords& put) {
       continue;
     }
     records_.push_back(record);
+    state_.runs.insert(record.run);
     if (record.seals == 0) continue;
     auto& seal = state_.seals[record.run];
     if (seal.epoch < record.seals) seal = {record.seals, record.bytes};
@@ -61,6 +62,7 @@ void RecordDisk::keep(const roles::KeepRuns& keep) {
     if (std::find(keep.runs.begin(), keep.runs.end(), record.run) == keep.runs.end()) {
       gone.digests.push_back(record.digest);
       state_.seals.erase(record.run);
+      state_.runs.erase(record.run);
     }
   }
   drop(gone);
