@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/guarded.h"
 #include "base/overloaded.h"
+#include "io/records/free_space.h"
 #include "io/records/journal_mode.h"
 #include "io/records/machine_keys.h"
 #include "io/records/record_indexes.h"
@@ -37,6 +38,7 @@ constexpr char kDamaged[] =
     "records.db is damaged; restart the worker, which moves the file aside and starts a new one";
 
 constexpr char kTooSlow[] = "the disk is too slow";
+constexpr std::chrono::seconds kShrinkEvery{1};
 constexpr int kMostPicked = 1024;  // Of one request; the reader asks for the others again.
 
 size_t bytes_of(const roles::RecordWrite& write) {
@@ -69,6 +71,16 @@ void add_checked(const std::string& record, const Digest& name, pb::Feed& feed,
   damaged.push_back(name);
 }
 
+Result<std::set<wire::RunKey>> runs_with_records(sqlite3* database) {
+  std::set<wire::RunKey> found;
+  MUSTER_TRY(auto runs, Statement::prepare(database, "SELECT DISTINCT job, run FROM record"));
+  while (true) {
+    MUSTER_TRY(const bool row, runs.step());
+    if (!row) return found;
+    found.insert({runs.blob(0), static_cast<uint32_t>(runs.integer(1))});
+  }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<RecordStore>> RecordStore::open(const Path& state_dir, host::Inbox& inbox,
@@ -79,10 +91,13 @@ Result<std::unique_ptr<RecordStore>> RecordStore::open(const Path& state_dir, ho
   auto prepared = store->prepare(path);
   if (!prepared && prepared.error().code == Code::kDataLoss) prepared = store->begin_anew(path);
   if (!prepared) return fail(prepared.error().in(path.string()));
+  // Now, because later a large file would hold up the writes. It also works unconverted.
+  (void)make_shrinkable(store->database_, state_dir, UINT64_MAX);
   MUSTER_TRY(store->file_, FileIdentity::of(path));
   store->thread_ = std::make_unique<WorkThread<Work>>(
       [raw = store.get()](std::deque<Work> work) { raw->take(std::move(work)); },
-      2 * bounds.entries);  // Writes and reads; each is counted before it is put.
+      2 * bounds.entries,  // Writes and reads; each is counted before it is put.
+      kShrinkEvery);
   return store;
 }
 
@@ -91,6 +106,9 @@ Status RecordStore::prepare(const Path& path) {
     return fail(Code::kDisk, sqlite3_errmsg(database_));
   }
   sqlite3_busy_timeout(database_, 5000);
+  // This setting must precede a new file's first write.
+  if (std::error_code unknown; std::filesystem::file_size(path, unknown) == 0)
+    MUSTER_TRY_STATUS(execute(database_, "PRAGMA auto_vacuum = INCREMENTAL"));
   MUSTER_TRY_STATUS(
       set_journal_mode(path, [&](const char* sql) { return execute(database_, sql); }));
   MUSTER_TRY_STATUS(execute(database_, kSchema));
@@ -146,6 +164,7 @@ Status RecordStore::read_state() {
   MUSTER_TRY(auto pool, Statement::prepare(database_, "SELECT id FROM pool"));
   MUSTER_TRY(const bool entered, pool.step());
   if (entered) state_.pool = pool.blob(0);
+  MUSTER_TRY(state_.runs, runs_with_records(database_));
   // Beside MAX, SQLite gives the bytes of the very row that has it.
   MUSTER_TRY(auto seals, Statement::prepare(database_,
                                             "SELECT job, run, MAX(seals), bytes FROM record "
@@ -204,6 +223,14 @@ void RecordStore::take(std::deque<Work> work) {
                           [&](const DigestsJob& job) { answer(job); }},
                entry);
   }
+  if (may_shrink_ && !damaged_) shrink();
+}
+
+// After a failure, the next deletion tries again.
+void RecordStore::shrink() {
+  constexpr uint64_t kMaxRewrittenBytes = uint64_t{64} << 20;  // A few seconds on a slow disk.
+  (void)make_shrinkable(database_, folder_, kMaxRewrittenBytes);
+  may_shrink_ = shrink_a_little(database_).value_or(false);
 }
 
 void RecordStore::answer(const ReadJob& job) {
@@ -317,15 +344,9 @@ Status RecordStore::drop(const Digest& digest) {
 }
 
 Status RecordStore::keep(const roles::KeepRuns& keep) {
-  const std::set<wire::RunKey> kept(keep.runs.begin(), keep.runs.end());
-  std::vector<wire::RunKey> gone;
-  MUSTER_TRY(auto runs, Statement::prepare(database_, "SELECT DISTINCT job, run FROM record"));
-  while (true) {
-    MUSTER_TRY(const bool row, runs.step());
-    if (!row) break;
-    const wire::RunKey run{runs.blob(0), static_cast<uint32_t>(runs.integer(1))};
-    if (!kept.contains(run)) gone.push_back(run);
-  }
+  MUSTER_TRY(auto gone, runs_with_records(database_));
+  for (const wire::RunKey& run : keep.runs) gone.erase(run);
+  may_shrink_ = true;
   for (const auto& [job, run] : gone) {
     MUSTER_TRY(auto drop,
                Statement::prepare(database_, "DELETE FROM record WHERE job = ? AND run = ?"));
@@ -338,6 +359,7 @@ Status RecordStore::keep(const roles::KeepRuns& keep) {
 
 // Records of another pool go; those of before there were pools are this one's.
 Status RecordStore::enter(const roles::EnterPool& enter) {
+  may_shrink_ = true;
   MUSTER_TRY(auto drop, Statement::prepare(database_,
                                            "DELETE FROM record WHERE EXISTS "
                                            "(SELECT 1 FROM pool WHERE id <> ?)"));

@@ -22,6 +22,8 @@ namespace muster::io {
 // A write whose transaction was not carried out has failed; where the file was asked to end it, and
 // did not say that it has, it is kUnknown whether it is there.
 //
+// The file shrinks within seconds after records are deleted.
+//
 // What waits for the disk is bounded: what is over is answered at once, a write by kFailed, a read
 // by kTryLater, so that a disk that hangs is noticed and fills no memory. A write also fails while
 // the file is not where it was opened (it was deleted, or its folder). Nothing in a request makes
@@ -81,6 +83,7 @@ class RecordStore final : public host::Records {
   Status read_state();
   bool admit_read();
   void take(std::deque<Work> work);
+  void shrink();
   void answer(const ReadJob& job);
   void answer(const DigestsJob& job);
   void write_together(std::deque<Work>& work);
@@ -104,7 +107,8 @@ class RecordStore final : public host::Records {
   Path folder_, set_aside_;
   FileIdentity file_;
   bool is_copy_ = false;
-  bool damaged_ = false;  // Found while it was open: nothing more is written until a restart.
+  bool damaged_ = false;    // Found while it was open: nothing more is written until a restart.
+  bool may_shrink_ = true;  // The file may have free pages.
   sqlite3* database_ = nullptr;
   StatementCache statements_;  // Those that run for every answer.
   roles::storage::StorageState state_;

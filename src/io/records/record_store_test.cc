@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 
 #include <fstream>
+#include <thread>
 
 #include "io/collecting_inbox.h"
 #include "io/records/sqlite.h"
@@ -207,6 +208,47 @@ TEST_F(RecordStoreTest, ARequestsMistakeIsNotTheDisks) {
   store->read(pb::ROLE_STORAGE, ask);
   EXPECT_EQ(answers.wait<roles::RecordsRead>().feed->records_size(), 0);
   EXPECT_EQ(read(*store, 0).records_size(), 1);
+}
+
+TEST_F(RecordStoreTest, GivesTheSpaceOfDeletedRunsBack) {
+  const auto bytes_on_disk = [&] {
+    return std::filesystem::file_size(folder / "records.db") +
+           std::filesystem::file_size(folder / "records.db-wal");
+  };
+  for (const bool is_of_release_6 : {false, true}) {
+    SetUp();
+    auto store = *RecordStore::open(folder, answers);
+    const std::string id = store->state().store_id;
+    roles::PutRecords put;
+    for (int i = 0; i < 40; ++i) {
+      put.records.push_back(record(std::to_string(i) + std::string(50'000, 'x')));
+      put.records.back().run.job = "over";
+    }
+    put.records.push_back(record("stays"));
+    store->write(pb::ROLE_STORAGE, {1, put});
+    EXPECT_EQ(answers.wait<roles::Stored>().outcome, roles::Outcome::kDone);
+    const uint64_t cursor = read(*store, 0).next();
+    store.reset();
+    if (is_of_release_6) {
+      sqlite3* file = nullptr;
+      ASSERT_EQ(sqlite3_open((folder / "records.db").c_str(), &file), SQLITE_OK);
+      EXPECT_TRUE(execute(file, "PRAGMA auto_vacuum = NONE; VACUUM"));
+      sqlite3_close(file);
+    }
+    store = *RecordStore::open(folder, answers);
+    EXPECT_EQ(store->state().store_id, id);
+    EXPECT_THAT(store->state().runs,
+                testing::ElementsAre(wire::RunKey{"job", 1}, wire::RunKey{"over", 1}));
+    EXPECT_GT(bytes_on_disk(), 2'000'000U);
+    store->write(pb::ROLE_STORAGE, {2, roles::KeepRuns{{{"job", 1}}}});
+    EXPECT_EQ(answers.wait<roles::Stored>().outcome, roles::Outcome::kDone);
+    for (int i = 0; i < 3000 && bytes_on_disk() > 100'000; ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    EXPECT_LE(bytes_on_disk(), 100'000U) << is_of_release_6;
+    const pb::Feed feed = read(*store, 0);
+    ASSERT_EQ(feed.records_size(), 1);
+    EXPECT_EQ(feed.next(), cursor);
+  }
 }
 
 TEST_F(RecordStoreTest, WhatADiskThatHangsCannotTakeIsRefusedAtOnce) {
