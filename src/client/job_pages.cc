@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/cause.h"
 #include "client/outage.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/kl_divergence.h"
@@ -14,6 +15,14 @@
 
 namespace muster::client {
 namespace {
+
+// A full disk at the server refuses an upload at once, as it does any other job.
+template <typename Call>
+auto unless_full(PoolClient& pool, const Call& call) -> decltype(call()) {
+  auto first = call();
+  if (first || first.error().cause == Cause::kPoolFull) return first;
+  return through_outage(pool, call);
+}
 
 bool has_long_generation(const eval::TaskData& task) {
   for (size_t i = 0; i < task.items.size(); i += task.items.samples()) {
@@ -93,10 +102,10 @@ Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
   MUSTER_TRY_STATUS(wire::upload_pages(
       job,
       [&](const pb::MissingPages& asked) {
-        return through_outage(pool, [&] { return pool.missing_pages(asked); });
+        return unless_full(pool, [&] { return pool.missing_pages(asked); });
       },
       [&](const pb::PutPage& asked) {
-        return through_outage(pool, [&] { return pool.put_page(asked); });
+        return unless_full(pool, [&] { return pool.put_page(asked); });
       }));
   return request;
 }

@@ -16,9 +16,11 @@
 #include "cli/local/daemon_process.h"
 #include "identity/certificate.h"
 #include "identity/local_token.h"
+#include "io/database/disk_reserve.h"
 #include "io/database/jobs/page_archive.h"
 #include "io/database/kept/kept_pages.h"
 #include "io/database/pool_authority.h"
+#include "io/database/remote_pages.h"
 #include "io/database/schema/schema.h"
 #include "io/database/server_database.h"
 #include "io/disk_watch.h"
@@ -72,7 +74,7 @@ struct Pool {
 Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
                        const std::optional<identity::PoolKey>& key, host::Inbox& inbox,
                        const io::ServerDatabase::Listener& listener,
-                       const KeptRunFlags& kept_run_flags) {
+                       const KeptRunFlags& kept_run_flags, io::DiskReserve* reserve) {
   long long schema = 0;
   MUSTER_TRY(auto authority,
              io::open_authority(address, folder, key, io::unix_ms_now() / 1000, &schema));
@@ -87,8 +89,15 @@ Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
   }
   MUSTER_TRY(auto kept_runs, kept_run_flags.open(folder, address));
   MUSTER_TRY(auto database, io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now(),
-                                                     kept_runs.get()));
+                                                     kept_runs.get(), reserve));
   return Pool{std::move(authority), std::move(kept_runs), std::move(database)};
+}
+
+std::unique_ptr<io::DiskReserve> reserve_for(const io::DatabaseAddress& address,
+                                             const Path& folder) {
+  if (address.is_postgres()) return std::make_unique<io::DiskReserve>(folder / "reserve", Path());
+  const Path file = std::filesystem::absolute(address.file());
+  return std::make_unique<io::DiskReserve>(file.string() + ".reserve", file);
 }
 
 // Whose jobs those are that were submitted with the token in --token_dir.
@@ -221,6 +230,11 @@ Status serve_pool(const ServerOptions& options) {
   std::atomic<bool> superseded = false;
   MUSTER_TRY(const auto address_of_database, options.state.address(daemon->folder()));
   MUSTER_TRY(const auto key, options.state.key());
+  // The server of a local command has no operator, and its database is temporary.
+  const auto reserve =
+      options.kept_runs.file.empty() ? reserve_for(address_of_database, daemon->folder()) : nullptr;
+  std::optional<io::DiskReserve::Release> room_to_start;
+  if (reserve != nullptr) room_to_start.emplace(*reserve);
   io::WeightStore weights(
       daemon->folder() / "shared-weights",
       {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb.value_or(50) * 1e9),
@@ -236,7 +250,7 @@ Status serve_pool(const ServerOptions& options) {
           [&](const auto& keys) { weights.discard(keys, io::WeightStore::Clock::now()); }};
   MUSTER_TRY(const auto opened, wait_for_database<Pool>(signal, [&] {
                return open_pool(address_of_database, daemon->folder(), key, loop, listener,
-                                options.kept_runs);
+                                options.kept_runs, reserve.get());
              }));
   if (!opened) return {};
   const auto& [authority, kept_runs, database] = *opened;
@@ -250,9 +264,10 @@ Status serve_pool(const ServerOptions& options) {
       address_of_database,
       {.retain = std::chrono::ceil<std::chrono::milliseconds>(retention_of(options, *database)),
        .reuse = !options.no_reuse});
+  io::RemotePages remote_pages(pages, address_of_database);
   std::optional<io::KeptPages> kept_pages;
   io::MeshServer mesh(loop);
-  mesh.pages = &pages;
+  mesh.pages = &remote_pages;
   if (kept_runs != nullptr) mesh.pages = &kept_pages.emplace(pages, *kept_runs);
   mesh.submit_settings = submit_settings(options);
   mesh.submit_settings.link_secret = link_secret_of(authority);
@@ -283,6 +298,7 @@ Status serve_pool(const ServerOptions& options) {
     MUSTER_TRY_STATUS(
         tokens.leave(daemon->folder(), address, options.token_dir, options.operator_dir));
   }
+  room_to_start.reset();
   MUSTER_TRY_STATUS(
       mesh.listen(address.host, address.port, options.insecure ? nullptr : &authority));
   spdlog::info("serving on {}", address.text());

@@ -12,6 +12,7 @@
 #include "io/database/connection/connection.h"
 #include "io/database/connection/reach.h"
 #include "io/database/jobs/recount.h"
+#include "io/database/jobs/revise_job.h"
 #include "io/database/schema/schema.h"
 #include "io/database/tables.h"
 #include "wire/job_state.h"
@@ -19,19 +20,20 @@
 namespace muster::io {
 namespace {
 
+constexpr auto kRemovesRuns = [](const auto& one) {
+  return std::ranges::any_of(one.commit.changes, [](const roles::Change& change) {
+    const auto* revision = std::get_if<roles::ReviseJob>(&change);
+    return revision != nullptr && !revision->removed.empty();
+  });
+};
+
 std::string advice_for_full_disk(const std::exception& error, const auto& batch) {
   constexpr int kSqliteFull = 13;
   const auto* known = dynamic_cast<const soci::sqlite3_soci_error*>(&error);
   if (known == nullptr || known->result() != kSqliteFull) return "";
-  for (const auto& one : batch) {
-    for (const roles::Change& change : one.commit.changes) {
-      const auto* revision = std::get_if<roles::ReviseJob>(&change);
-      if (revision == nullptr || revision->removed.empty()) continue;
-      return "; removing a run needs about as much free space as the run takes, so delete other "
-             "files on that disk or remove a smaller run first";
-    }
-  }
-  return "";
+  if (std::ranges::none_of(batch, kRemovesRuns)) return "";
+  return "; removing a run needs about as much free space as the run takes, so delete other "
+         "files on that disk or remove a smaller run first";
 }
 
 // For another server, while there is nothing to write.
@@ -60,9 +62,11 @@ ServerDatabase::ServerDatabase(const DatabaseAddress& address, host::Inbox& inbo
 Result<std::unique_ptr<ServerDatabase>> ServerDatabase::open(const DatabaseAddress& address,
                                                              host::Inbox& inbox, Listener listener,
                                                              int64_t unix_ms,
-                                                             EndedRunStore* ended_runs) {
+                                                             EndedRunStore* ended_runs,
+                                                             DiskReserve* reserve) {
   std::unique_ptr<ServerDatabase> database(new ServerDatabase(address, inbox, std::move(listener)));
   database->ended_runs_ = ended_runs;
+  database->reserve_ = reserve;
   MUSTER_TRY_STATUS(database->begin(std::chrono::milliseconds(unix_ms)));
   database->thread_ = std::make_unique<WorkThread<Work>>(
       [raw = database.get()](std::deque<Work> work) { raw->work_through(std::move(work)); },
@@ -147,10 +151,32 @@ bool ServerDatabase::pass_to_store(ToCommit& one) {
 }
 
 void ServerDatabase::commit_together(std::span<const ToCommit> batch) {
+  while (reserve_ != nullptr && !batch.empty()) {
+    const auto removal = std::ranges::find_if(batch, kRemovesRuns);
+    if (removal == batch.end()) break;
+    commit_together({batch.begin(), removal});
+    commit_removal(*removal);
+    batch = {removal + 1, batch.end()};
+  }
+  if (batch.empty()) return;
   const Attempt together = attempt(batch);
   if (!together.again) return answer(batch, together);
   for (size_t i = 0; i < batch.size(); ++i)
     answer(batch.subspan(i, 1), attempt(batch.subspan(i, 1)));
+}
+
+// It has a transaction of its own, so that no other write uses up the reserve.
+void ServerDatabase::commit_removal(const ToCommit& removal) {
+  const std::span<const ToCommit> batch(&removal, 1);
+  Attempt tried;
+  {
+    const DiskReserve::Release release(*reserve_);
+    tried = attempt(batch);
+    if (tried.again) tried = attempt(batch);
+    // The log of a failed transaction would keep the reserve's space.
+    if (tried.outcome == roles::Outcome::kFailed && reach_->is_there()) reclaim_space(*connection_);
+  }
+  answer(batch, tried);
 }
 
 void ServerDatabase::answer(std::span<const ToCommit> batch, const Attempt& attempt) {
@@ -284,6 +310,7 @@ void ServerDatabase::look_if_due() {
 // What is to be done now and then is done here.
 void ServerDatabase::look() {
   looked_ = Clock::now();
+  if (reserve_ != nullptr) reserve_->adjust();
   if (!reach_->try_now()) return;
   if (std::exchange(only_reads_, false)) {
     const Status opened = connection_->open();

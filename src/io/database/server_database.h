@@ -11,6 +11,7 @@
 
 #include "host/ports.h"
 #include "io/database/connection/address.h"
+#include "io/database/disk_reserve.h"
 #include "io/database/ended_run_store.h"
 #include "io/database/pool_clock.h"
 #include "io/work_thread.h"
@@ -57,10 +58,12 @@ class ServerDatabase final : public host::Database {
   // database is away, and may come. kDisk when it cannot be opened, or a row in it cannot be read:
   // then it names the row and what to do. kUnsupported: a newer muster has written it.
   // `ended_runs`, unless null, outlives the object too. It has a run before its end is confirmed.
+  // So does `reserve`, which is released while runs are removed.
   static Result<std::unique_ptr<ServerDatabase>> open(const DatabaseAddress& address,
                                                       host::Inbox& inbox, Listener listener,
                                                       int64_t unix_ms,
-                                                      EndedRunStore* ended_runs = nullptr);
+                                                      EndedRunStore* ended_runs = nullptr,
+                                                      DiskReserve* reserve = nullptr);
   ~ServerDatabase() override;
 
   // What was committed when it was opened.
@@ -99,6 +102,7 @@ class ServerDatabase final : public host::Database {
   void work_through(std::deque<Work> work);
   [[nodiscard]] bool pass_to_store(ToCommit& one);
   void commit_together(std::span<const ToCommit> batch);
+  void commit_removal(const ToCommit& removal);
   void answer(std::span<const ToCommit> batch, const Attempt& attempt);
   [[nodiscard]] Attempt attempt(std::span<const ToCommit> batch);
   [[nodiscard]] Attempt carry_out(std::span<const ToCommit> batch);
@@ -112,6 +116,7 @@ class ServerDatabase final : public host::Database {
   host::Inbox& inbox_;
   Listener listener_;
   EndedRunStore* ended_runs_ = nullptr;
+  DiskReserve* reserve_ = nullptr;
   std::unique_ptr<Connection> connection_;
   std::unique_ptr<Reach> reach_;
   std::unique_ptr<ServerTables> tables_;

@@ -89,6 +89,33 @@ class FullDisk(PoolTest):
         os.remove(os.path.join(state, "filler"))
         self.assertEqual(self.muster("token", "create").returncode, 0)
 
+    def test_an_operator_restarts_the_server_and_removes_a_run_on_a_full_disk(self):
+        state = self.small_disk("32m")
+        self.server = self.start("server", state=state)
+        self.server.wait_for("serving on")
+        self.start("worker", "--threads", "1")
+        self.start("coordinator").wait_for("connected to")
+        rows = [{"question": os.urandom(40).hex(), "A": "yes", "B": "no", "answer": "A"} for _ in range(4)]
+        job = ("run", "--llm_name", NEOX, "--redundancy", "1", "--tasks")
+        for name in ("first", "second"):
+            rows.pop()
+            self.succeed(*job, self.write(f"{name}.jsonl", rows), "--name", name)
+        self.server.kill()
+        self.fill(state)
+        self.server = self.start("server", state=state)
+        self.server.wait_for("serving on")
+        self.server.wait_for("coordinator .* joined")
+        with self.assertRaises(OSError), open(os.path.join(state, "more"), "wb", buffering=0) as filler:
+            while True:
+                filler.write(bytes(4096))
+        large = [{"question": os.urandom(4000).hex(), "A": "yes", "B": "no", "answer": "A"} for _ in range(800)]
+        refused = self.muster(*job, self.write("large.jsonl", large))
+        self.assert_fails(refused, 75, "the server's database", "disk is full")
+        self.assertNotIn(state, refused.stderr)
+        for name in ("first", "second"):
+            self.succeed("rm", name)
+        self.assertEqual(self.json_lines("jobs", "--json"), [])
+
     def test_nothing_is_accepted_into_a_folder_that_was_deleted(self):
         self.start_pool([["--role", "storage"]] * 2)
         self.server.wait_for("copies 2 of 2")
