@@ -115,11 +115,7 @@ Forecaster::Work Forecaster::measure(const Situation& s, const std::string& mach
   }
   const Work total{static_cast<double>(known.answers) + begun.items,
                    static_cast<double>(known.answered_cost) + begun.cost};
-  Meter& meter = meters_[machine];
-  meter.recent = {meter.recent.items * decay + total.items - meter.total.items,
-                  meter.recent.cost * decay + total.cost - meter.total.cost};
-  meter.seconds = meter.seconds * decay + seconds;
-  meter.total = total;
+  meters_[machine].update(total, seconds, decay);
   return begun;
 }
 
@@ -140,16 +136,15 @@ Forecast Forecaster::update(Instant now, const Situation& s) {
   for (const auto& [machine, lent] : s.machines.lent()) {
     if (!lent.ready) continue;
     const Work begun = measure(s, machine, seconds, decay);
-    const Meter& meter = meters_.at(machine);
-    if (meter.recent.cost <= 0 || meter.seconds <= 0) continue;
+    const Work rate = meters_.at(machine).rate();
+    if (rate.cost <= 0) continue;
     const bool is_lone = s.may_answer_alone(machine) && s.may_be_reference(machine);
     const std::string& name =
         s.items.rules().distinct_owners ? *s.machines.owner(machine) : machine;
     VoterGroup& group = is_lone ? lone : by_name.try_emplace(name, VoterGroup{name}).first->second;
-    group.cost_per_second += meter.recent.cost / meter.seconds;
+    group.cost_per_second += rate.cost;
     group.begun_cost += begun.cost;
-    forecast.items_per_second +=
-        std::max(0.0, meter.recent.items) / meter.seconds / (is_lone ? 1 : redundancy);
+    forecast.items_per_second += std::max(0.0, rate.items) / (is_lone ? 1 : redundancy);
   }
   if (elapsed < kMinSeconds || s.leases.empty()) return {};
   if (s.items.can_grow()) return forecast;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "roles/coordinator/results/rate_meter.h"
 #include "roles/coordinator/state/situation.h"
 
 namespace muster::roles::coordinator {
@@ -26,20 +27,13 @@ class Forecaster {
   Forecast update(Instant now, const Situation& situation);
 
  private:
-  struct Work {
-    double items = 0, cost = 0;
-  };
-  struct Meter {
-    Work total;   // At the last update.
-    Work recent;  // These two are sums in which older updates count less.
-    double seconds = 0;
-  };
+  using Work = RateMeter::Work;
   // Returns the work on the machine's running texts.
   Work measure(const Situation& situation, const std::string& machine, double seconds,
                double decay);
 
-  std::map<std::string, Meter> meters_;  // By machine.
-  std::optional<Instant> started_;       // When the first machine was ready.
+  std::map<std::string, RateMeter> meters_;  // By machine.
+  std::optional<Instant> started_;           // When the first machine was ready.
   Instant updated_{};
 };
 

@@ -18,6 +18,7 @@ class ForecastTest : public SituationStage {
   // Each machine answers so many items per second, in the order of the items.
   Forecast work(const std::map<std::string, uint32_t>& speeds, int duration_s) {
     for (const auto& [name, speed] : speeds) {
+      if (machines.find(name) != nullptr) continue;
       ready({name});
       hold(name, {199});
     }
@@ -54,6 +55,12 @@ TEST_F(ForecastTest, TheSlowMachineSetsTheEndAndTheFastOneTheFirstScore) {
   const Forecast forecast = work({{"a1", 10}, {"b1", 1}}, 10);
   EXPECT_NEAR(forecast.seconds_left.value_or(0), 190, 1);
   EXPECT_NEAR(forecast.seconds_to_answers.value_or(0), 10, 1);
+}
+
+TEST_F(ForecastTest, FollowsTheLastCheckerWhenItBecomesFaster) {
+  (void)work({{"a1", 3}, {"b1", 1}}, 40);
+  const Forecast forecast = work({{"a1", 7}, {"b1", 4}}, 10);
+  EXPECT_NEAR(forecast.seconds_left.value_or(0), (200 - 80) / 4.0, 1);
 }
 
 TEST_F(ForecastTest, OneMachineCannotEndAJobOfTwoVotes) {
