@@ -26,6 +26,11 @@ void WorkerRequests::ask_for_workers(Instant now, std::vector<std::string> names
   want.set_is_idle(wish_.is_idle);
   names.resize(std::min(names.size(), kMostWanted));
   want.mutable_released()->Add(names.begin(), names.end());
+  const Backoffs& backoffs = situation_.machines.backoffs();
+  for (const std::string& name : names) {
+    if (backoffs.waits(now, name) && backoffs.all().at(name).why.cause != Cause::kYielding)
+      want.add_unable(name);
+  }
   for (const std::string& name : situation_.machines.late(now)) {
     if (static_cast<size_t>(want.late_size()) < kMostWanted) want.add_late(name);
   }

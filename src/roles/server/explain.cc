@@ -131,7 +131,8 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
            (live.size() == 1 ? "the job" : "any of the " + std::to_string(live.size()) + " jobs");
   }
   if (pool_.loans.has_released(id, machine)) {
-    return "it has done its part of " + job + ", or cannot load the model";
+    return pool_.loans.is_unable(id, machine) ? "it could not load or run the model of " + job
+                                              : job + " has no more work for it";
   }
   if (pool_.view.contains(machine) && has_plain_answers(pool_, pool_.jobs.at(id).row)) {
     return "storage nodes are lent last until all workers and coordinators are upgraded";

@@ -39,7 +39,16 @@ TEST(Explain, WhyAMachineHasNoWork) {
               pool.commit("j", nothing);
               pool.want("j", 3, {"m"});
             },
-            "idle; it has done its part of job j, or cannot load the model"},
+            "idle; job j has no more work for it"},
+           {"unable",
+            [&](auto& pool) {
+              pool.commit("j", nothing);
+              pb::WantWorkers want;
+              want.add_released("m");
+              want.add_unable("m");
+              pool.loans.want("j", want);
+            },
+            "idle; it could not load or run the model of job j"},
            {"unknown", [](auto& pool) { pool.loans.join("m", false); },
             "idle; it has not yet reported which job it is working on"},
            {"quarantined", [](auto& pool) { pool.quarantine("m"); },
@@ -95,8 +104,7 @@ TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
   EXPECT_EQ(why(pool, reasons, "m"),
             "idle; its 1 GiB of memory are not enough for any of the 2 jobs");
   needs("j3", 1000);
-  EXPECT_EQ(why(pool, reasons, "m"),
-            "idle; it has done its part of job j1, or cannot load the model");
+  EXPECT_EQ(why(pool, reasons, "m"), "idle; job j1 has no more work for it");
 }
 
 TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
@@ -114,7 +122,7 @@ TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
   });
   pool.want("j1", 3, {"m"});
   EXPECT_TRUE(
-      why(pool, Reasons(pool.ids), "m").starts_with("idle; it has done its part of job j1"));
+      why(pool, Reasons(pool.ids), "m").starts_with("idle; job j1 has no more work for it"));
 }
 
 TEST(Explain, WhatAMachineIsFor) {

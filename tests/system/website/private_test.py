@@ -198,7 +198,7 @@ class PrivateRuns(HubPoolTest):
         self.assert_hidden_in_commands(job)
 
         why = ("why", by_owner["Eve"])
-        eventually(lambda: "it has done its part" in self.muster(*why).stdout, "Eve's machine has not voted")
+        eventually(lambda: "has no more work for it" in self.muster(*why).stdout, "Eve's machine has not voted")
         self.engine.scores.open()
         self.assertEqual(run.end(WAIT_S)[0], 0)
         own_stream.read_until('"state":"done"')

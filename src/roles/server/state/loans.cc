@@ -98,6 +98,7 @@ std::vector<std::string> Loans::want(const std::string& job, const pb::WantWorke
   wish.is_idle = want.is_idle();
   wish.stage = std::max(wish.stage, wish.wants > 0 ? Stage::kComputing : Stage::kReading);
   wish.late = {want.late().begin(), want.late().end()};
+  wish.unable = {want.unable().begin(), want.unable().end()};
   wish.released = std::move(released);
   std::vector<std::string> given_back;
   for (const std::string& machine : wish.released) {

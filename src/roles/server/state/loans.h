@@ -70,6 +70,9 @@ class Loans {
   [[nodiscard]] bool is_late(const std::string& id, const std::string& machine) const {
     return job(id).late.contains(machine);
   }
+  [[nodiscard]] bool is_unable(const std::string& id, const std::string& machine) const {
+    return job(id).unable.contains(machine);
+  }
 
   // What is to be given back when its leases end, from now on. Whether that is news.
   bool recall(const std::string& job, const std::set<std::string>& machines);
@@ -124,7 +127,7 @@ class Loans {
     bool is_idle = false;
     Stage stage = Stage::kBuilding;
     size_t times_lent = 0;
-    std::set<std::string> lent, late, paused;
+    std::set<std::string> lent, late, unable, paused;
     std::set<std::string> released;              // Whether they were lent to it or not.
     std::set<std::string> recalled;              // Some may be lent to it no more.
     std::map<std::string, Instant> lent_before;  // Whose line closed lately, and when.
