@@ -105,6 +105,19 @@ await test('the item map goes by arrow keys', '', async (page) => {
   await page.keyboard.press('Enter');
   await until('item 2 is there', async () => (await at(page)).endsWith('/items/tinyMMLU/2'));
 });
+await test('a provisional score has no count of correct items beside that of the checked ones', '', async (page) => {
+  await page.route(/\/api\/v1\/jobs\/\w+\/runs\/\d+\?/, async (route) => {
+    const running = (await (await route.fetch()).json()) as Schemas['JobDetail'];
+    const done = (await (await page.request.get(`${base}/api/v1${run(5).replace(/\d+$/, 'runs/$&')}`)).json()) as Schemas['JobDetail'];
+    const scores = done.task_details[0]!.scores.map((score) => ({ ...score, provisional: true, rank: null }));
+    await route.fulfill({ json: { ...running, unchecked: { answered_tasks: 1, groups: [], scores } } });
+  });
+  await shown(page, run(1));
+  const summary = (await page.getByRole('region', { name: 'Score' }).textContent())!;
+  assert.match(summary, /from the first answers to 100 items/);
+  assert.doesNotMatch(summary, /correct/);
+  assert.match((await page.getByRole('region', { name: 'Status' }).textContent())!, /counts as pending/);
+});
 await test('a failed run of 2,500 tasks shows its scores in parts, and the incomplete ones apart', '', async (page) => {
   await page.route(/\/api\/v1\/jobs\/\w+\/runs\/\d+\?/, async (route) => {
     const done = (await (await route.fetch()).json()) as Schemas['JobDetail'], first = done.task_details[0]!;

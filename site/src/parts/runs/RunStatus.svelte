@@ -36,7 +36,7 @@
       <span><a href="{with_query({ tab: 'details' })}#machines">{counted(data.machines_at_work, 'machine')}</a> working</span>
       {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
       {#each activity_words(data.activity) as words, i (i)}<span>{words}</span>{/each}
-      {#if data.unchecked}<span>A provisional score can change until its answers are checked.</span>
+      {#if data.unchecked}<span>A provisional score can change until its answers are checked. Until then, an item counts as pending below.</span>
       {:else if is_scored}<span>{data.partial ? `${count(data.partial.scored_tasks)} of ${counted(data.tasks.length, 'task')} scored` : 'A task’s scores appear when all its items are settled.'}</span>{/if}
     </p>
   {:else if data.state === 'waiting'}

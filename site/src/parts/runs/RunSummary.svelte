@@ -39,6 +39,7 @@
           <p>
             <strong class="value">{score(one.value)}{upper ? ` to ${score(upper.value)}` : ''}</strong>
             {#if upper}incomplete
+            {:else if one.provisional && detail.unchecked}from the first answers to {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}
             {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} correct
             {:else}on {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}{/if}
           </p>
