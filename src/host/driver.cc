@@ -31,8 +31,9 @@ void Driver::receive(Instant now, pb::Envelope envelope) {
     return take_heartbeat(envelope.heartbeat());
   }
   if (!wire::may_say(envelope.from().role(), envelope.to().role(), envelope.body_case())) return;
-  if (envelope.has_pool_state()) say_seen(envelope.pool_state());
-  if (envelope.has_fragment() || envelope.has_fragments_received()) {
+  if (envelope.has_pool_state()) {
+    take_pool_state(std::move(envelope));
+  } else if (envelope.has_fragment() || envelope.has_fragments_received()) {
     take_fragment(now, envelope);
   } else {
     route_local(std::move(envelope));
@@ -194,13 +195,18 @@ void Driver::route_local(pb::Envelope envelope) {
   queue_.push_back({last->first, roles::Received{std::move(envelope)}});
 }
 
-// Else the server would say it again.
-void Driver::say_seen(const pb::PoolState& state) {
+// The server repeats a state until it is confirmed. The roles always get the whole lists of runs.
+void Driver::take_pool_state(pb::Envelope envelope) {
+  using Outcome = wire::RunLists::Outcome;
   if (roles_.empty()) return;
-  pb::Envelope seen = wire::pool_state_seen(state.revision());
+  const Outcome outcome = run_lists_.complete(*envelope.mutable_pool_state());
+  const bool has_lists = outcome != Outcome::kLacksBase;
+  pb::Envelope seen = wire::pool_state_seen(has_lists ? envelope.pool_state().revision() : 0);
+  seen.mutable_pool_state_seen()->set_takes_changes(has_lists);
   seen.mutable_from()->set_role(roles_.begin()->first);
   seen.mutable_from()->set_machine(machine_);
   ports_.net->send(std::move(seen));
+  if (outcome == Outcome::kWhole) route_local(std::move(envelope));
 }
 
 void Driver::watch_line(Instant now, const Event& event) {
@@ -214,6 +220,7 @@ void Driver::watch_line(Instant now, const Event& event) {
   }
   if (!std::holds_alternative<roles::LineUp>(event)) return;
   line_up_ = true;
+  run_lists_ = {};  // Another server may count its revisions from a lower number.
   sent_abilities_.reset();
   has_sent_usage_ = false;
   beat_due_ = now + roles::kHeartbeatEvery;

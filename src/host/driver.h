@@ -12,6 +12,7 @@
 #include "host/measures.h"
 #include "host/ports.h"
 #include "roles/role.h"
+#include "wire/runs/run_lists.h"
 
 namespace muster::host {
 
@@ -74,7 +75,7 @@ class Driver {
   void send(Instant now, pb::Envelope envelope);
   void take_fragment(Instant now, const pb::Envelope& envelope);
   void route_local(pb::Envelope envelope);
-  void say_seen(const pb::PoolState& state);
+  void take_pool_state(pb::Envelope envelope);
   void watch_line(Instant now, const roles::Event& event);
   void notice_pause(Instant now);
   void beat(Instant now);
@@ -83,6 +84,7 @@ class Driver {
   std::string machine_;
   Ports ports_;
   Fragments fragments_;
+  wire::RunLists run_lists_;
   std::map<pb::Role, Hosted> roles_;
   // Empty between calls, each of which drains it: it has what one event makes the roles of this
   // process say to each other, and nobody else can add to it meanwhile.

@@ -180,6 +180,37 @@ TEST_F(DriverTest, WhatTheServerSaysOfThePoolIsAnsweredOnceForAllRoles) {
   EXPECT_EQ(outside.sent[0].from().machine(), "me");
 }
 
+TEST_F(DriverTest, RolesGetWholeListsOfRunsOrNothing) {
+  const auto tell = [&](uint64_t revision, uint64_t since, const std::string& live,
+                        const std::string& gone = "") {
+    pb::Envelope envelope;
+    envelope.mutable_from()->set_role(pb::ROLE_SERVER);
+    envelope.mutable_to()->set_machine("me");
+    pb::PoolState& state = *envelope.mutable_pool_state();
+    state.set_revision(revision);
+    state.set_changes_since(since);
+    for (const char job : live) state.add_live()->set_job(std::string(1, job));
+    if (!gone.empty()) state.add_gone(gone);
+    worker_heard.clear();
+    driver.receive(now, envelope);
+    if (worker_heard.empty()) return std::string("nothing");
+    std::string jobs;
+    const pb::Envelope& heard = std::get<roles::Received>(worker_heard.back()).envelope;
+    for (const pb::LiveJob& run : heard.pool_state().live()) jobs += run.job();
+    return jobs;
+  };
+  EXPECT_EQ(tell(1, 0, "ab"), "ab");
+  EXPECT_EQ(tell(3, 1, "c", "a"), "cb");
+  EXPECT_EQ(tell(2, 1, "c"), "nothing") << "it came late";
+  EXPECT_EQ(tell(4, 1, "cd", "a"), "cdb") << "the server has missed a confirmation";
+  EXPECT_TRUE(outside.sent.back().pool_state_seen().takes_changes());
+  driver.deliver(now, pb::ROLE_WORKER, roles::LineUp{});
+  EXPECT_EQ(tell(5, 4, "e"), "nothing");
+  EXPECT_EQ(outside.sent.back().pool_state_seen().revision(), 0u);
+  EXPECT_FALSE(outside.sent.back().pool_state_seen().takes_changes());
+  EXPECT_EQ(tell(1, 0, "f"), "f") << "another server counts anew";
+}
+
 TEST_F(DriverTest, CountsWhatRolesCountAndAsksThemHowThingsStand) {
   using What = roles::Count::What;
   for (int times = 0; times < 2; ++times) {

@@ -88,6 +88,7 @@ struct FindJobs {
   std::string selected{};  // Without `named`: only the jobs that this selects, as in pb::ListJobs.
   // `named` is a whole id, and the job's history is found too.
   enum class History { kNone, kWithLatestRun, kWithAllRuns } history = History::kNone;
+  pb::JobRow after{};  // Without `named`: only the runs behind this one, as in pb::ListJobs.
 };
 constexpr int kMostNamed = 2;              // Enough to tell that a name is not whole.
 constexpr size_t kMostFound = 900u << 10;  // Bytes of rows: a message has a MiB.

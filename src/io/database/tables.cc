@@ -52,6 +52,16 @@ RunCondition selection_of_jobs(const roles::FindJobs& find) {
   return named_by(find.viewer.name, text);
 }
 
+// In the order of a list of jobs. A row without a job stands before the first.
+void keep_runs_after(const pb::JobRow& row, RunCondition& selection) {
+  if (row.job().empty()) return;
+  const std::string ms = std::to_string(row.accepted_at_ms());
+  selection.sql += " AND (accepted_ms < " + ms + " OR (accepted_ms = " + ms +
+                   " AND (job > :after OR (job = :same AND run < " + std::to_string(row.run()) +
+                   "))))";
+  selection.values.insert(selection.values.end(), 2, row.job());
+}
+
 struct Page {
   std::vector<std::string> keys, texts;
 };
@@ -200,7 +210,8 @@ Result<roles::FoundJobs> ServerTables::job_with_history(const roles::FindJobs& f
 
 Result<roles::FoundJobs> ServerTables::all_jobs(const roles::FindJobs& find,
                                                 const std::string& visible) {
-  const RunCondition selection = selection_of_jobs(find);
+  RunCondition selection = selection_of_jobs(find);
+  keep_runs_after(find.after, selection);
   const std::string where = visible + " AND " + selection.sql;
   roles::FoundJobs found;
   long long in_all = 0;

@@ -117,7 +117,9 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
     case pb::Envelope::kChangeJob:
       return on_change_job(now, call, nullptr, effects);
     case pb::Envelope::kListJobs:
-      return search(now, call, {.selected = call.list_jobs().name()}, effects);
+      return search(now, call,
+                    {.selected = call.list_jobs().name(), .after = call.list_jobs().after()},
+                    effects);
     case pb::Envelope::kWhy: {
       auto what = search_for(pool_, call.why().what(), viewer_of_call(call));
       if (!what) return answer(now, call, FoundJobs(), effects);
@@ -401,8 +403,9 @@ void Calls::answer(Instant now, const pb::Envelope& call, const Result<FoundJobs
   if (call.has_cancel_job()) return on_cancel(now, call, &*found, effects);
   if (call.has_change_job()) return on_change_job(now, call, &*found, effects);
   if (call.has_get_items()) return on_get_items(now, call, &*found, effects);
-  *reply.mutable_job_list() =
-      job_list(parts_.jobs, *found, viewer_of_call(call), call.list_jobs().name());
+  const pb::ListJobs& asked = call.list_jobs();
+  *reply.mutable_job_list() = job_list(parts_.jobs, *found, viewer_of_call(call), asked.name(),
+                                       asked.has_after() ? &asked.after() : nullptr);
   effects.send.push_back({std::move(reply)});
 }
 

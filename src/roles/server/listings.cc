@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "roles/server/explain.h"
@@ -46,12 +47,50 @@ bool is_in_selection(const pb::JobRow& row, const wire::JobViewer& viewer,
          wire::is_selected_by(wire::run_name(viewer, row), selected);
 }
 
-void list_kept(const KeptRuns& kept, int64_t now_ms, pb::PoolState& state) {
+// The order in which the database lists jobs.
+bool is_listed_before(const pb::JobRow& a, const pb::JobRow& b) {
+  return std::tuple(b.accepted_at_ms(), a.job(), b.run()) <
+         std::tuple(a.accepted_at_ms(), b.job(), a.run());
+}
+
+// A running job behind the last row that the database has found belongs to a later page.
+void keep_page(const FoundJobs& found, const pb::JobRow& after,
+               std::vector<const pb::JobRow*>& rows) {
+  const bool has_more = found.in_all > found.rows.size() && !found.rows.empty();
+  std::erase_if(rows, [&](const pb::JobRow* row) {
+    return (!after.job().empty() && !is_listed_before(after, *row)) ||
+           (has_more && is_listed_before(found.rows.back(), *row));
+  });
+  std::sort(rows.begin(), rows.end(),
+            [](const pb::JobRow* a, const pb::JobRow* b) { return is_listed_before(*a, *b); });
+}
+
+void list_all_runs(const Situation& pool, int64_t now_ms, pb::PoolState& state) {
+  for (const std::string& id : pool.jobs.live()) *state.add_live() = run_of(pool.jobs.at(id).row);
+  if (!state.lists_kept()) return;
   Room room(state.ByteSizeLong());
-  for (pb::LiveJob& run : kept.list(now_ms)) {
+  for (pb::LiveJob& run : pool.kept.list(now_ms)) {
     if (!room.take(run)) return;
     *state.add_kept() = std::move(run);
   }
+}
+
+// False if they do not fit into a message. `state` is then unchanged.
+bool list_changed_runs(const Situation& pool, const ChangedJobs& changed, pb::PoolState& state) {
+  pb::PoolState lists;
+  lists.set_changes_since(changed.since);
+  for (const std::string& id : changed.jobs) {
+    if (pool.jobs.live().contains(id)) {
+      *lists.add_live() = run_of(pool.jobs.at(id).row);
+    } else if (auto run = state.lists_kept() ? pool.kept.find(id) : std::nullopt) {
+      *lists.add_kept() = *std::move(run);
+    } else {
+      lists.add_gone(id);
+    }
+  }
+  if (lists.ByteSizeLong() > kMostFound) return false;
+  state.MergeFrom(lists);
+  return true;
 }
 
 void describe_node(const Situation& pool, const Nodes::Node& node, pb::Machine& out) {
@@ -149,13 +188,18 @@ const char* state_in_short(const Situation& pool, const std::string& machine,
 
 }  // namespace
 
+bool lists_kept_to(const Situation& pool, const std::string& machine) {
+  const Nodes::Node* node = pool.nodes.find(machine);
+  return pool.view.contains(machine) || (node != nullptr && node->holds_records);
+}
+
 pb::PoolState pool_state(const Situation& pool, const pb::PoolRow& row, const std::string& machine,
-                         int64_t now_ms) {
+                         int64_t now_ms, const std::optional<ChangedJobs>& changed) {
   pb::PoolState state;
   *state.mutable_view() = pool.view.view();
   state.set_pool(row.pool());
-  for (const std::string& id : pool.jobs.live()) *state.add_live() = run_of(pool.jobs.at(id).row);
-  if (pool.view.contains(machine)) list_kept(pool.kept, now_ms, state);
+  state.set_lists_kept(lists_kept_to(pool, machine));
+  if (!changed || !list_changed_runs(pool, *changed, state)) list_all_runs(pool, now_ms, state);
   if (pool.nodes.coordinators().contains(machine)) {
     *state.mutable_coordinators() = row.coordinators();
   }
@@ -226,7 +270,7 @@ void count_all(const Situation& pool, Gauges& gauges) {
 }
 
 pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::JobViewer& viewer,
-                     const std::string& selected) {
+                     const std::string& selected, const pb::JobRow* after) {
   std::vector<const pb::JobRow*> rows;
   for (const std::string& id : jobs.live()) {
     const pb::JobRow& row = jobs.at(id).row;
@@ -241,7 +285,9 @@ pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::J
   std::stable_sort(rows.begin(), rows.end(), [](const pb::JobRow* a, const pb::JobRow* b) {
     return a->accepted_at_ms() > b->accepted_at_ms();
   });
+  if (after != nullptr) keep_page(found, *after, rows);
   pb::JobList list;
+  list.set_is_continued(after != nullptr);
   Room room;
   for (const pb::JobRow* row : rows) {
     pb::JobRow shown = wire::row_for(viewer, wire::abridged(*row));

@@ -240,5 +240,22 @@ TEST(JobList, BeginsWithWhatWasAcceptedLast) {
   EXPECT_EQ(list.left_out(), 91u);
 }
 
+TEST(JobList, APageEndsWhereTheDatabaseHasStopped) {
+  PoolForTest pool;
+  for (const int accepted_ms : {9, 7, 5, 3, 1}) {
+    pool.commit("j" + std::to_string(accepted_ms), [&](pb::JobRow& row) {
+      row.set_accepted_at_ms(accepted_ms);
+      if (accepted_ms == 7 || accepted_ms == 3) row.set_state(pb::JOB_STATE_DONE);
+    });
+  }
+  pool.found.in_all = 50;
+  const pb::JobList list = job_list(pool.jobs, pool.found, {}, "", &pool.jobs.at("j9").row);
+  std::string jobs;
+  for (const pb::JobRow& row : list.rows()) jobs += row.job() + " ";
+  EXPECT_EQ(jobs, "j7 j5 j3 ");
+  EXPECT_EQ(list.left_out(), 47u);
+  EXPECT_TRUE(list.is_continued());
+}
+
 }  // namespace
 }  // namespace muster::roles::server

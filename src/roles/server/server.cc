@@ -117,9 +117,8 @@ Effects Server::step(Instant now, const Event& event) {
   standings_.end_pauses(now, start_.unix_ms(now), effects);
   sightings_.keep(now, effects);
   calls_.expire(now, effects);
-  if (kept_.expire(now, start_.unix_ms(now), effects)) {
-    for (const std::string& machine : view_.machines()) nodes_.mark_stale(machine);
-  }
+  kept_.expire(now, start_.unix_ms(now), effects);
+  note_removed_runs();
   advance_queue(now, effects);
   runs_.assign(now, effects);
   open_jobs_.keep(now, effects);
@@ -177,7 +176,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
       if (envelope.heartbeat().leaving()) on_leaving(now, from, effects);
       return;
     case pb::Envelope::kPoolStateSeen:
-      return nodes_.see(from, envelope.pool_state_seen().revision());
+      return nodes_.see(from, envelope.pool_state_seen().revision(),
+                        envelope.pool_state_seen().takes_changes());
     case pb::Envelope::kHolding:
       return lender_.on_holding(now, from, envelope.holding(), effects);
     case pb::Envelope::kCaughtUp:
@@ -241,7 +241,7 @@ void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
   if (const auto settled = revisions_.settle(now, stored, effects))
     return on_revised(now, *settled, effects);
   if (const auto settled = runs_.settle(now, stored, effects)) {
-    if (settled->is_for_all) mark_all_stale();
+    if (settled->is_for_all) on_run_changed(settled->job);
     calls_.on_row_known(now, settled->job, effects);
   }
 }
@@ -264,10 +264,7 @@ void Server::on_machine_stored(Instant now, const Standings::Settled& settled, E
 }
 
 void Server::on_revised(Instant now, const Revisions::Settled& settled, Effects& effects) {
-  if (settled.drops_records) {
-    kept_.drop(settled.job);
-    for (const std::string& machine : view_.machines()) nodes_.mark_stale(machine);
-  }
+  if (settled.drops_records) kept_.drop(settled.job);
   calls_.on_row_known(now, settled.job, effects);
 }
 
@@ -466,6 +463,7 @@ void Server::send_away(Instant now, const std::string& machine, const Error& why
 // each time: every change of the view costs everybody something.
 void Server::on_store_state(Instant now, const std::string& machine, const pb::StoreState& state,
                             Effects& effects) {
+  if (state.holds_records() && nodes_.note_holds_records(machine)) nodes_.mark_stale(machine);
   if (!nodes_.note_store(machine, state)) return;
   nodes_.mark_stale(machine);
   if (!state.problem().empty()) {
@@ -546,8 +544,31 @@ void Server::send_to_stale(Instant now, bool is_tick, Effects& effects) {
 
 void Server::send_pool_state(Instant now, const std::string& machine, Nodes::Occasion occasion,
                              Effects& effects) {
-  pb::PoolState state = pool_state(situation(), coordinators_.row(), machine, start_.unix_ms(now));
+  const bool with_kept = lists_kept_to(situation(), machine);
+  const auto changed = list_changes_.since(nodes_.confirmed_lists(machine, with_kept), with_kept);
+  pb::PoolState state =
+      pool_state(situation(), coordinators_.row(), machine, start_.unix_ms(now), changed);
   nodes_.send_state(now, machine, std::move(state), occasion, effects);
+}
+
+// The run has begun, has a new coordinator, or has ended. Any worker may still have answers or
+// weights of a run that ends. Of the rest, an idle worker learns with its next state.
+void Server::on_run_changed(const std::string& job) {
+  list_changes_.note_live(job, nodes_.next_revision());
+  if (!jobs_.live().contains(job)) return mark_all_stale();
+  for (const std::string& machine : loans_.lent(job)) nodes_.mark_stale(machine);
+  for (const std::string& machine : view_.machines()) nodes_.mark_stale(machine);
+  mark_coordinators_stale();
+}
+
+// Whoever has their records is to delete them.
+void Server::note_removed_runs() {
+  const std::vector<std::string> removed = kept_.take_removed();
+  if (removed.empty()) return;
+  for (const std::string& job : removed) list_changes_.note_kept(job, nodes_.next_revision());
+  for (const auto& [machine, node] : nodes_.all()) {
+    if (lists_kept_to(situation(), machine)) nodes_.mark_stale(machine);
+  }
 }
 
 // First those without whom nothing goes on.

@@ -13,6 +13,7 @@
 #include "roles/server/state/coordinators.h"
 #include "roles/server/state/job_table.h"
 #include "roles/server/state/kept_runs.h"
+#include "roles/server/state/list_changes.h"
 #include "roles/server/state/loans.h"
 #include "roles/server/state/nodes.h"
 #include "roles/server/state/reasons.h"
@@ -94,6 +95,8 @@ class Server final : public Role {
   void send_to_stale(Instant now, bool is_tick, Effects& effects);
   void send_pool_state(Instant now, const std::string& machine, Nodes::Occasion occasion,
                        Effects& effects);
+  void on_run_changed(const std::string& job);
+  void note_removed_runs();
   void mark_all_stale();
   void mark_coordinators_stale();
 
@@ -118,6 +121,7 @@ class Server final : public Role {
   StorageView view_;
   JobTable jobs_;
   KeptRuns kept_;
+  ListChanges list_changes_;
   Watchers watchers_;
   Reasons reasons_{write_ids_};
   Notices notices_{write_ids_};

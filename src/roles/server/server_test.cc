@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "wire/pool_role.h"
+#include "wire/runs/run_lists.h"
 
 namespace muster::roles::server {
 namespace {
@@ -233,6 +234,70 @@ TEST(ServerTest, AClockThatLeapsAheadEndsNoRetention) {
     kept += send.envelope.pool_state().kept_size();
   }
   EXPECT_EQ(kept, 1);
+}
+
+// The states that a storage node, an idle worker and a storage node of an older release are sent
+// when a job ends, in a pool with so many queued and so many kept runs.
+std::map<std::string, pb::PoolState> states_after_an_end(int runs) {
+  ServerState state;
+  state.view.set_number(1);
+  for (const char* machine : {"store", "older"}) state.view.add_members()->set_machine(machine);
+  for (int i = 0; i < runs; ++i) {
+    pb::JobRow& row = state.live.emplace_back();
+    row.set_job("j" + std::to_string(i));
+    row.set_run(1);
+    row.set_state(pb::JOB_STATE_RUNNING);
+    row.set_frozen_digest("digest");
+    KeptRun over{1000, {}};
+    over.run.set_job("k" + std::to_string(i));
+    state.kept.add(over);
+  }
+  Server server({.started_at_ms = 2000, .retain = seconds(100)}, std::move(state), kStart);
+  std::map<std::string, pb::PoolState> states;
+  std::map<std::string, wire::RunLists> lists;
+  std::vector<Event> events;
+  const auto step = [&](Event first) {
+    for (events.push_back(std::move(first)); !events.empty();) {
+      const Effects effects = server.step(kStart, events.front());
+      events.erase(events.begin());
+      for (const Commit& commit : effects.commits)
+        events.emplace_back(Stored{commit.id, Outcome::kDone, ""});
+      for (const Send& send : effects.send) {
+        if (!send.envelope.has_pool_state()) continue;
+        const std::string& machine = send.envelope.to().machine();
+        pb::PoolState whole = states[machine] = send.envelope.pool_state();
+        EXPECT_EQ(lists[machine].complete(whole), wire::RunLists::Outcome::kWhole);
+        if (machine != "idle") {
+          EXPECT_EQ(whole.live_size() + whole.kept_size(), 2 * runs);
+        }
+        pb::Envelope seen = wire::pool_state_seen(whole.revision());
+        *seen.mutable_from() = address(pb::ROLE_WORKER, machine);
+        seen.mutable_pool_state_seen()->set_takes_changes(machine != "older");
+        events.emplace_back(Received{seen});
+      }
+    }
+  };
+  for (const char* machine : {"store", "idle", "older"}) step(joined(machine));
+  states.clear();
+  pb::Envelope call = envelope_to_server();
+  *call.mutable_from() = address(pb::ROLE_CLIENT, "boss");
+  *call.mutable_holder() = make_holder(pb::POOL_ROLE_OPERATOR);
+  call.mutable_cancel_job()->set_job("j0");
+  step(Received{call});
+  return states;
+}
+
+TEST(ServerTest, WhatANodeIsSentDoesNotGrowWithTheQueueOrTheKeptRuns) {
+  const auto young = states_after_an_end(1), old = states_after_an_end(200);
+  for (const char* machine : {"store", "idle"})
+    EXPECT_EQ(old.at(machine).ByteSizeLong(), young.at(machine).ByteSizeLong()) << machine;
+  ASSERT_EQ(old.at("store").kept_size(), 1);
+  EXPECT_EQ(old.at("store").kept(0).job(), "j0");
+  ASSERT_EQ(old.at("idle").gone_size(), 1);
+  EXPECT_EQ(old.at("idle").gone(0), "j0");
+  EXPECT_EQ(old.at("older").changes_since(), 0u);
+  EXPECT_EQ(old.at("older").live_size(), 199);
+  EXPECT_EQ(old.at("older").kept_size(), 201);
 }
 
 // A rack's switch ends: what its job's coordinator is told costs a look at every node.

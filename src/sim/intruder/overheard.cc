@@ -47,7 +47,12 @@ void Overheard::note_pool_state(const pb::PoolState& state) {
   if (state.view().number() >= view_.number()) view_ = state.view();
   revision_ = std::max(revision_, state.revision());
   if (state.has_lent()) run_of(state.lent()).model = state.model();
-  live_.clear();
+  if (state.changes_since() == 0) live_.clear();
+  const auto forget = [&](const std::string& job) {
+    std::erase_if(live_, [&](const wire::RunKey& run) { return run.job == job; });
+  };
+  for (const std::string& job : state.gone()) forget(job);
+  for (const pb::LiveJob& kept : state.kept()) forget(kept.job());
   for (const pb::LiveJob& live : state.live()) live_.insert(wire::run_key(live));
 }
 

@@ -33,15 +33,24 @@ void KeptRuns::add(const KeptRun& over) {
   while (bytes_ > kMostFound) erase(runs_.begin());
 }
 
-void KeptRuns::drop(const std::string& job) {
+std::deque<KeptRuns::Packed>::const_iterator KeptRuns::position_of(const std::string& job) const {
   const size_t hash = hash_of(job);
-  const auto found = std::find_if(runs_.begin(), runs_.end(), [&](const Packed& kept) {
+  return std::find_if(runs_.begin(), runs_.end(), [&](const Packed& kept) {
     return kept.hash_of_job == hash && kept.run().job() == job;
   });
-  if (found != runs_.end()) erase(found);
 }
 
-void KeptRuns::erase(const std::deque<Packed>::iterator& run) {
+void KeptRuns::drop(const std::string& job) {
+  if (const auto found = position_of(job); found != runs_.end()) erase(found);
+}
+
+std::optional<pb::LiveJob> KeptRuns::find(const std::string& job) const {
+  const auto found = position_of(job);
+  return found == runs_.end() ? std::nullopt : std::optional(found->run());
+}
+
+void KeptRuns::erase(const std::deque<Packed>::const_iterator& run) {
+  removed_.push_back(run->run().job());
   bytes_ -= run->room();
   runs_.erase(run);
 }
@@ -55,13 +64,11 @@ std::vector<pb::LiveJob> KeptRuns::list(int64_t now_ms) const {
   return runs;
 }
 
-bool KeptRuns::expire(Instant now, int64_t now_ms, Effects& effects) {
-  const size_t before = runs_.size();
+void KeptRuns::expire(Instant now, int64_t now_ms, Effects& effects) {
   while (!runs_.empty() && runs_.front().ended_at_ms + retain_ms_ <= now_ms) erase(runs_.begin());
   if (!runs_.empty()) {
     effects.wake_by(now + milliseconds(runs_.front().ended_at_ms + retain_ms_ - now_ms));
   }
-  return runs_.size() < before;
 }
 
 void KeptRuns::check() const {

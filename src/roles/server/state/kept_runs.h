@@ -44,8 +44,12 @@ class KeptRuns {
 
   // As stores are told, the latest end first.
   [[nodiscard]] std::vector<pb::LiveJob> list(int64_t now_ms) const;
-  // Whether some run's time has come since this was asked last; wakes for the next.
-  [[nodiscard]] bool expire(Instant now, int64_t now_ms, Effects& effects);
+  // None if the job has no kept run.
+  [[nodiscard]] std::optional<pb::LiveJob> find(const std::string& job) const;
+  // The jobs that have left the list since the last call, for whatever reason.
+  [[nodiscard]] std::vector<std::string> take_removed() { return std::exchange(removed_, {}); }
+  // Removes the runs whose time has come, and wakes for the next.
+  void expire(Instant now, int64_t now_ms, Effects& effects);
   // The clock has leapt ahead by so much. It may be wrong, and ends nothing by that.
   void keep_longer(int64_t ms) { retain_ms_ += ms; }
   [[nodiscard]] size_t size() const { return runs_.size(); }
@@ -63,12 +67,14 @@ class KeptRuns {
     [[nodiscard]] size_t room() const { return bytes.size() + 4; }  // With what names it in a list.
     bool operator<(const Packed& other) const;                      // By its end, then by its job.
   };
-  void erase(const std::deque<Packed>::iterator& run);
+  [[nodiscard]] std::deque<Packed>::const_iterator position_of(const std::string& job) const;
+  void erase(const std::deque<Packed>::const_iterator& run);
 
   int64_t retain_ms_ = 0;
   std::deque<Packed> runs_;  // In order.
   size_t bytes_ = 0;         // The room of all of them.
   bool has_overflowed_ = false;
+  std::vector<std::string> removed_;
 };
 
 // The run that a row is about, as nodes are told of it.

@@ -28,7 +28,9 @@ class KeptRunsTest : public testing::Test {
   }
   bool expires(int64_t after_ms) {
     effects_.wake_at.reset();
-    return kept_.expire(kStart + milliseconds(after_ms), kNowMs + after_ms, effects_);
+    (void)kept_.take_removed();
+    kept_.expire(kStart + milliseconds(after_ms), kNowMs + after_ms, effects_);
+    return !kept_.take_removed().empty();
   }
 
   KeptRuns kept_{kRetain};

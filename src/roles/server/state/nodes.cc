@@ -57,8 +57,9 @@ void Nodes::excuse(Instant now) {
   }
 }
 
-void Nodes::see(const std::string& machine, uint64_t revision) {
+void Nodes::see(const std::string& machine, uint64_t revision, bool takes_changes) {
   Node& node = nodes_.at(machine);
+  node.takes_changes = takes_changes;
   node.seen = std::max(node.seen, revision);
   set_timer(machine, node);
 }
@@ -103,12 +104,21 @@ std::vector<std::string> Nodes::take_stale(size_t most, bool is_time) {
   return taken;
 }
 
+uint64_t Nodes::confirmed_lists(const std::string& machine, bool lists_kept) const {
+  const Node& node = nodes_.at(machine);
+  const bool has_these_lists =
+      node.lists_since != 0 && node.lists_kept == lists_kept && node.seen >= node.lists_since;
+  return node.takes_changes && has_these_lists ? node.seen : 0;
+}
+
 // Whoever has seen a repeat of the last news has seen it, too.
 void Nodes::send_state(Instant now, const std::string& machine, pb::PoolState state,
                        Occasion occasion, Effects& effects) {
   Node& node = nodes_.at(machine);
   state.set_revision(next_revision());
   if (occasion == Occasion::kNews) node.sent_revision = revision_;
+  if (node.lists_since == 0 || node.lists_kept != state.lists_kept()) node.lists_since = revision_;
+  node.lists_kept = state.lists_kept();
   pb::Envelope envelope = envelope_to(address(pb::ROLE_UNSPECIFIED, machine));
   *envelope.mutable_pool_state() = std::move(state);
   effects.send.push_back({std::move(envelope)});

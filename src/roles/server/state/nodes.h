@@ -30,13 +30,17 @@ class Nodes {
     Instant heard{};
     uint64_t order = 0;  // Of joining.
     std::optional<pb::MachineUsage> usage;
-    std::string store_problem;  // Why its store cannot be written; empty: it can.
+    std::string store_problem;   // Why its store cannot be written; empty: it can.
+    bool holds_records = false;  // It has sent StoreState.holds_records on this connection.
 
    private:
     friend class Nodes;
     Instant state_due{}, timer{};
     uint64_t sent_revision = 0, seen = 0;  // Of its PoolState: the last news, the last it saw.
     uint64_t store_state = 0;              // Number of the last StoreState.
+    bool takes_changes = false;            // As in its last PoolStateSeen.
+    bool lists_kept = false;               // As in its last PoolState.
+    uint64_t lists_since = 0;              // The first revision on this connection with that value.
   };
 
   explicit Nodes(uint64_t pool_epoch) : revision_(pool_epoch << 32) {}
@@ -59,7 +63,11 @@ class Nodes {
   bool hear(Instant now, const std::string& machine);
   // What was not heard while this process stood still was not silence.
   void excuse(Instant now);
-  void see(const std::string& machine, uint64_t revision);
+  void see(const std::string& machine, uint64_t revision, bool takes_changes = false);
+  // Returns whether that is news.
+  bool note_holds_records(const std::string& machine) {
+    return !std::exchange(nodes_.at(machine).holds_records, true);
+  }
   void set_abilities(const std::string& machine, const pb::Abilities& abilities) {
     *nodes_.at(machine).hello.mutable_abilities() = abilities;
   }
@@ -84,6 +92,9 @@ class Nodes {
   [[nodiscard]] bool has_stale() const { return !stale_.empty(); }
   // Of whatever is repeated until it was seen: an older one came late.
   [[nodiscard]] uint64_t next_revision() { return ++revision_; }
+  // The revision whose lists of runs the node has confirmed, so that it needs only the changes
+  // since. 0: it needs the whole lists. `lists_kept` is as in its next PoolState.
+  [[nodiscard]] uint64_t confirmed_lists(const std::string& machine, bool lists_kept) const;
   enum class Occasion { kNews, kAgain };
   void send_state(Instant now, const std::string& machine, pb::PoolState state, Occasion occasion,
                   Effects& effects);
