@@ -416,6 +416,27 @@ Result<pb::JobList> PoolClient::list(const std::string& name) {
       [&](auto& stub, auto* context, auto* out) { return stub.List(context, asked, out); }, kTries);
 }
 
+Result<pb::JobList> PoolClient::list_all() {
+  pb::ListJobs asked;
+  pb::JobRow& after = *asked.mutable_after();
+  const auto send = [&](auto& stub, auto* context, auto* out) {
+    return stub.List(context, asked, out);
+  };
+  pb::JobList all;
+  while (true) {
+    MUSTER_TRY(pb::JobList page, call<pb::JobList>(send, kTries));
+    const bool is_last = page.left_out() == 0 || page.rows().empty() || !page.is_continued();
+    if (!page.is_continued()) all.clear_rows();  // An older server has begun at the top.
+    for (pb::JobRow& row : *page.mutable_rows()) *all.add_rows() = std::move(row);
+    all.set_left_out(page.left_out());
+    if (is_last) return all;
+    const pb::JobRow& last = *all.rows().rbegin();
+    after.set_accepted_at_ms(last.accepted_at_ms());
+    after.set_job(last.job());
+    after.set_run(last.run());
+  }
+}
+
 // A removal is sent only once, because an operator's second one takes a run from its other
 // submitters too.
 Result<pb::ChangeJobReply> PoolClient::change_job(const pb::ChangeJob& asked) {

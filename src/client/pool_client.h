@@ -68,6 +68,8 @@ class PoolClient {
   Result<pb::SubmitReply> submit(pb::Submit asked);
   // `name` is as in pb::ListJobs. A server before release 4 ignores it.
   Result<pb::JobList> list(const std::string& name = "");
+  // All jobs, however many calls that takes. A server before release 7 may still leave some out.
+  Result<pb::JobList> list_all();
   // Renames, hides or removes a run. kUnsupported: the server is too old.
   Result<pb::ChangeJobReply> change_job(const pb::ChangeJob& asked);
   // With all machines that are there, however many questions that takes; `all`: with those, too,

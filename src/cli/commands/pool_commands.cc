@@ -38,7 +38,7 @@ constexpr size_t kMostLine = 1000;  // Bytes of an explanation.
 
 struct QuestionOptions {
   ServerAddress server;
-  bool json = false;
+  bool json = false, all = false;
   std::string job, machine, grading;
   std::vector<std::string> jobs;
 };
@@ -157,7 +157,9 @@ Json gradings_json(const pb::JobRow& row, const wire::Gradings& gradings) {
 Status show_jobs(const QuestionOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  MUSTER_TRY(auto list, pool.list());
+  MUSTER_TRY(auto list, options.all ? pool.list_all() : pool.list());
+  const bool is_short = !options.all && !options.json && stdout_columns() > 0;
+  if (is_short) keep_latest_runs(list);
   const std::vector<pb::JobRow> stored(list.rows().begin(), list.rows().end());
   MUSTER_TRY(const auto gradings, client::list_gradings(pool, stored));
   for (size_t i = 0; i < stored.size(); ++i) {
@@ -171,7 +173,13 @@ Status show_jobs(const QuestionOptions& options) {
     std::printf("%s\n", json.dump(-1, ' ', true).c_str());
   }
   if (!options.json) std::printf("%s", jobs_table(list.rows(), stdout_columns()).c_str());
-  note_left_out(list.left_out());
+  std::fflush(stdout);
+  if (is_short && list.left_out() > 0) {
+    std::fprintf(stderr, "%u older %s not shown; add --all to list every run\n", list.left_out(),
+                 list.left_out() == 1 ? "run is" : "runs are");
+  } else {
+    note_left_out(list.left_out());
+  }
   return {};
 }
 
@@ -298,9 +306,13 @@ void add_pool_commands(CLI::App& app, Commands& commands) {
                "Show the pool's machines and running jobs, and on a lent machine what it does",
                show_status, std::make_shared<QuestionOptions>());
   auto listing = std::make_shared<QuestionOptions>();
-  add_question(app, commands, "jobs", "List the jobs with their names, states and main scores",
-               show_jobs, listing)
-      ->add_option(
+  auto* jobs =
+      add_question(app, commands, "jobs", "List the jobs with their names, states and main scores",
+                   show_jobs, listing);
+  jobs->add_flag(
+      "--all", listing->all,
+      "List every run (default on a terminal: the latest 20, and older ones in progress)");
+  jobs->add_option(
           "--grading", listing->grading,
           "Show this kept grading for the runs that have it (default: that of the run command)")
       ->type_name("NAME");

@@ -20,6 +20,7 @@
 #include "cli/jobs/sweep.h"
 #include "cli/local/kept_runs.h"
 #include "client/gradings.h"
+#include "results/ranking/run_variants.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/job_progress.h"
@@ -68,6 +69,10 @@ Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
   for (size_t i = 0; i < rows.size(); ++i) {
     jobs[i].model = wire::model_label(rows[i].model());
     jobs[i].names = results::typed_names(rows[i]);
+  }
+  if (std::ranges::any_of(rows, [](const auto& row) { return !wire::is_over(row.state()); })) {
+    std::vector<Json> variants = results::requested_variants(rows);
+    for (size_t i = 0; i < rows.size(); ++i) jobs[i].found_variant = std::move(variants[i]);
   }
   Sweep sweep(pool, options.output, std::move(jobs));
   for (size_t i = 0; i < rows.size(); ++i) {

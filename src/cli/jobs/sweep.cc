@@ -14,6 +14,7 @@
 #include "cli/jobs/sweep_ranking.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
+#include "cli/output/job_list.h"
 #include "cli/output/plot_link.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
@@ -22,6 +23,7 @@
 #include "results/ranking/summary.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
 #include "wire/runs/unfinished_run.h"
 
@@ -79,8 +81,24 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
   return results::Summary(std::move(rows));
 }
 
+// A Summary has only the final scores of ended runs, as its files and JSON must. For the table, a
+// running job therefore poses as one that was stopped with its latest scores.
+void show_provisional_scores(results::SummaryRow& row) {
+  *row.run.mutable_partial() = wire::scores_so_far(row.run);
+  for (pb::TaskResult& task : *row.run.mutable_partial()->mutable_tasks()) task.clear_provisional();
+  row.run.set_state(pb::JOB_STATE_CANCELLED);
+  row.state += ", provisional";
+}
+
 std::string summary_text(std::vector<results::SummaryRow> rows) {
-  for (results::SummaryRow& row : rows) row.run = with_shown_notes(std::move(row.run));
+  bool has_provisional = false;
+  for (results::SummaryRow& row : rows) {
+    if (has_provisional_scores(row.run)) {
+      show_provisional_scores(row);
+      has_provisional = true;
+    }
+    row.run = with_shown_notes(std::move(row.run));
+  }
   const results::Summary summary(std::move(rows));
   constexpr size_t kTextColumnsAtEnd = 2;  // Job and State.
   const auto cells = summary.table();
@@ -96,14 +114,18 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
   for (const std::string& line : summary.legend()) {
     legend.append(legend.empty() ? "\n" : "").append(printable(line, 1000)).append("\n");
   }
+  if (has_provisional) legend += "A provisional score can change until its answers are checked.\n";
   return table.text() + legend;
 }
 
-// `muster results` learns only from the ranking how its runs differ.
+// `muster results` learns from the ranking how its runs differ, or from the requests if some still
+// run.
 std::vector<results::SummaryRow> rows_with_variants(const results::Summary& summary,
                                                     const std::optional<results::Ranking>& ranking,
-                                                    size_t parts) {
+                                                    const std::vector<SweepJob>& jobs) {
+  const size_t parts = jobs.back().part + 1;
   std::vector<results::SummaryRow> rows = summary.rows();
+  for (size_t i = 0; i < rows.size(); ++i) rows[i].variant = jobs[i * parts].shown_variant();
   if (!ranking) return rows;
   for (const results::Ranking::Task& task : ranking->tasks) {
     for (const results::Ranking::Row& row : task.rows) {
@@ -563,7 +585,7 @@ Status Sweep::print_summary() {
                            return job.row.has_result() && !job.error &&
                                   std::ranges::none_of(job.row.result().tasks(), wire::is_ungraded);
                          });
-  const auto rows = rows_with_variants(summary, ranking, jobs_.back().part + 1);
+  const auto rows = rows_with_variants(summary, ranking, jobs_);
   const std::string scores = summary_text(rows);
   const std::string ranks = is_ranked ? ranking_text(*ranking) + template_line(summary) : "";
   // Write the files before the table, because stdout may be a closed pipe.
@@ -639,11 +661,16 @@ Status Sweep::exit_status() const {
       failed, [&](const SweepJob* job) { return job->error->code == first.code; });
   const bool keeps_code =
       failed.size() == models || first.code == Code::kTryLater || first.code == Code::kDisk;
-  return fail(is_one_kind && keeps_code ? first.code : Code::kFailed,
-              std::to_string(failed.size()) + " of " + std::to_string(models) +
-                  (jobs_.front().variant.is_null() ? " models" : " variants") +
-                  " did not complete, the first being " + failed.front()->label() + ": " +
-                  first.message);
+  const Code code = is_one_kind && keeps_code ? first.code : Code::kFailed;
+  const std::string count = std::to_string(failed.size()) + " of " + std::to_string(models) +
+                            (jobs_.front().shown_variant().empty() ? " models" : " variants");
+  const bool all_run = std::ranges::all_of(
+      failed, [](const SweepJob* job) { return job->row.state() == pb::JOB_STATE_RUNNING; });
+  if (all_run && code == Code::kTryLater)
+    return fail(code, count + (failed.size() == 1 ? " is" : " are") +
+                          " still running; add --wait to wait for the results");
+  return fail(code, count + " did not complete, the first being " + failed.front()->label() + ": " +
+                        first.message);
 }
 
 }  // namespace muster::cli

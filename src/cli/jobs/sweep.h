@@ -41,8 +41,14 @@ struct SweepJob {
   Json grouped{};                           // The scores of --group_by, in a model's first job.
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
+  Json found_variant{};  // Without `variant`: how it differs from the other jobs. Only for labels.
 
-  [[nodiscard]] std::string label() const { return results::label_with_variant(model, variant); }
+  [[nodiscard]] const Json& shown_variant() const {
+    return variant.is_null() ? found_variant : variant;
+  }
+  [[nodiscard]] std::string label() const {
+    return results::label_with_variant(model, shown_variant());
+  }
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
 };

@@ -15,6 +15,7 @@
 #include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
+#include "wire/results/unchecked_scores.h"
 #include "wire/runs/submitters.h"
 #include "wire/runs/unfinished_run.h"
 #include "wire/runs/waiting_words.h"
@@ -41,9 +42,9 @@ struct MainScore {
   std::optional<pb::Metric> by_scorer{};  // muster_acc, if it is not the main metric.
 };
 
-std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
+std::vector<MainScore> main_scores_of(const pb::JobResult& result) {
   std::vector<MainScore> scores;
-  for (const pb::TaskResult& task : wire::outermost_scores(row.result())) {
+  for (const pb::TaskResult& task : wire::outermost_scores(result)) {
     const pb::Metric *main = wire::main_metric(task), *other = wire::scorer_metric(task.metrics());
     if (main == nullptr) main = other;
     if (main == nullptr) continue;
@@ -54,9 +55,9 @@ std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
 }
 
 // A score names its task unless the job has only that one.
-std::string scores_cell(const pb::JobRow& row) {
+std::string scores_text(const pb::JobRow& row, const pb::JobResult& result) {
   constexpr size_t kMaxShownScores = 3;
-  const std::vector<MainScore> scores = main_scores_of(row);
+  const std::vector<MainScore> scores = main_scores_of(result);
   std::string cell;
   for (size_t i = 0; i < std::min(scores.size(), kMaxShownScores); ++i) {
     const bool is_whole_job = scores[i].task == joined_tasks(wire::selection_of(row.request()));
@@ -65,7 +66,24 @@ std::string scores_cell(const pb::JobRow& row) {
     if (scores[i].by_scorer) cell += " and " + wire::to_words(*scores[i].by_scorer);
   }
   if (scores.size() > kMaxShownScores) cell += ", ...";
-  return wire::judge_warning(row.result()).empty() ? cell : "(judge failed) " + cell;
+  return wire::judge_warning(result).empty() ? cell : "(judge failed) " + cell;
+}
+
+std::string provisional_text(const pb::JobRow& row) {
+  const std::string text =
+      has_provisional_scores(row) ? scores_text(row, wire::scores_so_far(row)) : "";
+  return text.empty() ? "" : "provisional: " + text;
+}
+
+Json scores_json(const pb::JobResult& result) {
+  Json scores = Json::array();
+  for (const auto& [task, metric, by_scorer] : main_scores_of(result)) {
+    scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
+    if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
+    if (const std::string warning = wire::judge_warning(result, task); !warning.empty())
+      scores.back()["warning"] = warning;
+  }
+  return scores;
 }
 
 // The command that resumes a run would not survive wrapping, so a terminal only points to it.
@@ -86,6 +104,12 @@ std::string reason_below_table(const pb::JobRow& row, size_t columns) {
 
 }  // namespace
 
+bool has_provisional_scores(const pb::JobRow& row) {
+  const auto& scored = row.partial().tasks();
+  return row.state() == pb::JOB_STATE_RUNNING &&
+         (row.has_unchecked() || std::ranges::any_of(scored, &pb::TaskResult::provisional));
+}
+
 bool has_own_reason(const pb::JobRow& row) {
   return !row.reason().empty() && row.reason() != wire::state_word(row);
 }
@@ -97,15 +121,18 @@ Json queue_json(const pb::JobRow& row) {
   return {{"place", row.queue().place()}, {"running", row.queue().running()}, {"ahead", ahead}};
 }
 
-Json main_scores_json(const pb::JobRow& row) {
-  Json scores = Json::array();
-  for (const auto& [task, metric, by_scorer] : main_scores_of(row)) {
-    scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
-    if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
-    if (const std::string warning = wire::judge_warning(row.result(), task); !warning.empty())
-      scores.back()["warning"] = warning;
-  }
-  return scores;
+Json main_scores_json(const pb::JobRow& row) { return scores_json(row.result()); }
+
+void keep_latest_runs(pb::JobList& list) {
+  constexpr int kLatestRuns = 20;
+  auto& rows = *list.mutable_rows();
+  if (rows.size() <= kLatestRuns) return;
+  const auto end =
+      std::remove_if(rows.begin() + kLatestRuns, rows.end(), [](const pb::JobRow& row) {
+        return row.state() != pb::JOB_STATE_RUNNING || row.assignments().empty();
+      });
+  list.set_left_out(list.left_out() + static_cast<uint32_t>(rows.end() - end));
+  rows.erase(end, rows.end());
 }
 
 Json listed_job_json(const pb::JobRow& row) {
@@ -124,6 +151,7 @@ Json listed_job_json(const pb::JobRow& row) {
             {"name", wire::own_run_name(row)},
             {"scores", main_scores_json(row)}};
   if (row.request().is_private()) json["private"] = true;
+  if (has_provisional_scores(row)) json["unchecked_scores"] = scores_json(wire::scores_so_far(row));
   if (row.has_queue()) json["queue"] = queue_json(row);
   return json;
 }
@@ -143,18 +171,23 @@ std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& row
   std::string reasons;
   for (const pb::JobRow& row : rows) {
     const char* mark = row.request().is_private() ? " (private)" : "";
-    std::vector<std::string> cells = {is_terminal ? wire::short_id(row.job()) : row.job(),
-                                      wire::own_run_name(row),
-                                      std::string(wire::state_word(row)).append(mark),
-                                      wire::model_label(row.model()),
-                                      joined_tasks(wire::selection_of(row.request())),
-                                      items_of(row),
-                                      scores_cell(row)};
+    // A program may take the column of scores for final, so it gets a provisional one as a reason.
+    const std::string provisional = provisional_text(row);
+    const bool is_provisional = is_terminal && !provisional.empty();
+    std::vector<std::string> cells = {
+        is_terminal ? wire::short_id(row.job()) : row.job(),
+        wire::own_run_name(row),
+        std::string(wire::state_word(row)).append(mark),
+        wire::model_label(row.model()),
+        joined_tasks(wire::selection_of(row.request())),
+        items_of(row),
+        is_provisional ? provisional : scores_text(row, row.result())};
     if (has_users) cells.push_back(row.researcher().empty() ? "(operator)" : row.researcher());
     if (is_terminal) {
       reasons += reason_below_table(row, columns);
     } else {
-      cells.push_back(has_own_reason(row) ? wire::reason_with_queue(row) : "");
+      const std::string reason = has_own_reason(row) ? wire::reason_with_queue(row) : "";
+      cells.push_back(reason + (reason.empty() || provisional.empty() ? "" : "; ") + provisional);
     }
     table.add_row(std::move(cells));
   }

@@ -13,10 +13,17 @@ namespace muster::cli {
 // With 0, each job has one line of any length.
 std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& rows, size_t columns);
 
+// Keeps the first 20 rows and the later ones that have begun to run. The others count as left out.
+void keep_latest_runs(pb::JobList& list);
+
 Json listed_job_json(const pb::JobRow& row);
 Json main_scores_json(const pb::JobRow& row);
 // The place of a job that has one, and the jobs ahead of it.
 Json queue_json(const pb::JobRow& row);
+
+// Whether the job is running and has scores that checks may change. The server has already removed
+// those that this user may not see.
+bool has_provisional_scores(const pb::JobRow& row);
 
 // Whether the row's reason says more than its state.
 bool has_own_reason(const pb::JobRow& row);

@@ -52,5 +52,40 @@ TEST(JobList, FitsATerminalAndNamesTheSubmitter) {
   EXPECT_THAT(jobs_table(list.rows(), 0), HasSubstr(interrupted.reason()));
 }
 
+TEST(JobList, KeepsTheLatestRunsAndThoseInProgress) {
+  pb::JobList list;
+  list.set_left_out(5);
+  for (int i = 0; i < 30; ++i) {
+    pb::JobRow& row = *list.add_rows();
+    row.set_job(std::to_string(i));
+    row.set_state(i == 24 || i == 27 ? pb::JOB_STATE_RUNNING : pb::JOB_STATE_DONE);
+    if (i != 24) row.add_assignments();  // That one is queued.
+  }
+  keep_latest_runs(list);
+  ASSERT_EQ(list.rows_size(), 21);
+  EXPECT_EQ(list.rows(19).job(), "19");
+  EXPECT_EQ(list.rows(20).job(), "27");
+  EXPECT_EQ(list.left_out(), 14U);
+}
+
+TEST(JobList, AProvisionalScoreIsMarkedAndNeverStandsWhereProgramsReadFinalOnes) {
+  pb::JobList list;
+  pb::JobRow& row = *list.add_rows();
+  row.set_state(pb::JOB_STATE_RUNNING);
+  row.set_reason("waits");
+  row.mutable_request()->add_tasks("piqa");
+  EXPECT_FALSE(listed_job_json(row).contains("unchecked_scores"));
+  pb::TaskResult& task = *row.mutable_unchecked()->add_tasks();
+  task.set_task("piqa");
+  pb::Metric& metric = *task.add_metrics();
+  metric.set_name("acc");
+  metric.set_value(0.25);
+  EXPECT_THAT(jobs_table(list.rows(), 100), HasSubstr("|provisional: acc 0.2500"));
+  EXPECT_THAT(jobs_table(list.rows(), 0), HasSubstr("|      |waits; provisional: acc 0.2500"));
+  const Json json = listed_job_json(row);
+  EXPECT_TRUE(json["scores"].empty());
+  EXPECT_EQ(json["unchecked_scores"][0]["value"], 0.25);
+}
+
 }  // namespace
 }  // namespace muster::cli

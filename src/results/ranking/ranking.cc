@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "base/printable.h"
 #include "results/comparison/model_distance.h"
 #include "results/comparison/setup_differences.h"
+#include "results/ranking/run_variants.h"
 #include "results/run_settings.h"
 #include "wire/results/document_count.h"
 #include "wire/runs/submitters.h"
@@ -40,26 +40,6 @@ Json variant_settings(const pb::JobRow& run, const pb::TaskResult& task) {
   settings.erase("lm_eval_version");  // It follows from the other settings.
   settings["num_fewshot"] = task.num_fewshot();
   return settings;
-}
-
-// Leaves each object the keys in which some of them differ. One that lacks such a key gets null.
-void keep_differing_keys(std::vector<Json>& objects) {
-  std::set<std::string> keys;
-  for (const Json& object : objects) {
-    for (const auto& entry : object.items()) keys.insert(entry.key());
-  }
-  std::vector<Json> kept(objects.size(), Json::object());
-  for (const std::string& key : keys) {
-    std::vector<Json> values;
-    for (const Json& object : objects) values.push_back(get_or_null(object, key));
-    if (std::ranges::count(values, values.front()) == std::ssize(values)) continue;
-    if (std::ranges::any_of(values, [](const Json& value) { return value.is_object(); })) {
-      for (Json& value : values) value = value.is_object() ? value : Json::object();
-      keep_differing_keys(values);
-    }
-    for (size_t i = 0; i < objects.size(); ++i) kept[i][key] = std::move(values[i]);
-  }
-  objects = std::move(kept);
 }
 
 void set_row_variants(std::span<const RankedRun> runs, RankedRows& rows) {

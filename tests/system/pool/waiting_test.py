@@ -130,6 +130,34 @@ class Waiting(unittest.TestCase):
         self.assertEqual(json.loads(script.printed[0])["page"], f"http://{self.listen}/jobs/{job}/1")
         self.assertTrue(first.lines[-1].endswith(f"/jobs/{job}/1"), first.lines)
 
+    def test_results_and_jobs_show_each_variant_its_provisional_score_only_to_its_researcher(self) -> None:
+        pool = self.pool
+        pool.add(QUICK, pool.token("volunteer"))
+        pool.engines[1].say_progress()
+        pool.engines[1].scores.close()
+        ada, eve = ({"MUSTER_TOKEN": pool.token(name, "--role", "researcher"), "XDG_STATE_HOME": pool.path(name)}
+                    for name in ("ada", "eve"))
+        path = Path(pool.path("q.csv"))
+        path.write_text("Question,A,B,Answer\n" + "".join(f"Number {n} is,this,that,A\n" for n in range(8)))
+        prompts = ("--vary", "prompt=Q: {question}", "--vary", "prompt=Say: {question}")
+        run = pool.begin_run("--llm_name", NEOX, "--tasks", str(path), "--redundancy", "2", "--name", "both", *prompts, env=ada)
+        run.wait_for("provisional score of q", 2)
+
+        shown = pool.muster("results", "both", env=ada)
+        self.assertEqual(shown.returncode, 75, shown.stderr)
+        self.assertIn("2 of 2 variants are still running", shown.stderr)
+        for prompt in ("Q", "Say"):
+            self.assertRegex(shown.stdout, rf'prompt="{prompt}: .*\d\.\d{{4}} ± .*running, provisional')
+        summary = json.loads(pool.muster("results", "both", "--json", env=ada).stdout.splitlines()[-1])
+        self.assertEqual([model["scores"] for model in summary["models"]], [{}, {}])
+        self.assertEqual(pool.muster("jobs", env=ada).stdout.count("provisional: acc"), 2)
+        jobs = [model["job"] for model in summary["models"]]
+        for hidden in (pool.muster("jobs", env=eve), pool.muster("results", *jobs, env=eve)):
+            self.assertIn(jobs[0], hidden.stdout)
+            self.assertNotRegex(hidden.stdout + hidden.stderr, r"provisional|\d\.\d{4}|Say")
+        pool.engines[1].scores.open()
+        self.assertEqual(run.end()[0], 0)
+
     def test_a_lost_machine_and_an_outage_are_reported_and_in_the_timeline(self) -> None:
         pool = self.pool
         doomed = pool.add(QUICK, pool.token("bob"))
