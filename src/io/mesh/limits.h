@@ -9,11 +9,10 @@ namespace muster::io {
 // whoever forwards it.
 constexpr int kMaxReceivedBytes = 4 << 20;
 
-// What one end of a line takes before the other must wait to hear that it was read: as much as a
-// role has on its way to a target. Fixed, without the probes (GRPC_ARG_HTTP2_BDP_PROBE) by
-// which gRPC would find another: a ping and two timers for nearly every message on an idle line
-// cost a server of many machines a fifth of its time.
-constexpr int kWindowBytes = 256 << 10;
+// Flow control is left to gRPC's probes (GRPC_ARG_HTTP2_BDP_PROBE), although their pings cost time.
+// Without them gRPC 1.51 keeps a connection's window at 64 KiB, whatever that of its streams is,
+// which allows about one message per round trip. The limits below bound the server's memory
+// instead.
 
 // What a connection to the server may have begun to say and not ended, and all of them together:
 // beyond that they are closed (mesh/half_said.h). kMaxReceivedBytes does not bound it, since gRPC

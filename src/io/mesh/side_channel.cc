@@ -2,7 +2,6 @@
 
 #include "identity/channels/client_credentials.h"
 #include "io/mesh/limits.h"
-#include "wire/model/shared_weights.h"
 
 namespace muster::io {
 namespace {
@@ -13,10 +12,6 @@ grpc::ChannelArguments side_channel_arguments() {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // Never the node's own connection.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // A whole chunk fits into the window.
-  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES,
-                   static_cast<int>(2 * wire::kSharedChunkBytes));
-  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   arguments.SetMaxReceiveMessageSize(kMaxReceivedBytes);
   identity::set_server_name(arguments);
   return arguments;
