@@ -131,7 +131,10 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
   if (invocation().hides_pool() && shown_at_ - waits_since_ < kRoutineWait)
     return phase == pb::Activity::LOADING ? "loading the model" : phase_words(row);
   if (invocation().hides_pool()) return waiting_words(local_wait_words(row));
-  if (row.has_queue()) return waiting_words(wire::queue_words(row));
+  if (row.has_queue()) {  // The place says the same as the reason's first clause.
+    const size_t outlook = std::min(row.reason().find("; "), row.reason().size());
+    return waiting_words(wire::queue_words(row) + row.reason().substr(outlook));
+  }
   if (wire::waiting_cause(row) != Cause::kNoCoordinator) return waiting_words(row.reason());
   const bool is_unassigned = row.coordinator().empty();
   return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";

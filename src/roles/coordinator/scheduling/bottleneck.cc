@@ -75,6 +75,8 @@ Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
             true};
   }
   const bool is_trusted_job = s.lone_voters == LoneVoters::kTrusted;
+  if (lent.empty() && s.machines.supply.elsewhere() > 0)
+    return {"limited by waiting for machines that other jobs are using"};
   if (working == 0) {
     const bool has_trusted = std::ranges::any_of(s.machines.known(), [&](const auto& entry) {
       return s.machines.trust.is_vouched_for(entry.first);

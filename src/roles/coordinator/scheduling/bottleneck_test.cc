@@ -37,6 +37,12 @@ TEST_F(BottleneckTest, NamesAnOwnerWhoseMachinesTheOthersCannotKeepUpWith) {
   EXPECT_THAT(found(), HasSubstr("the machines' speed")) << "they have left the pool";
 }
 
+TEST_F(BottleneckTest, AdvisesFewerVotesOnlyIfNoOtherJobHasTheMachines) {
+  EXPECT_THAT(found(), HasSubstr("--redundancy 1"));
+  hear(2);
+  EXPECT_EQ(found(), "limited by waiting for machines that other jobs are using");
+}
+
 TEST_F(BottleneckTest, NamesAStarvedMachineWhileItReportsThat) {
   work({"a1"});
   machines.on_preparing(now, "a1", "busy", Cause::kYielding);

@@ -7,6 +7,7 @@
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/fixed_leases.h"
 #include "roles/coordinator/scheduling/grant.h"
+#include "roles/coordinator/scheduling/retiring.h"
 #include "roles/coordinator/scheduling/spot_checks.h"
 #include "roles/coordinator/scheduling/stragglers.h"
 #include "roles/coordinator/state/voters.h"
@@ -51,6 +52,7 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   }
   seen_ = changes();
   due_ = {};
+  for (const auto& [id, items] : texts_to_take_back(s, now)) recall(id, items, effects);
   draw_voters(now, s, effects);
   const std::vector<std::string> idle = idle_machines(now, effects);
   if (idle.empty()) return;

@@ -3,6 +3,7 @@
 
 #include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/scheduling/leasing.h"
+#include "roles/coordinator/scheduling/retiring.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/state/situation_stage.h"
@@ -129,6 +130,34 @@ TEST_F(TextLeasingTest, TheQueueIsRefilledOnceItIsHalfEmptyAndChecksJoinAtOnce) 
   grant();
   EXPECT_EQ(held("a1").size(), 80U);
   EXPECT_TRUE(held("a1", true).empty());
+}
+
+TEST_F(TextLeasingTest, ARetiringMachineKeepsOnlyTheTextsThatItIsRunning) {
+  join("a1", 64);
+  grant();
+  Indices running = held("a1");
+  ASSERT_EQ(running.size(), 80U);
+  running.resize(64);
+  hear(0, "a1");
+  grant();
+  EXPECT_EQ(held("a1"), running);
+}
+
+TEST_F(TextLeasingTest, ARetiringMachinesTokensTellWhenItsFirstTextsEnd) {
+  join("a1", 4);
+  grant();
+  hear(0, "a1");
+  ReturnTimes times;
+  const auto after_a_second = [&](uint64_t tokens) {
+    work_for(seconds(1));
+    pb::EngineLoad load;
+    load.set_running_texts(4);
+    load.set_generated_tokens(tokens);
+    machines.speeds.note_load("a1", load);
+    return times.update(now, situation());
+  };
+  for (const uint64_t tokens : {1008, 1016, 1024}) EXPECT_EQ(after_a_second(tokens), std::nullopt);
+  EXPECT_EQ(after_a_second(1032), 124.0) << "256 tokens at 2 a second, less 4 s";
 }
 
 TEST_F(TextLeasingTest, TextsThatEndQuicklyGetALongerQueue) {

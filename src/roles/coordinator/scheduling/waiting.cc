@@ -1,9 +1,11 @@
 #include "roles/coordinator/scheduling/waiting.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/state/voters.h"
+#include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -35,6 +37,19 @@ WaitReason waiting_for_the_model(const Situation& s) {
   return {has_taker ? "machines are between two leases"
                     : "waiting for another machine, because its own can add no further vote",
           Cause::kBetweenLeases};
+}
+
+// Each new reason is stored and printed, so the time is rounded up in large steps.
+std::string waiting_for_a_machine(const MachineSupply& supply) {
+  constexpr int64_t kSteps[] = {10, 30, 60, 120, 300, 600, 1200, 1800}, kHour = 3600;
+  if (supply.awaits_download())
+    return "no machine is free to compute; earlier downloads of shared weights must end first";
+  const int64_t time_s = supply.free_within_s();
+  if (time_s == 0) return "no machine is free to compute";
+  const int64_t* step = std::ranges::lower_bound(kSteps, time_s);
+  const int64_t shown_s = step != std::end(kSteps) ? *step : (time_s + kHour - 1) / kHour * kHour;
+  return "no machine is free to compute; another job should return one within " +
+         time_span_text(1000 * shown_s);
 }
 
 // By a machine whose votes count, or one that is not known any more.
@@ -136,7 +151,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (lent.empty() && !stuck && awaits_queued_voter(s)) return {kQueuedVoters};
   if (lent.empty() && stuck && only_lacks_further_votes(s))
     return {kTooFewVoters, Cause::kTooFewVoters};
-  if (lent.empty()) return {"no machine is free to compute", Cause::kNoFreeMachine};
+  if (lent.empty()) return {waiting_for_a_machine(s.machines.supply), Cause::kNoFreeMachine};
   if (class_is_lost) {
     return {"waiting for a machine of class " + s.items.rules().classes.back() +
             ", which is the reference class"};

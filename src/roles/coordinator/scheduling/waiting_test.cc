@@ -131,6 +131,17 @@ TEST_F(WaitingTest, NothingIsWaitedForWhileSomebodyIsAtWork) {
   EXPECT_EQ(reason(), "");
 }
 
+TEST_F(WaitingTest, ForAMachineThatAnotherJobWillReturn) {
+  for (const auto& [time_s, shown] : {std::pair(43U, "60 s"), {61U, "2 min"}, {7000U, "2 h"}}) {
+    pb::Lend lend;
+    lend.set_free_within_s(time_s);
+    (void)machines.supply.hear(lend);
+    EXPECT_EQ(reason(true),
+              std::string("no machine is free to compute; another job should return one within ") +
+                  shown);
+  }
+}
+
 TEST_F(WaitingTest, ForAMachine) {
   EXPECT_EQ(reason(true), "no machine is free to compute");
   says("a1234567890", Code::kNotFound, "not here");

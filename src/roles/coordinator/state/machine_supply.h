@@ -24,9 +24,14 @@ class MachineSupply {
   [[nodiscard]] bool is_retiring(const std::string& machine) const {
     return retiring_.contains(machine);
   }
+  [[nodiscard]] const std::set<std::string>& retiring() const { return retiring_; }
   // Why no connected machine can run the job, as the server reports it; empty if one can.
   [[nodiscard]] const std::string& nobody_can() const { return nobody_can_; }
   [[nodiscard]] bool is_grouped() const { return is_grouped_; }  // As in pb::Lend.
+  // These three are as in pb::Lend.
+  [[nodiscard]] uint32_t elsewhere() const { return elsewhere_; }
+  [[nodiscard]] uint32_t free_within_s() const { return free_within_s_; }
+  [[nodiscard]] bool awaits_download() const { return awaits_download_; }
   // A Lend was heard: it says whose votes count.
   [[nodiscard]] bool has_heard() const { return heard_; }
   [[nodiscard]] bool is_line_up() const { return line_up_; }
@@ -41,7 +46,8 @@ class MachineSupply {
   [[nodiscard]] uint64_t changes() const { return changes_; }
 
  private:
-  bool is_grouped_ = false;
+  bool is_grouped_ = false, awaits_download_ = false;
+  uint32_t free_within_s_ = 0;
   bool heard_ = false, line_up_ = true;
   std::string nobody_can_;
   uint64_t revision_ = 0;
