@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/world/stand_in_tasks.h"
+#include "wire/model/shared_weights_for_test.h"
 #include "wire/runs/redundancy.h"
 
 namespace muster::interaction {
@@ -80,6 +81,11 @@ pb::JobRequest request_of(const CommandLine& line) {
   request.mutable_directory_pin()->set_path(request.model());
   request.mutable_directory_pin()->set_commit(std::string(64, '1'));
   request.mutable_directory_pin()->set_dtype("float32");
+  if (line.get("shared") == "yes") {
+    const pb::ModelPin shared = wire::shared_pin_for_test({{"model/config.json", "{}"}});
+    *request.mutable_directory_pin()->mutable_shared() = shared.shared();
+    request.mutable_directory_pin()->set_commit(shared.commit());
+  }
   return request;
 }
 
@@ -181,7 +187,7 @@ const std::vector<Command> kCommands = {
     // The researcher.
     {"job",
      "tasks=NAME items=N redundancy=N|auto|trusted quorum_wait=N force=yes|no key=NAME "
-     "researcher=NAME kind=generate|large loud",
+     "researcher=NAME kind=generate|large shared=yes|no loud",
      [](Stage& stage, const CommandLine& line) {
        stage.submit(request_of(line), line.get("key"), line.get("researcher"));
      }},

@@ -500,7 +500,7 @@ void Job::report(Instant now, Effects& effects) {
   report_.add_events(now, said);
   // Until it gets this request, the server takes a waiting reason for a stalled build, and admits
   // another job.
-  if (has_items) worker_requests_.ask_for_workers(now, unused, effects);
+  if (has_items) worker_requests_.ask_for_workers(now, unused, effects, work_log_.seconds_left());
   effects.send.push_back({std::move(progress)});
 }
 

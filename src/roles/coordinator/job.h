@@ -182,7 +182,7 @@ class Job {
   Supervising supervising_;
   RecordIntake intake_{{row_, items_, journal_, grants_, machines_.trust, settling_, report_}};
   ReuseQueue reusable_{key_.job(), standings_, items_};
-  WorkerRequests worker_requests_{key_, situation(), quorum_waits_};
+  WorkerRequests worker_requests_{key_, situation(), quorum_waits_, row_.model().has_shared()};
   WorkLog work_log_{started_, redundancy(), situation(), report_};
 
   Request request_;                  // CommitFrozen or Finish.

@@ -215,6 +215,8 @@ pb::PoolState pool_state(const Situation& pool, const pb::PoolRow& row, const st
     *state.mutable_model() = job->row.model();
     state.set_coordinator(job->row.coordinator());
   }
+  for (std::string& files : pool.copies.needed_on(machine))
+    state.add_needed_weights(std::move(files));
   // Shared weights are served only to the machines that are lent to their job.
   const JobTable::Job* next = pool.jobs.find(pool.loans.next_job(machine));
   if (next != nullptr && !next->row.model().has_shared())

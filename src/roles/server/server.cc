@@ -56,7 +56,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
             {nodes_, loans_, standings_, kept_, jobs_, start_}, write_ids_),
       jobs_(write_ids_),
       kept_(options_.retain, std::move(state.kept)),
-      lender_(start_, situation(), nodes_, loans_, jobs_, options_.pool_secret),
+      lender_(start_, situation(), nodes_, loans_, copies_, jobs_, options_.pool_secret),
       runs_(start_,
             {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, limits_, watchers_,
              reasons_, notices_},
@@ -122,6 +122,14 @@ Effects Server::step(Instant now, const Event& event) {
   advance_queue(now, effects);
   runs_.assign(now, effects);
   open_jobs_.keep(now, effects);
+  for (const std::string& machine : copies_.end_stalled_turns(now)) {
+    if (const JobTable::Job* job = jobs_.find(loans_.job_of(machine))) {
+      reasons_.note_event(job->row, machine,
+                          "lost its turn to download the shared weights: its link is stalled or "
+                          "slower than 256 KiB/s",
+                          start_.unix_ms(now), effects);
+    }
+  }
   lender_.lend(now, effects);
   update_places(now, effects);
   end_drains(now, effects);
@@ -165,6 +173,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
         {dismissal(from, "the server has dropped this connection; connect again")});
   }
   if (is_client && envelope.get_status().demand_only()) lender_.on_queue_report(now, envelope);
+  if (is_client && envelope.has_ask_weights())
+    copies_.on_chunk(now, envelope.ask_weights().machine());
   if (is_client && envelope.has_append()) return open_jobs_.on_append(now, envelope, effects);
   if (is_client) return calls_.on_call(now, envelope, effects);
   if (open_jobs_.defer(envelope)) return;
@@ -378,6 +388,7 @@ void Server::on_left(Instant now, const std::string& machine, const std::string&
                  {.machine = machine});
     view_.note_gone(machine, node->heard);
   }
+  copies_.on_left(machine);
   if (const std::string id = loans_.leave(now, machine); !id.empty()) {
     reasons_.note_event(jobs_.at(id).row, machine, "lost while working: " + why,
                         start_.unix_ms(now), effects);

@@ -101,7 +101,7 @@ class Server final : public Role {
   void mark_coordinators_stale();
 
   [[nodiscard]] Situation situation() const {
-    return {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, tokens_};
+    return {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, tokens_, copies_};
   }
 
   ServerOptions options_;
@@ -115,6 +115,7 @@ class Server final : public Role {
   Limits limits_;
   Nodes nodes_;
   Loans loans_;
+  WeightCopies copies_;
   Standings standings_;
   Sightings sightings_{write_ids_};
   Coordinators coordinators_;

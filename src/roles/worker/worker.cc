@@ -186,15 +186,17 @@ void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
   if (state.is_paused() && !is_paused_) pause(effects);
   is_paused_ = state.is_paused();
   paused_until_ms_ = state.paused_until_ms();
-  if (other_pool) release_shared([](const RunKey&) { return false; }, effects);
-  state.lent_known() ? on_lent(state, effects) : say_holding(effects);
-  release_shared(is_live, effects);
+  if (other_pool) release_shared([](const RunKey&) { return false; }, {}, effects);
+  if (!state.lent_known()) return say_holding(effects);
+  on_lent(state, effects);
+  release_shared(is_live, {state.needed_weights().begin(), state.needed_weights().end()}, effects);
 }
 
 // The server has not known this machine on this line: what it works for goes on unless it says no.
 void Worker::say_holding(Effects& effects) const {
   pb::Envelope say = envelope_to_server();
-  say.mutable_holding();
+  say.mutable_holding()->set_keeps_weights(true);
+  for (const auto& [id, copy] : shared_) say.mutable_holding()->add_weights(id);
   if (job_) *say.mutable_holding()->mutable_key() = *job_;
   effects.send.push_back({std::move(say)});
 }
@@ -214,18 +216,22 @@ void Worker::pause(Effects& effects) {
   if (!std::exchange(prefetched_, {}).empty()) effects.run.push_back(PrefetchModel{});
 }
 
-// Shared weights stay only while their run is live, since that run may borrow the machine again.
-void Worker::release_shared(const std::function<bool(const RunKey&)>& is_live, Effects& effects) {
-  std::map<std::string, pb::ModelPin> unused;  // By shared_files_id().
-  std::erase_if(shared_, [&](const auto& entry) {
-    if (is_live(entry.first)) return false;
-    unused[shared_files_id(entry.second)] = entry.second;
-    return true;
-  });
-  if (unused.empty()) return;
-  for (const auto& [run, model] : shared_) unused.erase(shared_files_id(model));
-  for (auto& [id, model] : unused) effects.run.push_back(UnloadModel{std::move(model)});
-  if (unused.contains(shared_files_id(model_))) forget_loaded_model();
+// Shared weights stay while a run that has used them may borrow the machine again, or while the
+// server lists them as `needed` by another job.
+void Worker::release_shared(const std::function<bool(const RunKey&)>& is_live,
+                            const std::set<std::string>& needed, Effects& effects) {
+  for (auto next = shared_.begin(); next != shared_.end();) {
+    auto& [id, copy] = *next;
+    std::erase_if(copy.runs, [&](const RunKey& run) { return !is_live(run); });
+    if (!copy.runs.empty() || needed.contains(id)) {
+      ++next;
+      continue;
+    }
+    effects.note("no job needs the shared weights of " + copy.model.name() + " any longer");
+    effects.run.push_back(UnloadModel{std::move(copy.model)});
+    if (id == shared_files_id(model_)) forget_loaded_model();
+    next = shared_.erase(next);
+  }
 }
 
 void Worker::forget_loaded_model() {
@@ -251,7 +257,11 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
   // A job that only names the digest of shared weights must not get to use them.
   if (model_.has_shared() && shared_files_id(model_) != shared_files_id(state.model()))
     forget_loaded_model();
-  if (state.model().has_shared()) shared_.try_emplace(run_key(state.lent()), state.model());
+  if (state.model().has_shared()) {
+    SharedCopy& copy = shared_[shared_files_id(state.model())];
+    copy.model = state.model();
+    copy.runs.insert(run_key(state.lent()));
+  }
   // The same files may lie elsewhere now, and be written anew where they were loaded from.
   if (state.model().path() != model_.path()) loaded_commit_.clear();
   if (depends_on_generation_ && generates(state.model()) != generates(model_))

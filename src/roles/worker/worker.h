@@ -99,7 +99,8 @@ class Worker final : public Role {
   void drop_lease(const LeaseId& id, Effects& effects);
   void drop_leases(Effects& effects);
   void recall_leases(Effects& effects);
-  void release_shared(const std::function<bool(const RunKey&)>& is_live, Effects& effects);
+  void release_shared(const std::function<bool(const RunKey&)>& is_live,
+                      const std::set<std::string>& needed, Effects& effects);
   void forget_loaded_model();
   void score_next(Effects& effects);
   void sign_answers();
@@ -128,8 +129,12 @@ class Worker final : public Role {
   std::string pool_;               // Another one knows nothing of what was done for this.
   std::optional<pb::JobKey> job_;  // Lent to.
   std::string coordinator_;
-  pb::ModelPin model_;                     // Of the job.
-  std::map<RunKey, pb::ModelPin> shared_;  // Of the live runs that have borrowed this machine.
+  pb::ModelPin model_;  // Of the job.
+  struct SharedCopy {
+    pb::ModelPin model;
+    std::set<RunKey> runs;  // The live ones that have borrowed this machine.
+  };
+  std::map<std::string, SharedCopy> shared_;  // By shared_files_id().
   std::string wanted_commit_;  // The load_key() of the job's model; empty before Prepare.
   std::string loaded_commit_, numeric_class_;
   std::string note_;      // On the model that is loaded; empty: none.

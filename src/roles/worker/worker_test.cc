@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/cause.h"
+#include "wire/model/shared_weights.h"
 #include "wire/records/no_keys.h"
 
 namespace muster::roles::worker {
@@ -369,6 +370,27 @@ TEST_F(WorkerTest, UnloadsOnlySharedWeightsWhenTheJobEnds) {
   EXPECT_TRUE(runs<UnloadModel>(end_job(5)));
   lend(6, 4);
   EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
+}
+
+TEST_F(WorkerTest, KeepsSharedWeightsWhileTheServerListsThemAsNeeded) {
+  more_of_model.mutable_shared()->add_files();
+  lend(1, 4);
+  load();
+  const std::string files = shared_files_id(more_of_model);
+  pb::Envelope envelope;
+  pb::PoolState& state = *envelope.mutable_pool_state();
+  state.set_revision(2);
+  const Effects asked = worker.step(Instant(), Received{envelope});
+  EXPECT_FALSE(runs<UnloadModel>(asked)) << "a restarted server does not know them yet";
+  ASSERT_EQ(asked.send.back().envelope.holding().weights_size(), 1);
+  EXPECT_EQ(asked.send.back().envelope.holding().weights(0), files);
+  state.set_revision(3);
+  state.set_lent_known(true);
+  state.add_needed_weights(files);
+  EXPECT_FALSE(runs<UnloadModel>(worker.step(Instant(), Received{envelope})));
+  state.set_revision(4);
+  state.clear_needed_weights();
+  EXPECT_TRUE(runs<UnloadModel>(worker.step(Instant(), Received{envelope})));
 }
 
 TEST_F(WorkerTest, KeepsSharedWeightsButDoesNotLetAnotherJobUseThem) {

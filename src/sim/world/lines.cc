@@ -36,6 +36,7 @@ roles::NodeJoined hello_of(const Node& node) {
     pb::Abilities& abilities = *joined.hello.mutable_abilities() =
         compat::upgraded(pb::Abilities());
     abilities.mutable_offers(0)->mutable_capabilities()->add_features(pb::FEATURE_LARGE_PROMPTS);
+    abilities.mutable_offers(0)->mutable_capabilities()->add_features(pb::FEATURE_SHARED_WEIGHTS);
   }
   joined.hello.set_instance(node.name + " " + std::to_string(node.life));
   if (node.stores()) joined.hello.set_store_id(node.records.store_id());

@@ -113,6 +113,22 @@ class Sharing(SharingTest):
         self.run_job(*TASK, "--log_samples", "--output_path", self.path("plain"), model=NEOX)
         self.assertEqual(self.loglikelihoods("shared"), self.loglikelihoods("plain"))
 
+    def test_a_sweep_downloads_once(self):
+        self.start_without_computers()
+        row = {"question": "Is ice cold?", "choices": ["yes", "no"], "answer": "A"}
+        questions = self.write("questions.jsonl", [row])
+        run = self.begin_run("--llm_name", self.checkpoint, "--share_weights", "--tasks", questions,
+                             "--redundancy", "1", "--vary", "prompt=Q: {question}", "--vary", "prompt={question} A:")
+        run.wait_for("uploaded ")
+        eventually(lambda: len(self.muster("jobs", "--json").stdout.splitlines()) == 2, "the sweep is not submitted")
+        shutil.rmtree(self.checkpoint)
+        relay = self.relay()
+        worker = self.computer(port=relay.port)
+        code, _, complaints = run.end(WAIT_S)
+        self.assertEqual(code, 0, complaints)
+        self.assertEqual(round(relay.down.bytes / MODEL_BYTES), 1)
+        eventually(lambda: not shared_files(worker), "the worker keeps the files")
+
     def test_shared_weights_count_against_the_disk_limit(self):
         self.start_without_computers()
         run = self.share_and_hide("--redundancy", "1")

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/name_key.h"
+#include "roles/server/lending/download_turns.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/suitability.h"
 #include "wire/route.h"
@@ -36,7 +37,7 @@ std::map<std::string, Share> shares_of(const Situation& pool) {
   for (const std::string& id : pool.jobs.live()) {
     const pb::JobRow& row = pool.jobs.at(id).row;
     Share& share = shares[key_of(row.researcher())];
-    const size_t lent = pool.loans.lent(id).size(), wants = pool.loans.claims(id);
+    const size_t lent = pool.loans.lent(id).size(), wants = machines_due(pool, id);
     share.has += lent;
     share.jobs.insert(id);
     if (!row.coordinator().empty() && !pool.loans.is_idle(id) && wants > lent)
@@ -77,7 +78,8 @@ struct Move {
 };
 
 // The first that a job of `poor` could use; none: there is none.
-std::optional<Move> find_move(const Situation& pool, Share& rich, const Share& poor) {
+std::optional<Move> find_move(const Situation& pool, DownloadTurns& turns, Share& rich,
+                              const Share& poor) {
   for (auto lent = rich.to_give->begin(); lent != rich.to_give->end(); ++lent) {
     // Two open jobs with half a group each would wait for ever, so they take turns (open_shares.h).
     const pb::JobRow& giver = pool.jobs.at(lent->job).row;
@@ -88,7 +90,8 @@ std::optional<Move> find_move(const Situation& pool, Share& rich, const Share& p
         continue;
       if (lacks == 0 || pool.loans.has_released(job, lent->machine)) continue;
       const pb::ModelPin& model = pool.jobs.at(job).row.model();
-      if (can_serve(*pool.nodes.find(lent->machine), model)) return Move{lent, job};
+      if (turns.admits(job, lent->machine) && can_serve(*pool.nodes.find(lent->machine), model))
+        return Move{lent, job};
     }
   }
   return std::nullopt;
@@ -108,13 +111,14 @@ std::map<std::string, std::set<std::string>> recalls(const Situation& pool) {
   std::map<std::string, std::set<std::string>> recalled;
   if (lent_by_researcher(pool).size() < 2) return recalled;
   auto shares = shares_of(pool);
+  DownloadTurns turns(pool);
   while (Share* poor = poorest(shares)) {
     std::optional<Move> move;
     Share* from = nullptr;
     for (auto& [researcher, share] : shares) {
       if (share.has < poor->has + 2 || (from != nullptr && share.has <= from->has)) continue;
       if (!share.to_give) share.to_give = all_lent(pool, share.jobs);
-      auto found = find_move(pool, share, *poor);
+      auto found = find_move(pool, turns, share, *poor);
       if (!found) continue;
       move = std::move(found);
       from = &share;
@@ -124,6 +128,7 @@ std::map<std::string, std::set<std::string>> recalls(const Situation& pool) {
       continue;
     }
     recalled[move->lent->job].insert(move->lent->machine);
+    turns.add(move->to, move->lent->machine);
     from->to_give->erase(move->lent);
     --from->has;
     ++poor->has;

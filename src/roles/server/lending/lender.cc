@@ -1,9 +1,11 @@
 #include "roles/server/lending/lender.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "base/digest.h"
+#include "base/name_key.h"
 #include "base/probe.h"
 #include "roles/server/lending/fair_share.h"
 #include "roles/server/lending/lending.h"
@@ -12,23 +14,35 @@
 #include "roles/server/lending/trust.h"
 #include "roles/server/state/job_row.h"
 #include "wire/envelope.h"
+#include "wire/records/run_key.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
 
 Lender::Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans,
-               JobTable& jobs, const std::string& secret)
+               WeightCopies& copies, JobTable& jobs, const std::string& secret)
     : start_(start),
       pool_(pool),
       nodes_(nodes),
       loans_(loans),
+      copies_(copies),
       jobs_(jobs),
       rng_(Rng(0).fork(sha256("voting groups " + secret).hex())) {}
+
+WeightCopies::MayServe Lender::may_serve() const {
+  return [this](const std::string& machine, const std::string& id) {
+    const Nodes::Node* node = nodes_.find(machine);
+    const JobTable::Job* job = jobs_.find(id);
+    return node != nullptr && job != nullptr && may_compute(pool_, machine, *node) &&
+           can_serve(*node, job->row.model());
+  };
+}
 
 void Lender::on_holding(Instant now, const std::string& machine, const pb::Holding& holding,
                         Effects& effects) {
   if (loans_.is_known(machine)) return;
   loans_.set_known(machine);
+  copies_.on_holding(machine, holding, may_serve());
   nodes_.mark_stale(machine);
   const std::string& id = holding.key().job();
   const JobTable::Job* job = jobs_.find(id);
@@ -39,6 +53,7 @@ void Lender::on_holding(Instant now, const std::string& machine, const pb::Holdi
                           !pool_.standings.is_paused(machine) && can_serve(node, job->row.model());
   if ((!is_known && !start_.in_grace(now)) || !is_welcome) return;
   loans_.lend(machine, id);
+  copies_.on_lent(now, machine, id);
   loans_.tell_soon(id);
   effects.note("machine " + short_id(machine) + " is already working on job " + short_id(id),
                {.job = id, .machine = machine});
@@ -52,6 +67,9 @@ void Lender::on_want(Instant now, const std::string& from, const pb::WantWorkers
     MUSTER_PROBE("a job gives a machine back before it is over");
     nodes_.mark_stale(machine);
   }
+  copies_.on_want(job->row.job(), want);
+  returns_within_s_.erase(job->row.job());
+  if (want.returns_within_s() > 0) returns_within_s_[job->row.job()] = want.returns_within_s();
   if (loans_.is_due(now, job->row.job())) tell(now, job->row, effects);
 }
 
@@ -65,7 +83,8 @@ void Lender::on_queue_report(Instant now, const pb::Envelope& call) {
 
 void Lender::lend(Instant now, Effects& effects) {
   if (next_open_plan_ && now >= *next_open_plan_) loans_.note_change();
-  if (loans_.take_changed()) change_loans(now, effects);
+  if (loans_.take_changed() || copies_.has_changed()) change_loans(now, effects);
+  copies_.wake(effects);
   if (next_open_plan_) effects.wake_by(*next_open_plan_);
   report_losses(now, effects);
   for (const std::string& id : std::exchange(stale_, {})) tell(now, jobs_.at(id).row, effects);
@@ -93,17 +112,24 @@ bool Lender::plan_open_jobs(Instant now) {
 }
 
 void Lender::change_loans(Instant now, Effects& effects) {
+  for (const std::string& machine : copies_.update(jobs_, loans_, may_serve())) {
+    if (nodes_.contains(machine)) nodes_.mark_stale(machine);
+  }
+  std::erase_if(returns_within_s_,
+                [this](const auto& entry) { return !jobs_.live().contains(entry.first); });
+  const bool has_other_turns = copies_.take_changed();
   bool has_new_recalls = plan_open_jobs(now);
   const std::vector<NextLoan> loans = next_loans(pool_, !start_.in_grace(now), rng_);
   for (const auto& [machine, job] : loans) {
     loans_.lend(machine, job);
+    copies_.on_lent(now, machine, job);
     stale_.insert(job);
     effects.note("machine " + short_id(machine) + " is lent to job " + short_id(job),
                  {.job = job, .machine = machine});
     nodes_.mark_stale(machine);
   }
   if (!loans.empty()) has_new_recalls |= plan_open_jobs(now);
-  if (!loans_.take_moved() && !has_new_recalls) return;
+  if (!loans_.take_moved() && !has_new_recalls && !has_other_turns) return;
   for (const auto& [machine, job] : plan_next_jobs(pool_, rng_)) {
     loans_.plan(machine, job);
     nodes_.mark_stale(machine);
@@ -118,6 +144,22 @@ void Lender::change_loans(Instant now, Effects& effects) {
   }
 }
 
+// A job reports only its first return, so all its recalled machines must suit the waiting one.
+uint32_t Lender::free_within_s(const pb::JobRow& run) const {
+  uint32_t first = 0;
+  for (const auto& [id, time_s] : returns_within_s_) {
+    const JobTable::Job* job = jobs_.find(id);
+    if (job == nullptr || key_of(job->row.researcher()) == key_of(run.researcher())) continue;
+    const auto suits = [&](const std::string& machine) {
+      return loans_.job_of(machine) == job->row.job() &&
+             may_take(pool_, run, machine, *nodes_.find(machine));
+    };
+    if (loans_.recalled(id).empty() || !std::ranges::all_of(loans_.recalled(id), suits)) continue;
+    if (first == 0 || time_s < first) first = time_s;
+  }
+  return first;
+}
+
 void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   if (run.coordinator().empty()) return;
   pb::Envelope envelope = envelope_to(address(pb::ROLE_COORDINATOR, run.coordinator()));
@@ -130,6 +172,8 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   envelope.mutable_lend()->set_is_lone_worker(
       expects_no_other_worker_ && run.has_default_wait() && queued_until_.empty() &&
       pool_.sightings.size() <= nodes_.coordinators().size() + 1);
+  if (envelope.lend().loans().empty())
+    envelope.mutable_lend()->set_free_within_s(free_within_s(run));
   constexpr int kMaxPaused = 1024;  // The coordinator takes any others for disconnected.
   for (const std::string& machine : loans_.paused(run.job())) {
     if (envelope.lend().paused_size() < kMaxPaused) envelope.mutable_lend()->add_paused(machine);

@@ -26,9 +26,9 @@ class Lender {
   static constexpr Duration kQueueReportLifetime = seconds(90);
 
   // `start`, what `pool` looks at and the parts outlive the object. `secret` seeds the choice of
-  // groups.
-  Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans, JobTable& jobs,
-         const std::string& secret = "");
+  // groups and the order of downloads.
+  Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans,
+         WeightCopies& copies, JobTable& jobs, const std::string& secret = "");
 
   // See ServerOptions::has_own_worker.
   void expect_no_other_worker() { expects_no_other_worker_ = true; }
@@ -65,11 +65,15 @@ class Lender {
   // Returns whether other machines than before are recalled from open jobs.
   bool plan_open_jobs(Instant now);
   void report_losses(Instant now, Effects& effects);
+  [[nodiscard]] WeightCopies::MayServe may_serve() const;
+  // As in pb::Lend.free_within_s.
+  [[nodiscard]] uint32_t free_within_s(const pb::JobRow& run) const;
 
   const Start& start_;
   Situation pool_;
   Nodes& nodes_;
   Loans& loans_;
+  WeightCopies& copies_;
   JobTable& jobs_;
   Rng rng_;
   OpenShares open_shares_;
@@ -79,7 +83,8 @@ class Lender {
   std::set<std::string> lost_;   // Jobs whose coordinator does not know of a loss yet.
   Instant next_loss_report_{};
   bool expects_no_other_worker_ = false;
-  std::map<std::string, Instant> queued_until_;  // By token.
+  std::map<std::string, Instant> queued_until_;       // By token.
+  std::map<std::string, uint32_t> returns_within_s_;  // By job, as in pb::WantWorkers. Never 0.
   TrustedVoters trusted_voters_;
 };
 

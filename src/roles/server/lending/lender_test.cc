@@ -23,7 +23,7 @@ class LenderTest : public testing::Test {
 
   [[nodiscard]] Lender lender(Instant grace_until = kStart) {
     start_.grace_until = grace_until;
-    return {start_, pool_.situation(), pool_.nodes, pool_.loans, pool_.jobs};
+    return {start_, pool_.situation(), pool_.nodes, pool_.loans, pool_.copies, pool_.jobs};
   }
   // It says on a new line that it works for the job. Whom it is lent to then.
   std::string holds(Lender lender, Instant now) {

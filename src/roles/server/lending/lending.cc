@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/name_key.h"
+#include "roles/server/lending/download_turns.h"
 #include "roles/server/lending/fair_share.h"
 #include "roles/server/lending/suitability.h"
 #include "roles/server/lending/trust.h"
@@ -94,7 +95,7 @@ std::vector<Wish> all_wishes(const Situation& pool, bool of_idle_jobs) {
   std::vector<Wish> wishes;
   for (const std::string& id : pool.jobs.live()) {
     if (pool.loans.is_idle(id) != of_idle_jobs) continue;
-    const size_t wants = pool.loans.claims(id);
+    const size_t wants = machines_due(pool, id);
     if (wants == 0 || pool.jobs.at(id).row.coordinator().empty()) continue;
     const size_t lent = pool.loans.lent(id).size();
     if (wants > lent) wishes.push_back({id, lent, wants, pool.jobs.at(id).row.accepted_at_ms()});
@@ -102,17 +103,41 @@ std::vector<Wish> all_wishes(const Situation& pool, bool of_idle_jobs) {
   return wishes;
 }
 
-bool is_for(const Situation& pool, const Wish& wish, const Free& one) {
+bool is_for(const Situation& pool, DownloadTurns& turns, const Wish& wish, const Free& one) {
   return !one.is_taken && (!one.stores || wish.takes_stores) &&
-         !pool.loans.has_released(wish.job, one.machine) &&
+         !pool.loans.has_released(wish.job, one.machine) && turns.admits(wish.job, one.machine) &&
          can_serve(*pool.nodes.find(one.machine), pool.jobs.at(wish.job).row.model());
+}
+
+// The machine for a job that `first` suits. That is `first`, unless it would have to download
+// shared weights. Then it is one that has them, or else the one whose turn it is.
+Free& machine_for(const Situation& pool, DownloadTurns& turns, const Wish& wish,
+                  std::vector<Free>& free, Free& first, const Rng& rng) {
+  if (!turns.needs_turn(wish.job, first.machine)) return first;
+  const auto has_weights = [&](const Free& one) {
+    return !one.is_taken && !turns.needs_turn(wish.job, one.machine) &&
+           is_for(pool, turns, wish, one);
+  };
+  if (const auto found = std::ranges::find_if(free, has_weights); found != free.end())
+    return *found;
+  Free* drawn = &first;
+  DownloadTurns::Rank lowest = turns.rank(wish.job, first.machine, rng);
+  for (Free& one : free) {
+    if (!is_for(pool, turns, wish, one)) continue;
+    const DownloadTurns::Rank rank = turns.rank(wish.job, one.machine, rng);
+    if (rank >= lowest) continue;
+    lowest = rank;
+    drawn = &one;
+  }
+  return *drawn;
 }
 
 // Chooses among the jobs of the researcher who gets a machine.
 class JobChooser {
  public:
-  JobChooser(const Situation& pool, std::vector<Wish>& wishes, const Wish& any, size_t free)
-      : pool_(pool), machines_(*any.of_researcher + free) {
+  JobChooser(const Situation& pool, DownloadTurns& turns, std::vector<Wish>& wishes,
+             const Wish& any, size_t free)
+      : pool_(pool), turns_(turns), machines_(*any.of_researcher + free) {
     for (Wish& wish : wishes) {
       if (wish.of_researcher == any.of_researcher) wishes_[wish.job] = &wish;
     }
@@ -147,10 +172,11 @@ class JobChooser {
     const auto found = wishes_.find(job);
     if (found == wishes_.end()) return nullptr;
     Wish* wish = found->second;
-    return wish->lent < wish->wants && is_for(pool_, *wish, one) ? wish : nullptr;
+    return wish->lent < wish->wants && is_for(pool_, turns_, *wish, one) ? wish : nullptr;
   }
 
   const Situation& pool_;
+  DownloadTurns& turns_;
   size_t machines_;
   std::map<std::string, Wish*> wishes_;  // By job.
   std::vector<VotingGroup> groups_;
@@ -165,14 +191,15 @@ bool is_grouped(const Situation& pool, const pb::JobRow& job, size_t elsewhere) 
 }
 
 // Who has the fewest, of those that want more and could use one that is free; null: nobody.
-Wish* neediest(const Situation& pool, const std::vector<Free>& free, std::vector<Wish>& wishes) {
+Wish* neediest(const Situation& pool, DownloadTurns& turns, const std::vector<Free>& free,
+               std::vector<Wish>& wishes) {
   const auto rank = [](const Wish& wish) {
     return std::tuple(*wish.of_researcher, wish.lent, wish.accepted_at_ms);
   };
   Wish* chosen = nullptr;
   for (Wish& wish : wishes) {
     if (wish.wants <= wish.lent) continue;
-    while (wish.next < free.size() && !is_for(pool, wish, free[wish.next])) ++wish.next;
+    while (wish.next < free.size() && !is_for(pool, turns, wish, free[wish.next])) ++wish.next;
     if (wish.next == free.size()) continue;
     if (chosen == nullptr || rank(wish) < rank(*chosen)) chosen = &wish;
   }
@@ -222,11 +249,14 @@ std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes,
   }
   std::vector<NextLoan> loans;
   std::map<const size_t*, JobChooser> choosers;  // By Wish::of_researcher.
-  while (Wish* wish = neediest(pool, free, wishes)) {
-    Free& next = free[wish->next];
+  DownloadTurns turns(pool);
+  while (Wish* due = neediest(pool, turns, free, wishes)) {
+    Free& offered = machine_for(pool, turns, *due, free, free[due->next], rng);
     const auto chooser =
-        choosers.try_emplace(wish->of_researcher, pool, wishes, *wish, free.size());
-    wish = chooser.first->second.choose(next, wish, rng);
+        choosers.try_emplace(due->of_researcher, pool, turns, wishes, *due, free.size());
+    Wish* wish = chooser.first->second.choose(offered, due, rng);
+    Free& next = wish == due ? offered : machine_for(pool, turns, *wish, free, offered, rng);
+    turns.add(wish->job, next.machine);
     next.is_taken = true;
     ++wish->lent;
     ++*wish->of_researcher;
@@ -323,12 +353,15 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   uint32_t elsewhere = 0;
   std::set<std::string> owners, others, checkers;
   int best = 0;
+  DownloadTurns turns(pool);
   for (const auto& [machine, node] : pool.nodes.all()) {
     const std::string& working_for = pool.loans.job_of(machine);
     const bool works_elsewhere = !working_for.empty() && working_for != job.job();
     const std::string owner = voting_owner(pool, machine, node);
     const bool is_of_use = may_take(pool, job, machine, node);
-    elsewhere += works_elsewhere && is_of_use ? 1 : 0;
+    const bool awaits_turn = working_for.empty() && is_of_use && !turns.admits(job.job(), machine);
+    if (awaits_turn) lend.set_awaits_download(true);
+    elsewhere += (works_elsewhere && is_of_use) || awaits_turn ? 1 : 0;
     if (may_compute(pool, machine, node) && !pool.standings.is_paused(machine) &&
         can_serve(node, job.model())) {
       owners.insert(owner);

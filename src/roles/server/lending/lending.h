@@ -45,7 +45,8 @@ struct NextLoan {
 // first fills a place in a VotingGroup, preferably the one planned for it. Storage nodes come last.
 // If they could read the job's answers, they are lent only `with_stores`, and only while fewer
 // other machines can compute than the job wants votes. Who is to retire, or is leaving, is lent no
-// more. An idle open job gets only machines that no other job wants.
+// more. An idle open job gets only machines that no other job wants. A job with shared
+// weights gets those that DownloadTurns admits, in its order.
 [[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores,
                                                const Rng& rng = Rng(0));
 

@@ -56,7 +56,8 @@ class OpenSharesTest : public testing::Test {
   }
 
   PoolForTest pool_;
-  Lender lender_{pool_.start, pool_.situation(), pool_.nodes, pool_.loans, pool_.jobs};
+  Lender lender_{pool_.start, pool_.situation(), pool_.nodes,
+                 pool_.loans, pool_.copies,      pool_.jobs};
   std::map<std::string, bool> has_work_;
   Instant now_ = PoolForTest::kStart;
 };

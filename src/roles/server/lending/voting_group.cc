@@ -24,6 +24,10 @@ size_t voters_needed(const pb::JobRow& job) {
   return static_cast<size_t>(std::clamp(std::ceil(missing / open), 1.0, votes));
 }
 
+bool loads_too_slowly(const Situation& pool, const std::string& job, const std::string& machine) {
+  return pool.loans.is_late(job, machine) || pool.copies.is_stalled(machine);
+}
+
 }  // namespace
 
 VotingGroup::VotingGroup(const Situation& pool, const pb::JobRow& job)
@@ -40,12 +44,12 @@ VotingGroup::VotingGroup(const Situation& pool, const pb::JobRow& job)
     if (others.size() == places_) break;
     const std::string owner = voting_owner(pool, machine, node);
     const bool is_new = !owners_.contains(owner) && !others.contains(owner);
-    if (is_new && may_take(pool, job, machine, node) && !pool.loans.is_late(id, machine))
+    if (is_new && may_take(pool, job, machine, node) && !loads_too_slowly(pool, id, machine))
       others.insert(owner);
   }
   other_owners_ = others.size();
   for (const std::string& machine : pool.loans.lent(id)) {
-    if (!is_full() && !pool.loans.is_late(id, machine) && fits(machine)) take_place(machine);
+    if (!is_full() && !loads_too_slowly(pool, id, machine) && fits(machine)) take_place(machine);
   }
   loans_ = pool.loans.times_lent(id);
 }

@@ -72,13 +72,14 @@ struct PoolForTest {
     standings.restore(row);
   }
   [[nodiscard]] Situation situation() const {
-    return {nodes, loans, standings, view, jobs, kept, sightings, tokens};
+    return {nodes, loans, standings, view, jobs, kept, sightings, tokens, copies};
   }
 
   const Start start{kStart, 0, kStart};
   WriteIds ids;
   Nodes nodes{1};
   Loans loans;
+  WeightCopies copies;
   Standings standings{3, ids};
   StorageView view;
   JobTable jobs{ids};

@@ -8,6 +8,7 @@
 #include "roles/server/state/standings.h"
 #include "roles/server/state/storage_view.h"
 #include "roles/server/state/tokens.h"
+#include "roles/server/state/weight_copies.h"
 
 namespace muster::roles::server {
 
@@ -22,6 +23,7 @@ struct Situation {
   const KeptRuns& kept;
   const Sightings& sightings;
   const Tokens& tokens;
+  const WeightCopies& copies;
 };
 
 }  // namespace muster::roles::server
