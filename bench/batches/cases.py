@@ -2,7 +2,7 @@
 
 The pool is real processes with default flags, and is timed from the first step of any engine to the last answer.
 The shards get one vote, and the same texts divided by document. Their time is the sum of their steps, so it has no
-latency. For a job with two votes they read each prompt twice.
+latency. A job with two votes is also timed with `--redundancy trusted`, under which these workers answer alone.
 """
 
 import contextlib
@@ -49,7 +49,7 @@ CASES = {
 }
 
 
-def start_worker(pool: Pool, case: Case, number: int, env: dict[str, str]) -> None:
+def start_worker(pool: Pool, case: Case, number: int, env: dict[str, str], is_far: bool = False) -> None:
     settings = [pool.folder, str(case.cards), str(case.step_seconds[number]), str(case.median_tokens)]
     command = shlex.join([sys.executable, "-m", "bench.batches.engine", *settings])
     program = Path(pool.path(f"engine-{number}"))
@@ -62,7 +62,8 @@ def start_worker(pool: Pool, case: Case, number: int, env: dict[str, str]) -> No
         "MUSTER_TRANSFORMERS_ENGINE": str(program),
         "OPENBLAS_NUM_THREADS": "1",
     }
-    pool.start("worker", env=environment | env).wait_for("connected to the server")
+    port = pool.relay().make_far().port if is_far else None
+    pool.start("worker", port=port, env=environment | env).wait_for("connected to the server")
 
 
 def write_questions(path: Path, case: Case) -> None:
@@ -85,16 +86,17 @@ def _read_logs(folder: str) -> tuple[float, TextLengths]:
     return max(times) - min(times), lengths
 
 
-def time_pool(case: Case, bin_dir: str) -> tuple[float, TextLengths]:
+def time_pool(case: Case, bin_dir: str, redundancy: str = "", is_far: bool = False) -> tuple[float, TextLengths]:
     with contextlib.closing(Pool(bin_dir, purpose="batches")) as pool:
         make_driver(pool.folder, version=12040)
         pool.start_pool([])
         for number in range(len(case.step_seconds)):
-            start_worker(pool, case, number, {})
+            start_worker(pool, case, number, {}, is_far)
         questions = Path(pool.path("questions.jsonl"))
         write_questions(questions, case)
         settings = f"max_gen_toks={case.max_tokens}" + (",do_sample=true,temperature=0.6" if case.samples > 1 else "")
-        flags = ["--gen_kwargs", settings, "--redundancy", str(case.votes), "--repeats", str(case.samples)]
+        votes = redundancy or str(case.votes)
+        flags = ["--gen_kwargs", settings, "--redundancy", votes, "--repeats", str(case.samples)]
         code, _, complaints = pool.begin_run("--llm_name", NEOX, "--tasks", str(questions), *flags).end(_MAX_SECONDS)
         if code != 0:
             raise RuntimeError(f"muster run exited with {code}:\n{complaints[-2000:]}")
@@ -111,7 +113,7 @@ def time_shards(case: Case, lengths: TextLengths) -> float:
         batch = Batch(step_seconds)
         for document in range(shard, case.documents, len(steps)):
             for sample, (_, tokens) in enumerate(sorted(lengths[document].items())):
-                batch.add(Work(0, case.votes * case.prompt_tokens if sample == 0 else 0, tokens))
+                batch.add(Work(0, case.prompt_tokens if sample == 0 else 0, tokens))
         seconds = 0.0
         while batch:
             seconds += batch.step()[0]
@@ -120,10 +122,15 @@ def time_shards(case: Case, lengths: TextLengths) -> float:
 
 
 def print_cases(names: list[str], bin_dir: str) -> None:
-    print(f"{'Generation':12} {'Texts':>6} {'Engines':>7} {'Votes':>5} {'Time':>8} {'Shards':>8} {'Speed':>6}")
+    times = f"{'Time':>8} {'Shards':>8} {'Speed':>6} {'Trusted':>8} {'Speed':>6}"
+    print(f"{'Generation':12} {'Texts':>6} {'Engines':>7} {'Votes':>5} {times}")
     for name in names:
         case = CASES[name]
         ours, lengths = time_pool(case, bin_dir)
         theirs = time_shards(case, lengths)
         size = f"{case.documents * case.samples:6} {len(case.step_seconds) * case.cards:7} {case.votes:5}"
-        print(f"{name:12} {size} {ours:6.1f} s {theirs:6.1f} s {theirs / ours:6.0%}", flush=True)
+        line = f"{name:12} {size} {ours:6.1f} s {theirs:6.1f} s {theirs / ours:6.0%}"
+        if case.votes > 1:
+            alone, lengths = time_pool(case, bin_dir, redundancy="trusted")
+            line += f" {alone:6.1f} s {time_shards(case, lengths) / alone:6.0%}"
+        print(line, flush=True)
