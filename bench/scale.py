@@ -3,6 +3,7 @@
 Efficiency is the shortest possible time for two votes on all working machines, divided by the time of `muster run`.
 Dask gets two independent tasks per item on a running cluster. It compares and stores nothing.
 The jobs that generate text are in bench/batches/cases.py, and the pools with one strong machine in bench/lopsided.py.
+Far machines, shared weights and long queues are in bench/far.py.
 """
 
 import argparse
@@ -19,7 +20,7 @@ from tests.support.programs import BIN, DATASETS, NEOX
 from tests.support.sleeping import FAILS, HANGS, SleepingPool
 from tests.support.status import metrics
 
-from . import lopsided
+from . import far, lopsided
 from .batches import cases as batches
 
 FAST, NORMAL, SLOW = 0.025, 0.1, 0.4  # Seconds per item.
@@ -107,7 +108,7 @@ def computed_tokens(workers: int, limit: int, bin_dir: str) -> float:
 
 
 def main() -> None:
-    names = [*CASES, *batches.CASES, *lopsided.CASES, "simulated", "prefixes"]
+    names = [*CASES, *batches.CASES, *lopsided.CASES, *far.CASES, "simulated", "prefixes"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--cases", type=lambda text: text.split(","), default=names, help=", ".join(names))
     parser.add_argument("--seconds", type=float, default=20, help="the work per machine")
@@ -132,6 +133,8 @@ def main() -> None:
         batches.print_cases(generating, args.bin)
     if uneven := [name for name in args.cases if name in lopsided.CASES]:
         lopsided.print_cases(uneven, args.seconds, args.bin)
+    for name in filter(far.CASES.get, args.cases):
+        print(f"{name}: {far.CASES[name](args.bin, args.seconds)}", flush=True)
     if "simulated" in args.cases:
         # Exit code 1 is the simulator's verdict on the efficiency, which the test sim.scaling checks.
         if subprocess.call([os.path.join(args.bin, "muster"), "sim", "--scale", "1000"]) not in (0, 1):

@@ -38,7 +38,7 @@ class Lane:
         return min(PIECE_BYTES, max(1024, int(rate * self.PIECE_S))) if rate else PIECE_BYTES
 
     def enter(self, count):
-        """When the last of these bytes has entered. It returns early enough that the next piece can follow without a gap."""
+        """When the last of these bytes has entered. Returns early enough for the next piece to follow at once."""
         with self.lock:
             rate = self.bytes_per_s
             self.bytes += count
