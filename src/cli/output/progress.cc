@@ -131,9 +131,9 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
   if (invocation().hides_pool() && shown_at_ - waits_since_ < kRoutineWait)
     return phase == pb::Activity::LOADING ? "loading the model" : phase_words(row);
   if (invocation().hides_pool()) return waiting_words(local_wait_words(row));
-  if (row.has_queue()) {  // The place says the same as the reason's first clause.
-    const size_t outlook = std::min(row.reason().find("; "), row.reason().size());
-    return waiting_words(wire::queue_words(row) + row.reason().substr(outlook));
+  if (row.has_queue()) {  // Only this reason may say more than the place: how long it will take.
+    const bool lacks_machine = wire::waiting_cause(row) == Cause::kNoFreeMachine;
+    return waiting_words(lacks_machine ? wire::reason_with_queue(row) : wire::queue_words(row));
   }
   if (wire::waiting_cause(row) != Cause::kNoCoordinator) return waiting_words(row.reason());
   const bool is_unassigned = row.coordinator().empty();
