@@ -7,6 +7,7 @@
 #include "client/benchmark_file.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
+#include "eval/question_key.h"
 #include "eval/thinking.h"
 #include "host/scores/problems.h"
 #include "host/scores/sources.h"
@@ -38,6 +39,16 @@ class NamedColumn {
   std::optional<size_t> index_;
 };
 
+// Rows without a question may ask anything, so each counts as a question of its own.
+uint64_t key_of_response_row(const eval::files::ResponseRow& row) {
+  const std::string& asked = row.input.empty() ? row.problem.question : row.input;
+  if (asked.empty()) return row.number;
+  uint64_t key = eval::extended_key(eval::extended_key(0, row.system), asked);
+  for (const std::string& text : row.problem.choices) key = eval::extended_key(key, text);
+  for (const std::string& text : row.problem.targets) key = eval::extended_key(key, text);
+  return key;
+}
+
 Status read_response_rows(const Table& table, const eval::files::Settings& settings,
                           ResponseFile& file) {
   MUSTER_TRY(auto read, eval::files::read_response_table(table, settings));
@@ -47,6 +58,8 @@ Status read_response_rows(const Table& table, const eval::files::Settings& setti
     if (const size_t index = set.problems.size(); settings.use.has_judge)
       set.sources.push_back(
           {std::move(row.shown), read.columns.empty() ? Json() : read.columns[index]});
+    set.questions.push_back(key_of_response_row(row));
+    file.inputs.emplace_back(std::move(row.system), std::move(row.input));
     set.texts.push_back({.problem = set.problems.size(), .text = std::move(row.response)});
     set.problems.push_back(std::move(row.problem));
     set.numbers.push_back(static_cast<int64_t>(row.number));
@@ -140,6 +153,10 @@ class SampleReader {
     file_.columns.push_back(columns_[row]);
     if (has_judge_)
       set.sources.push_back(host::source_of_prompt(prompt_in(arguments), doc_[row], columns_[row]));
+    if (const std::string prompt = prompt_in(arguments); !prompt.empty())
+      set.questions.push_back(
+          eval::extended_key(eval::extended_key(0, prompt),
+                             target.dump(-1, ' ', false, Json::error_handler_t::replace)));
     const Json& grades = get_or_null(muster_[row], "grades");
     for (size_t i = 0; const Json& text : requests.front()) {
       set.texts.push_back({.problem = set.numbers.size(), .text = text.get<std::string>()});

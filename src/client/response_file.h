@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/json.h"
@@ -17,6 +18,8 @@ struct ResponseFile {
   host::ResponseSet set;           // It has at least one text.
   std::vector<std::string> notes;  // What the reader assumed or left out.
   std::vector<Json> columns;       // As in eval::Item: none, or one per problem.
+  // Of a table, by problem: the `system` and `input` of eval::files::ResponseRow.
+  std::vector<std::pair<std::string, std::string>> inputs;
   // The members below come only from a samples file.
   std::vector<std::string> metrics;             // Of its task.
   std::optional<eval::answers::Scorer> scorer;  // That muster applied.

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "client/imported_files.h"
+#include "client/imports/imported_files.h"
 
 namespace muster::apps {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/commands/command.h"
-#include "client/imported_files.h"
+#include "client/imports/imported_files.h"
 #include "client/local_tasks.h"
 #include "client/weights_sharing.h"
 

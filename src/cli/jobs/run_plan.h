@@ -10,7 +10,7 @@
 #include "cli/flags/server_address.h"
 #include "cli/jobs/chosen_scorer.h"
 #include "cli/output/run_note.h"
-#include "client/imported_files.h"
+#include "client/imports/imported_files.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
 #include "client/weights_sharing.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "eval/files/choices.h"
@@ -75,10 +76,9 @@ class ResponseTableReader {
       : table_(table), settings_(settings), layout_(std::move(layout)) {}
 
   Result<ResponseTable> read() && {
-    if (settings_.use.has_judge) {
-      hide_guessed_verdicts(table_, settings_, layout_, out_.notes);
-      MUSTER_TRY(shown_, ShownInput::find(table_, settings_, layout_));
-    }
+    const bool has_judge = settings_.use.has_judge;
+    if (has_judge) hide_guessed_verdicts(table_, settings_, layout_, out_.notes);
+    MUSTER_TRY(shown_, ShownInput::find(table_, settings_, layout_));
     RowCount skipped;
     rows_ = item_rows(layout_, table_, skipped);
     for (const Row* row : rows_) MUSTER_TRY_STATUS(add_row(*row));
@@ -91,7 +91,7 @@ class ResponseTableReader {
     table_.report(alternatives_, warning + "; any element is accepted here", out_.notes);
     table_.report(literal_lists_, warning + "; it counts as one answer here", out_.notes);
     Layout described = layout_;
-    if (shown_) shown_->describe(described, out_.notes);
+    if (has_judge) shown_->describe(described, out_.notes);
     if (!is_self_evident()) out_.notes.push_back(gold_note_ + describe(described, table_));
     MUSTER_TRY(out_.columns,
                read_own_columns(table_, rows_, layout_, settings_.use.keeps_all, out_.notes));
@@ -121,7 +121,8 @@ class ResponseTableReader {
       added.problem.question += part.text_in(row);
       if (part.column) added.problem.question += question_in_cell(row.at(*part.column));
     }
-    if (shown_) added.shown = shown_->messages_of(row, added.problem.question);
+    if (settings_.use.has_judge) added.shown = shown_->messages_of(row, added.problem.question);
+    std::tie(added.system, added.input) = shown_->whole_input(row, added.problem.question);
     if (!layout_.has_answer) return {};
     auto target = target_of(row, added.response);
     if (!target) return fail(target.error().in(table_.place(row, layout_.answer)));

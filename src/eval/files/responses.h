@@ -13,11 +13,17 @@
 // Reads a benchmark file that also has a model's responses (docs/reference/answers.md).
 namespace muster::eval::files {
 
+// The keys of an imported row's document for ResponseRow::input and ResponseRow::system.
+inline constexpr const char *kInputKey = "input", *kSystemKey = "system";
+
 struct ResponseRow {
   size_t number = 0;           // As in Row.
   answers::Problem problem{};  // An answer that is the index of a choice becomes its letter.
   std::string response{};
   Json shown{};  // Only for a judge: the messages that the model saw. See shown_input.h.
+  // What tells the row from others with its question. `input` has the question with its passages
+  // and earlier turns. Both are empty if the model saw only the question.
+  std::string input{}, system{};
 };
 
 struct ResponseTable {

@@ -101,8 +101,10 @@ Result<ShownInput> ShownInput::find(const Table& table, const Settings& settings
       shown.conversation_ = column;
     } else if (is_input && (!shown.question_ || has_prose(table, column))) {
       shown.inputs_.push_back(column);
-    } else if (std::ranges::count(layout.named, column) == 0 && has_running_text(table, column)) {
-      shown.unseen_.push_back(column);
+    } else {
+      if (is_input) shown.short_inputs_.push_back(column);
+      if (std::ranges::count(layout.named, column) == 0 && has_running_text(table, column))
+        shown.unseen_.push_back(column);
     }
   }
   return shown;
@@ -136,6 +138,22 @@ Json ShownInput::messages_of(const Row& row, const std::string& question) const 
     chat.messages.push_back({{"role", "user"}, {"content", text}});
   if (system_ && !chat.messages.empty()) chat.add_system(input_in_cell(row.at(*system_)));
   return std::move(chat.messages);
+}
+
+std::pair<std::string, std::string> ShownInput::whole_input(const Row& row,
+                                                            const std::string& question) const {
+  if (!system_ && !conversation_ && inputs_.empty() && short_inputs_.empty()) return {};
+  std::string system, input;
+  const auto add = [](const std::string& text, std::string& joined) {
+    if (!is_blank(text)) joined.append(joined.empty() ? "" : "\n\n").append(text);
+  };
+  for (const size_t column : short_inputs_) add(input_in_cell(row.at(column)), input);
+  for (const Json& message : messages_of(row, question)) {
+    add(get_string(message, "content").value_or(""),
+        get_or_null(message, "role") == "system" ? system : input);
+  }
+  if (system.empty() && input == question) return {};
+  return {system, input};
 }
 
 void ShownInput::describe(Layout& layout, std::vector<std::string>& notes) const {

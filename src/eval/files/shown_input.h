@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/json.h"
@@ -34,6 +35,11 @@ class ShownInput {
   // A list of {role, content}, which may be empty. `question` is the row's text by the layout.
   [[nodiscard]] Json messages_of(const Row& row, const std::string& question) const;
 
+  // The system message, and all other input as one text. That includes cells which are too short to
+  // show to a judge. Both are empty if the model saw only the question.
+  [[nodiscard]] std::pair<std::string, std::string> whole_input(const Row& row,
+                                                                const std::string& question) const;
+
   // Adds these columns to `layout`, and a note on the running text that the judge lacks.
   void describe(Layout& layout, std::vector<std::string>& notes) const;
 
@@ -42,7 +48,7 @@ class ShownInput {
 
   const Table* table_;
   std::optional<size_t> question_, system_, conversation_;
-  std::vector<size_t> inputs_, unseen_;
+  std::vector<size_t> inputs_, short_inputs_, unseen_;
 };
 
 }  // namespace muster::eval::files

@@ -13,7 +13,9 @@
 #include "eval/tasks/task.h"
 #include "host/imports/imported_metrics.h"
 #include "host/imports/item_chunks.h"
+#include "host/imports/stated_settings.h"
 #include "host/scores/group_results.h"
+#include "host/scores/repeated_questions.h"
 #include "host/scores/task_grades.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
@@ -114,6 +116,18 @@ pb::ItemScores imported_item_scores(const SampledTask& samples, const pb::TaskRe
     }
   }
   return items;
+}
+
+void note_repeated_questions(const eval::TaskData& data, const pb::ItemScores& items,
+                             pb::TaskResult& result) {
+  const auto value_of = [&](size_t item, uint32_t index) -> double {
+    const auto& values = items.items(static_cast<int>(item)).values();
+    return std::cmp_less(index, values.size()) ? values[static_cast<int>(index)] : NAN;
+  };
+  const int64_t documents = result.evaluated_documents();
+  add_question_errors(question_keys(data), static_cast<size_t>(documents), value_of, result);
+  // The job id hashes the result, and must not change for a run that has nothing to correct.
+  if (result.distinct_questions() == documents) result.clear_distinct_questions();
 }
 
 ResponseSet imported_responses(const SampledTask& samples, const eval::TaskData& data) {
@@ -259,6 +273,7 @@ Status add_imported_task(ImportedTask& task, std::optional<eval::answers::Scorer
   eval::TaskData data = imported_task_data(task);
   pb::TaskResult result = imported_task_result(samples, data, scores);
   pb::ItemScores items = imported_item_scores(samples, result, scores);
+  note_repeated_questions(data, items, result);
   if (samples.output == eval::Output::kGenerate) {
     const ResponseSet set = imported_responses(samples, data);
     const auto named = eval::answers::to_scorer(samples.scorer);
@@ -323,6 +338,7 @@ void describe_imported_run(const Json& results, const std::string& source, Impor
                                    "imported from " + printable(source, kMaxLabelBytes) +
                                        "; no machine has computed or checked these answers here")},
                   *row.mutable_result());
+  add_stated_settings(results, row);
 }
 
 }  // namespace

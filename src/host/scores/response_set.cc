@@ -12,6 +12,7 @@
 #include "eval/metric.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/repeat_metrics.h"
+#include "host/scores/repeated_questions.h"
 #include "wire/bounds.h"
 #include "wire/results/grades.h"
 #include "wire/score_limits.h"
@@ -213,9 +214,18 @@ ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded) {
   if (!graded.ungraded.empty()) add_scorer_mean("_at_most", graded.info, values, scores);
   if (const uint32_t count = texts_per_problem(set); count > 1)
     derive_repeat_metrics(count, scores);
+  for (pb::Metric& metric : *scores.result.mutable_metrics())
+    metric.mutable_traits()->set_is_of_scorer(true);
+  if (set.questions.size() == set.problems.size()) {
+    std::vector<uint64_t> keys;
+    for (const ResponseSet::Text& text : set.texts) keys.push_back(set.questions[text.problem]);
+    const auto value_of = [&](size_t text, uint32_t index) {
+      return scores.verdicts[text].values[index];
+    };
+    add_question_errors(keys, set.problems.size(), value_of, scores.result);
+  }
   ScorerMetrics result;
   for (pb::Metric& metric : *scores.result.mutable_metrics()) {
-    metric.mutable_traits()->set_is_of_scorer(true);
     if (graded.info.kind() == pb::GradingInfo::RULES || !graded.deciders.empty())
       metric.mutable_traits()->set_rules_edition(wire::kRulesEdition);
     result.metrics.push_back(std::move(metric));

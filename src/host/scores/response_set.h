@@ -42,7 +42,8 @@ struct ResponseSet {
   std::vector<Text> texts;
   // Set if the prompts begin the thinking, and the texts still have it.
   const eval::ThinkingFormat* open_thinking = nullptr;
-  std::vector<Source> sources{};  // One per problem, but only if a judge grades the set.
+  std::vector<Source> sources{};      // One per problem, but only if a judge grades the set.
+  std::vector<uint64_t> questions{};  // As eval::question_key(): one per problem, or none.
 
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;

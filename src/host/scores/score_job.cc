@@ -1,8 +1,10 @@
 #include "host/scores/score_job.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "eval/documents_digest.h"
@@ -11,9 +13,11 @@
 #include "host/scores/group_results.h"
 #include "host/scores/incomplete_scores.h"
 #include "host/scores/repeat_metrics.h"
+#include "host/scores/repeated_questions.h"
 #include "host/scores/scorer_calls.h"
 #include "host/scores/task_grades.h"
 #include "wire/bounds.h"
+#include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
@@ -147,7 +151,9 @@ Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
 Status add_scored_task(const eval::TaskData& task, TaskScores scores, uint32_t rounds,
                        JobEvaluation& evaluation) {
   pb::TaskResult& result = scores.result;
-  if (scores.are_known_to_items && task.scoring.output != eval::Output::kGenerate) {
+  const bool adds_to_items =
+      !scores.are_known_to_items || task.scoring.output == eval::Output::kGenerate;
+  if (!adds_to_items) {
     // Nothing is added to the items, so they are not written a second time.
     result.clear_filters();
     result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
@@ -156,6 +162,20 @@ Status add_scored_task(const eval::TaskData& task, TaskScores scores, uint32_t r
     evaluation.items.push_back(std::move(items));
   }
   result.set_items(std::ssize(task.items));
+  const auto value_of = [&](size_t item, uint32_t index) -> double {
+    std::span<const double> values;
+    if (adds_to_items) {
+      const auto& own = evaluation.items.back().items(static_cast<int>(item)).values();
+      values = {own.data(), static_cast<size_t>(own.size())};
+    } else if (item < scores.verdicts.size()) {
+      values = scores.verdicts[item].values;
+    }
+    return index < values.size() ? values[index] : NAN;
+  };
+  if (!result.metrics().empty()) {
+    add_question_errors(question_keys(task), static_cast<size_t>(wire::document_count(result)),
+                        value_of, result);
+  }
   if (result.documents() == 0) result.set_documents(task.documents);
   *evaluation.result.add_tasks() = std::move(result);
   return {};

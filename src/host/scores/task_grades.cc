@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "eval/question_key.h"
 #include "host/scores/problems.h"
 #include "wire/results/grades.h"
 #include "wire/results/notes.h"
@@ -146,7 +147,9 @@ ResponseSet response_set_of(AnsweredTask answered) {
     const int64_t doc_id = task.items.read(i, eval::Detail::kScoring).doc_id;
     if (set.numbers.empty() || set.numbers.back() != doc_id) {
       set.numbers.push_back(doc_id);
-      set.problems.push_back(problem_of(task.items[i]));
+      const eval::Item item = task.items[i];
+      set.problems.push_back(problem_of(item));
+      set.questions.push_back(eval::question_key(item, task.num_fewshot > 0));
     }
     set.texts.push_back({.problem = set.problems.size() - 1,
                          .text = std::move(answered.answers[i].front().text),

@@ -23,7 +23,8 @@ Status check_score_metrics(const google::protobuf::RepeatedPtrField<pb::Metric>&
   for (const pb::Metric& metric : metrics) {
     const std::string name = printable(metric.name());
     if (name.empty() || name != metric.name() || !names.insert(name).second ||
-        !std::isfinite(metric.value()) || !std::isfinite(metric.stderr())) {
+        !std::isfinite(metric.value()) || !std::isfinite(metric.stderr()) ||
+        !std::isfinite(metric.question_stderr())) {
       return fail(Code::kDataLoss,
                   "the metric '" + name + "' needs a unique, printable name and finite numbers");
     }
@@ -86,6 +87,7 @@ void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
   if (!scores.questions_digest().empty()) task.set_questions_digest(scores.questions_digest());
   task.set_definition_digest(scores.definition_digest());
   task.set_repeats(scores.repeats());
+  task.set_distinct_questions(std::clamp<int64_t>(scores.distinct_questions(), 0, task.items()));
   task.set_metrics_edition(scores.metrics_edition());
   *task.mutable_misses() = scores.misses();
   task.set_evaluated_documents(std::min(scores.evaluated_documents(), task.items()));

@@ -1,129 +1,23 @@
-#include "client/imported_files.h"
+#include "client/imports/imported_files.h"
 
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
 #include <map>
-#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/file.h"
-#include "eval/files/benchmark.h"
-#include "eval/files/encoding.h"
-#include "eval/files/gzip.h"
-#include "eval/files/json_rows.h"
-#include "eval/files/limits.h"
+#include "client/imports/samples_folder.h"
+#include "eval/files/responses.h"
 #include "eval/tasks/evaluate.h"
+#include "host/scores/model_column.h"
+#include "wire/results/leading_metric.h"
+#include "wire/results/notes.h"
 
 namespace muster::client {
 namespace {
-
-// Both programs write samples_TASK_DATE.jsonl and results_DATE.json.
-struct SamplesPath {
-  Path path;
-  std::string task, date;  // The date is empty if the name has none.
-};
-
-std::string stem_without_gzip(const Path& path) {
-  return (path.extension() == ".gz" ? path.stem().stem() : path.stem()).string();
-}
-
-bool is_samples_name(const Path& path) {
-  const std::string name = path.filename().string();
-  return name.starts_with("samples_") && (name.ends_with(".jsonl") || name.ends_with(".jsonl.gz"));
-}
-
-SamplesPath split_samples_name(const Path& path) {
-  constexpr std::string_view kPrefix = "samples_";
-  std::string stem = stem_without_gzip(path);
-  if (!stem.starts_with(kPrefix)) return {path, eval::files::benchmark_name(stem), ""};
-  stem.erase(0, kPrefix.size());
-  const size_t cut = stem.rfind('_');
-  const std::string date = cut == std::string::npos ? "" : stem.substr(cut + 1);
-  const bool is_date = date.find('T') == std::string_view("2025-01-31").size() &&
-                       date.find_first_not_of("0123456789-T.:") == std::string::npos;
-  return is_date ? SamplesPath{path, stem.substr(0, cut), date} : SamplesPath{path, stem, ""};
-}
-
-std::vector<Path> entries_of_folder(const Path& folder) {
-  std::vector<Path> entries;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
-       entry.increment(error))
-    entries.push_back(entry->path());
-  std::ranges::sort(entries);
-  return entries;
-}
-
-// The folder itself if it has samples, and else those of its subfolders that have some.
-std::vector<Path> folders_with_samples(const Path& folder) {
-  std::vector<Path> entries = entries_of_folder(folder);
-  if (std::ranges::any_of(entries, is_samples_name)) return {folder};
-  std::erase_if(entries, [](const Path& entry) {
-    return std::ranges::none_of(entries_of_folder(entry), is_samples_name);
-  });
-  return entries;
-}
-
-// The latest file of each task, the oldest of them first.
-Result<std::vector<SamplesPath>> latest_samples_in(const Path& typed) {
-  const std::vector<Path> folders = folders_with_samples(typed);
-  if (folders.empty()) {
-    return fail(Code::kNotFound, typed.string() +
-                                     " has no files samples_*.jsonl; write them with --output_path "
-                                     "and --log_samples");
-  }
-  if (folders.size() > 1) {
-    return fail(Code::kInvalidArgument,
-                typed.string() + " has the samples of " + std::to_string(folders.size()) +
-                    " models; name one, such as " + folders.front().string());
-  }
-  std::map<std::string, SamplesPath> by_task;
-  for (const Path& path : entries_of_folder(folders.front())) {
-    if (!is_samples_name(path)) continue;
-    SamplesPath file = split_samples_name(path);
-    SamplesPath& known = by_task[file.task];
-    if (file.date >= known.date) known = std::move(file);
-  }
-  std::vector<SamplesPath> files;
-  for (auto& [task, file] : by_task) files.push_back(std::move(file));
-  std::ranges::stable_sort(files, {}, &SamplesPath::date);
-  return files;
-}
-
-Result<std::string> read_decoded_file(const Path& path) {
-  constexpr size_t kMaxBytes = eval::files::kMaxResponseFileBytes;
-  MUSTER_TRY(std::string bytes, read_input(path, kMaxBytes));
-  auto unpacked = eval::files::is_gzip(bytes) ? eval::files::gunzip(bytes, kMaxBytes)
-                                              : Result<std::string>(std::move(bytes));
-  auto decoded =
-      unpacked.and_then([](const std::string& text) { return eval::files::decode_text(text, ""); });
-  if (!decoded) return fail(decoded.error().in(path.string()));
-  return std::move(decoded->text);
-}
-
-// Null if there is none. With --output_path NAME.json, lm-eval names it NAME_DATE.json.
-Result<Json> read_results_beside(const SamplesPath& file) {
-  const Path folder = file.path.has_parent_path() ? file.path.parent_path() : Path(".");
-  for (const Path& path : entries_of_folder(folder)) {
-    const std::string name = path.filename().string();
-    const bool fits = file.date.empty() ? name == "results.json" && is_samples_name(file.path)
-                                        : name.ends_with("_" + file.date + ".json");
-    if (!fits) continue;
-    MUSTER_TRY(const std::string text, read_decoded_file(path));
-    auto json = parse_json(text, text.size());
-    if (!json) json = eval::files::parse_json_as_written(text);
-    if (!json) return fail(json.error().in(path.string()));
-    if (get_or_null(*json, "muster").contains("partial")) {
-      return fail(Code::kFailed, path.string() +
-                                     ": the run is incomplete or provisional; repeat it until it "
-                                     "is done");
-    }
-    return json;
-  }
-  return Json();
-}
 
 // A file's name has "__" in place of the characters that a path cannot have.
 std::string listed_task_name(const std::string& in_path, const Json& results) {
@@ -179,6 +73,11 @@ Result<host::SampledTask> task_of_response_table(ResponseFile file) {
                       .kind = eval::Kind::kGenerate,
                       .generation = {.max_tokens = kShownTokenLimit}}};
     item.doc["context"] = problem.question;
+    if (const auto& [system, input] = file.inputs.at(i); !input.empty()) {
+      item.doc[eval::files::kInputKey] = input;
+      if (!system.empty()) item.doc[eval::files::kSystemKey] = system;
+      item.requests.front().context = system.empty() ? input : system + "\n\n" + input;
+    }
     if (!problem.choices.empty()) item.doc["choices"] = problem.choices;
     // A judge reads the run, and must see more than the question if the model did.
     if (i < file.set.sources.size()) {
@@ -201,6 +100,23 @@ Result<host::SampledTask> task_of_response_table(ResponseFile file) {
   return task;
 }
 
+// The job id does not cover this note.
+void note_models_of_table(ImportedRun& run) {
+  const pb::Metric* metric = wire::leading_metric(run.row.result().tasks(0));
+  std::vector<double> scores;
+  for (const pb::ItemChunk& chunk : run.chunks.front()) {
+    for (const pb::ItemResult& item : chunk.results()) {
+      const int index =
+          metric == nullptr ? INT32_MAX : static_cast<int>(metric->traits().value_index());
+      scores.push_back(index < item.values_size() ? item.values(index) : NAN);
+    }
+  }
+  const std::string warning = host::warning_on_models(
+      scores.size(), [&](size_t row) { return run.tasks.front().items[row].columns; },
+      metric == nullptr ? "" : metric->name(), [&](size_t row) { return scores[row]; });
+  wire::add_notes({wire::make_note(pb::Note::OTHER, warning)}, *run.row.mutable_result());
+}
+
 }  // namespace
 
 bool has_importable_answers(const std::string& path) {
@@ -221,13 +137,17 @@ Result<ImportedRun> read_imported_run(const std::string& path, ResponseFormat fo
   const bool is_folder = std::filesystem::is_directory(place, error);
   std::vector<SamplesPath> files{split_samples_name(place)};
   if (is_folder) {
-    MUSTER_TRY(files, latest_samples_in(place));
+    MUSTER_TRY(SamplesFolder found, find_samples(place));
+    files = std::move(found.latest);
+    for (const SamplesPath& file : found.earlier)
+      on_note("skipped " + file.path.string() + ", because the task has later samples");
   }
   std::map<std::string, Json> results;  // By date.
   std::vector<host::ImportedTask> tasks;
+  bool is_table = false;
   for (const SamplesPath& file : files) {
     const auto text = read_decoded_file(file.path);
-    const bool is_table = !is_samples_name(file.path) && !(text && host::is_samples_text(*text));
+    is_table = !is_samples_name(file.path) && !(text && host::is_samples_text(*text));
     if (!is_table && !text) return fail(text.error());
     if (!is_table && (!format.settings.empty() || !format.response_column.empty()))
       return fail(Code::kInvalidArgument, "a flag for a table's columns does not apply to samples");
@@ -259,7 +179,11 @@ Result<ImportedRun> read_imported_run(const std::string& path, ResponseFormat fo
       !whole)
     return fail(whole.error().in(path));
   const Path named = std::filesystem::weakly_canonical(place, error);
-  return host::import_run(std::move(tasks), (error ? place : named).filename().string(), scorer);
+  MUSTER_TRY(
+      ImportedRun run,
+      host::import_run(std::move(tasks), (error ? place : named).filename().string(), scorer));
+  if (is_table) note_models_of_table(run);
+  return run;
 }
 
 }  // namespace muster::client
