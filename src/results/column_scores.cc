@@ -15,6 +15,7 @@
 #include "eval/files/messages.h"
 #include "eval/files/table.h"
 #include "eval/metric.h"
+#include "eval/question_key.h"
 #include "eval/statistics/coverage.h"
 #include "eval/statistics/normal_interval.h"
 #include "eval/statistics/wilson_interval.h"
@@ -152,13 +153,19 @@ std::tuple<bool, bool, double> order_of_value(const ValueScore& score) {
   return {text.empty(), !is_number, is_number ? number : 0};
 }
 
-void set_mean_score(const std::vector<double>& values, bool are_shares, ValueScore& out) {
+void set_mean_score(const std::vector<double>& values, const std::vector<uint64_t>& keys,
+                    bool are_shares, ValueScore& out) {
   const double mean = eval::mean(values), z = eval::kCoverage95.z;
   out.score = mean;
-  out.standard_error = eval::mean_stderr(values);
+  const eval::QuestionNumbers questions = eval::number_questions(keys);
+  const bool has_repeats = questions.count > 0 && questions.count < values.size();
+  out.standard_error =
+      has_repeats ? eval::question_stderr(values, questions) : eval::mean_stderr(values);
+  if (has_repeats && questions.count == 1) return;
   if (are_shares) {
+    const auto count = static_cast<int64_t>(has_repeats ? questions.count : values.size());
     out.interval = eval::wilson_interval(
-        eval::MeanShare{mean, out.standard_error.value_or(0), std::ssize(values)}, z);
+        eval::MeanShare{mean, out.standard_error.value_or(0), count, std::ssize(values)}, z);
   } else if (out.standard_error && std::isfinite(*out.standard_error)) {
     out.interval = eval::normal_interval(mean, *out.standard_error, z);
   }
@@ -191,18 +198,22 @@ Result<ColumnCells> read_column(size_t documents, const std::function<Json(size_
   return std::move(grouper).finish();
 }
 
-Result<ColumnCells> read_column(const eval::ItemList& items, const std::string& name) {
+Result<ColumnCells> read_column(const eval::ItemList& items, const std::string& name,
+                                bool has_examples) {
   ColumnGrouper grouper(name);
+  std::vector<uint64_t> questions;
   std::vector<double> words;
   std::optional<int64_t> previous;
   for (const eval::Item& item : items.unrepeated()) {
     if (std::exchange(previous, item.doc_id) == item.doc_id) continue;
     MUSTER_TRY_STATUS(grouper.add(item.columns));
+    questions.push_back(eval::question_key(item, has_examples));
     if (!item.requests.empty() && item.requests.front().kind == eval::Kind::kRolling)
       words.push_back(static_cast<double>(item.words));
   }
   MUSTER_TRY(ColumnCells column, std::move(grouper).finish());
   column.words = std::move(words);
+  column.questions = std::move(questions);
   return column;
 }
 
@@ -213,6 +224,7 @@ std::vector<ValueScore> scores_by_value(const ColumnCells& column,
   const bool are_shares = std::ranges::none_of(scores, [](double x) { return x < 0 || x > 1; });
   struct Members {
     std::vector<double> scores, words;
+    std::vector<uint64_t> questions;
   };
   std::map<std::string, Members> by_value;
   for (size_t i = 0; i < scores.size(); ++i) {
@@ -220,6 +232,8 @@ std::vector<ValueScore> scores_by_value(const ColumnCells& column,
       Members& members = by_value[column.groups[group]];
       members.scores.push_back(scores[i]);
       if (is_perplexity) members.words.push_back(column.words[i]);
+      if (column.questions.size() == scores.size())
+        members.questions.push_back(column.questions[i]);
     }
   }
   std::vector<ValueScore> all;
@@ -230,7 +244,7 @@ std::vector<ValueScore> scores_by_value(const ColumnCells& column,
     if (is_perplexity) {
       set_perplexity_score(members.scores, members.words, one);
     } else {
-      set_mean_score(members.scores, are_shares, one);
+      set_mean_score(members.scores, members.questions, are_shares, one);
     }
   }
   std::ranges::stable_sort(all, {}, &order_of_value);

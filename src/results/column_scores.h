@@ -24,6 +24,7 @@ struct ColumnCells {
   std::vector<std::string> groups;  // Each different value, in its shortest spelling.
   std::vector<std::vector<size_t>> values;  // By document: indexes into `groups`, one per tag.
   std::vector<double> words{};              // Only for perplexity.
+  std::vector<uint64_t> questions{};        // As eval::question_key(). Empty: not known.
   std::vector<std::string> notes{};         // On values that the user may see otherwise.
 };
 
@@ -40,7 +41,8 @@ Result<ColumnCells> read_column(size_t documents, const std::function<Json(size_
                                 const std::string& name);
 
 // The same for the documents of these items. It reads every item.
-Result<ColumnCells> read_column(const eval::ItemList& items, const std::string& name);
+Result<ColumnCells> read_column(const eval::ItemList& items, const std::string& name,
+                                bool has_examples = false);
 
 struct ValueScore {
   std::string value;

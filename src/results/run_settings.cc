@@ -134,6 +134,15 @@ Json shown_settings(const pb::JobRow& run) {
   return settings;
 }
 
+Json stated_settings(const pb::JobRow& run) {
+  const std::string& text = run.imported_settings();
+  Json settings = parse_json(text, text.size()).value_or(Json());
+  if (!settings.is_object()) settings = Json::object();
+  if (!run.request().prompt_template().empty())
+    settings[kPromptSetting] = run.request().prompt_template();
+  return settings;
+}
+
 Json score_settings(const pb::JobRow& run, const pb::TaskResult& task) {
   const pb::JobRequest& request = run.request();
   Json settings = public_settings(run);

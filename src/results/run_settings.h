@@ -23,6 +23,10 @@ Json public_settings(const pb::JobRow& run);
 // The values behind describe_settings(public_settings(run)), uncut.
 Json shown_settings(const pb::JobRow& run);
 
+// The settings that the files of an imported run state. Null means the default, and a setting
+// without a key is unknown.
+Json stated_settings(const pb::JobRow& run);
+
 // Those of public_settings() that can change the score of this task or group. A score that
 // a later correction may have changed has a further key.
 Json score_settings(const pb::JobRow& run, const pb::TaskResult& task);

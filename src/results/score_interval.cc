@@ -27,6 +27,8 @@ constexpr auto kShareWords =
     std::to_array<std::string_view>({"_acc_", "_accuracy_", "_exact_match_", "_em_", "_f1_",
                                      "_precision_", "_recall_", "_pass@", "_maj@"});
 
+}  // namespace
+
 bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric) {
   const std::string name = lower("_" + wire::split_metric_name(metric.name()).metric + "_");
   const auto is_in_name = [&](std::string_view word) {
@@ -38,21 +40,23 @@ bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric) {
   return pass != metric.name() && wire::find_metric(task.metrics(), pass) != nullptr;
 }
 
-}  // namespace
-
 std::optional<ScoreInterval> interval_of(const pb::TaskResult& task, const pb::Metric& metric) {
   const double score = metric.value();
-  if (!std::isfinite(score)) return std::nullopt;
-  const int64_t count = wire::document_count(task);
+  const bool has_repeats = metric.has_question_stderr();
+  const int64_t documents = wire::document_count(task), distinct = task.distinct_questions();
+  if (!std::isfinite(score) || (distinct == 1 && documents > 1)) return std::nullopt;
+  const int64_t count = has_repeats && distinct > 0 ? distinct : documents;
+  const bool is_proportion = wire::traits_of(task.task(), metric).is_proportion();
   const bool may_be_share = count > 0 && count <= kMostCounted && score >= 0 && score <= 1;
-  if (may_be_share && wire::traits_of(task.task(), metric).is_proportion()) {
+  if (may_be_share && is_proportion && !has_repeats) {
     const int64_t right = std::llround(score * static_cast<double>(count));
     return ScoreInterval{eval::wilson_interval(right, count, eval::kCoverage95.z),
                          eval::wilson_interval(right, count, eval::kCoverage50.z), true};
   }
-  const double error = metric.stderr();
-  if (!metric.has_stderr() || !std::isfinite(error) || error < 0) return std::nullopt;
-  if (may_be_share && is_share_metric(task, metric)) {
+  const double error = has_repeats ? metric.question_stderr() : metric.stderr();
+  if (!(has_repeats || metric.has_stderr()) || !std::isfinite(error) || error < 0)
+    return std::nullopt;
+  if (may_be_share && (is_proportion || is_share_metric(task, metric))) {
     const eval::MeanShare share{score, error, count, task.items()};
     return ScoreInterval{eval::wilson_interval(share, eval::kCoverage95.z),
                          eval::wilson_interval(share, eval::kCoverage50.z), true};

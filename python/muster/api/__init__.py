@@ -1,6 +1,6 @@
 """The names that `import muster` offers."""
 
-from muster.api.comparison import Comparison, Gate, TaskComparison, TaskGate, compare
+from muster.api.comparison import Comparison, Gate, Overall, TaskComparison, TaskGate, compare
 from muster.api.errors import (
     DiskError,
     JobCancelledError,
@@ -29,6 +29,7 @@ __all__ = [
     "JobFailedError",
     "Metric",
     "MusterError",
+    "Overall",
     "PermissionDeniedError",
     "Ranking",
     "Result",

@@ -1,6 +1,7 @@
 """Compares two runs item by item, as `muster compare` does."""
 
 import os
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal, Unpack
 
@@ -18,7 +19,8 @@ class TaskComparison:
 
     They are None if the task has no scores to compare, and `summary` then says why. `score_a` and `score_b` are the
     runs' scores on those items, and `left_out_a` and `left_out_b` count their other items. `kl` is the KL divergence
-    of B from A, if the task measures it.
+    of B from A, if the task measures it. `bits_per_byte` is the change in those of the right choices, and `notes` say
+    how to read the result.
     """
 
     metric: str
@@ -35,6 +37,19 @@ class TaskComparison:
     kl_interval: tuple[float, float] | None = None
     kl_is_lower_bound: bool = False
     same_top_token: float | None = None
+    bits_per_byte: float | None = None
+    bits_per_byte_interval: tuple[float, float] | None = None
+    notes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Overall:
+    """B's score minus A's on the mean of the tasks and groups whose scores lie between 0 and 1, if there are any."""
+
+    difference: float | None
+    interval: tuple[float, float] | None
+    p_value: float | None
+    summary: str
 
 
 @dataclass(frozen=True)
@@ -46,6 +61,7 @@ class TaskGate:
     drop: float | None
     interval: tuple[float, float] | None
     too_few_questions: bool
+    max_drop: float = 0
 
 
 @dataclass(frozen=True)
@@ -56,23 +72,26 @@ class Gate:
     max_drop: float
     failures: tuple[str, ...]
     tasks: dict[str, TaskGate] = field(repr=False)
+    warnings: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.passed
 
     def __str__(self) -> str:
-        few = [name for name, task in self.tasks.items() if task.too_few_questions]
-        notes = [f"{name}: too few questions to tell a drop of {self.max_drop:g} from chance" for name in few]
-        return "\n".join(["Gate passed." if self.passed else "Gate FAILED.", *self.failures, *notes])
+        few = {name: task.max_drop for name, task in self.tasks.items() if task.too_few_questions}
+        notes = [f"{name}: too few questions to tell a drop of {limit:g} from chance" for name, limit in few.items()]
+        return "\n".join(["Gate passed." if self.passed else "Gate FAILED.", *self.failures, *self.warnings, *notes])
 
 
 @dataclass(frozen=True)
 class Comparison:
-    """The differences between two runs, by task. `gate` is None without `max_drop`."""
+    """The differences between two runs, by task. `gate` is None without `max_drop`, and `overall` for one task."""
 
     tasks: dict[str, TaskComparison]
     _arguments: list[str] = field(repr=False, compare=False)
     gate: Gate | None = None
+    overall: Overall | None = None
+    warnings: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         """False only if a gate has failed, so that `assert muster.compare(..., max_drop=0.02)` cannot pass then."""
@@ -83,16 +102,20 @@ class Comparison:
 
     def __str__(self) -> str:
         lines = [f"{name}: {task.summary}" for name, task in self.tasks.items()]
-        return "\n".join(lines if self.gate is None else [*lines, str(self.gate)])
+        return "\n".join([*([self.overall.summary] if self.overall else []), *lines, *self._notes()])
+
+    def _notes(self) -> list[str]:
+        notes = [f"{name}: {note}" for name, task in self.tasks.items() for note in task.notes]
+        return [*notes, *self.warnings, *([] if self.gate is None else str(self.gate).splitlines())]
 
     def _repr_html_(self) -> str:
         rows = [
             (name, one.metric, one.items, one.difference, one.p_value, one.summary) for name, one in self.tasks.items()
         ]
-        notes = [] if self.gate is None else str(self.gate).splitlines()
-        return html_table("", ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, notes)
+        title = self.overall.summary if self.overall else ""
+        return html_table(title, ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, self._notes())
 
-    def answers(self, show: Literal["changed", "better", "worse", "all"] = "changed") -> list[Row]:
+    def answers(self, show: Literal["changed", "better", "worse", "texts", "all"] = "changed") -> list[Row]:
         """One row per document, with both answers. "better" and "worse" describe run B."""
         tasks = _compared([*self._arguments, f"--show={show}"])["tasks"]
         return [_pair_row(task["task"], pair) for task in tasks for pair in task["answers"]]
@@ -105,14 +128,17 @@ def compare(
     task: str | None = None,
     metric: str | None = None,
     grading: str | None = None,
-    max_drop: float | None = None,
+    max_drop: float | Mapping[str, float] | str | None = None,
     **location: Unpack[JobLocation],
 ) -> Comparison:
     """Each run is a result, a name, a job id or a folder of samples.
 
     The leading verdict decides, unless `metric` names another. With `max_drop`, the result has a `gate`, which fails if
     B is worse than A by more than that, is unfinished, or lacks questions of A. A failed gate raises no error.
+    It may give tasks their own limits, as in `"mmlu=0.01,0.02"` or `{"mmlu": 0.01}`.
     """
+    if isinstance(max_drop, Mapping) and not max_drop:
+        raise UsageError("max_drop is empty; give a number, or a limit for each task")
     results = [run for run in (a, b) if isinstance(run, Result)]
     # One command reaches the kept runs and one pool.
     places = sorted((list(result._location) for result in results), key=lambda place: "--local" in place)
@@ -123,7 +149,10 @@ def compare(
     arguments = [_run_argument(a, where), _run_argument(b, where), *where, *flags(options | {"max_drop": max_drop})]
     document = _compared(arguments)
     tasks = {one["task"]: _task_comparison(one) for one in document["tasks"]}
-    return Comparison(tasks, arguments, _gate(document["gate"]) if "gate" in document else None)
+    gate = _gate(document["gate"]) if "gate" in document else None
+    mean = document.get("overall")
+    overall = Overall(mean["difference"], _interval(mean), mean["p"], mean["sentence"]) if mean else None
+    return Comparison(tasks, arguments, gate, overall, tuple(document.get("warnings", ())))
 
 
 def _run_argument(run: object, where: list[str]) -> str:
@@ -163,15 +192,25 @@ def _task_comparison(task: Row) -> TaskComparison:
         kl_interval=None if task.get("kl_low") is None else (task["kl_low"], task["kl_high"]),
         kl_is_lower_bound=task.get("kl_is_lower_bound", False),
         same_top_token=task.get("same_top_token"),
+        bits_per_byte=task.get("bits_per_byte", {}).get("difference"),
+        bits_per_byte_interval=_interval(task.get("bits_per_byte", {})),
+        notes=tuple(task.get("notes", ())),
     )
 
 
 def _gate(gate: Row) -> Gate:
     tasks = {
-        one["task"]: TaskGate(one["metric"], one["passed"], one["drop"], _interval(one), one["too_few_questions"])
+        one["task"]: TaskGate(
+            one["metric"],
+            one["passed"],
+            one["drop"],
+            _interval(one),
+            one["too_few_questions"],
+            one.get("max_drop", gate["max_drop"]),
+        )
         for one in gate["tasks"]
     }
-    return Gate(gate["passed"], gate["max_drop"], tuple(gate["failures"]), tasks)
+    return Gate(gate["passed"], gate["max_drop"], tuple(gate["failures"]), tasks, tuple(gate.get("warnings", ())))
 
 
 def _pair_row(task: str, pair: Row) -> Row:

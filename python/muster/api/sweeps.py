@@ -18,12 +18,14 @@ class Ranking:
 
     `rows` has a dictionary for each task and run, in the table's order, and `pandas.DataFrame` takes the list. `runs`
     has the `model`, `variant` and `job` of each run, in the order of submission, even if its questions have no score.
+    `notes` has the runs' own warnings, such as a setting that a server refused.
     """
 
     rows: list[dict[str, Any]]
     runs: list[dict[str, Any]]
     warnings: tuple[str, ...]
     table: str = field(repr=False)
+    notes: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         return self.table
@@ -32,7 +34,8 @@ class Ranking:
         keys = ["task", "model", "variant", "score", "difference", "low", "high"]
         if any("kl" in row for row in self.rows):
             keys += ["bytes", "kl", "kl_low", "kl_high", "kl_is_lower_bound", "same_top_token"]
-        return html_table("", map(str.capitalize, keys), ([row.get(key) for key in keys] for row in self.rows))
+        rows = ([row.get(key) for key in keys] for row in self.rows)
+        return html_table("", map(str.capitalize, keys), rows, self.notes)
 
 
 def sweep(
@@ -65,7 +68,8 @@ def sweep(
     runs = [
         {"model": run["model"], "variant": run.get("variant", {}), "job": _job_id(run)} for run in summary["models"]
     ]
-    return Ranking(rows, runs, tuple(output.warnings), summary["table"].rstrip("\n"))
+    notes = tuple(summary["ranking"].get("run_notes", ()))
+    return Ranking(rows, runs, tuple(output.warnings), summary["table"].rstrip("\n"), notes)
 
 
 def _job_id(run: Mapping[str, Any]) -> str:

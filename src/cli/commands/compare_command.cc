@@ -1,6 +1,5 @@
 // Which of two runs is better, by the items that both answered.
 #include <algorithm>
-#include <cmath>
 #include <cstdio>
 #include <functional>
 #include <optional>
@@ -20,6 +19,7 @@
 #include "results/comparison/answer_pairs.h"
 #include "results/comparison/comparison_json.h"
 #include "results/comparison/gate.h"
+#include "results/comparison/overall_difference.h"
 #include "results/comparison/run_comparison.h"
 #include "wire/job_state.h"
 #include "wire/results/grades.h"
@@ -36,7 +36,8 @@ struct CompareOptions {
   ServerAddress server;
   std::string a, b, task, metric, grading, show, html;
   std::optional<wire::Lead> verdict;
-  std::optional<double> max_drop;
+  std::optional<std::string> max_drop;
+  results::DropLimits limits;  // Those of `max_drop`.
   bool json = false;
 
   // Programs that read plain --json expect lm-eval's metric and the job's own muster_acc.
@@ -49,6 +50,7 @@ struct CompareOptions {
   [[nodiscard]] PairFilter filter() const {
     if (show == "better" || show == "worse")
       return show == "better" ? PairFilter::kBetter : PairFilter::kWorse;
+    if (show == "texts") return PairFilter::kOtherText;
     return show == "all" ? PairFilter::kAll : PairFilter::kChanged;
   }
 };
@@ -89,7 +91,7 @@ Status check_is_complete(const ComparedRun& run) {
 
 bool has_metric(const ComparedRun& run, const std::string& metric) {
   return std::ranges::any_of(scored_tasks_of(run), [&](const pb::TaskResult* task) {
-    return results::named_metric(task->metrics(), metric) != nullptr;
+    return results::can_compare_by(*task, metric);
   });
 }
 
@@ -131,14 +133,15 @@ class ComparisonReport {
     if (options_.metric.empty() && has_metric(a_, wire::kScorerMetric) &&
         has_metric(b_, wire::kScorerMetric) &&
         (options_.json || !std::ranges::all_of(leading_.tasks, is_tested) || has_groups())) {
-      MUSTER_TRY(other_, compare_by(options_.json ? wire::kScorerMetric : "", wire::Lead::kLmEval));
+      MUSTER_TRY(other_, compare_by(options_.json ? wire::kScorerMetric : "", wire::Lead::kLmEval,
+                                    results::Insight::kBits));
     }
     if (options_.max_drop) {
-      gate_ = results::check_gate(
-          a_, b_, leading_.tasks,
-          {.max_drop = *options_.max_drop,
-           .task = options_.task,
-           .follows_leading = options_.metric.empty() && options_.lead() == wire::Lead::kScorer});
+      const results::GateRule rule{
+          .limits = options_.limits,
+          .task = options_.task,
+          .follows_leading = options_.metric.empty() && options_.lead() == wire::Lead::kScorer};
+      MUSTER_TRY(gate_, results::check_gate(a_, b_, leading_.tasks, rule));
     }
     MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
     std::fflush(stdout);
@@ -175,9 +178,10 @@ class ComparisonReport {
     return fail(Code::kFailed, "nothing was compared; run both models on the same items");
   }
 
-  Result<TestFamily> compare_by(const std::string& metric, wire::Lead lead) {
+  Result<TestFamily> compare_by(const std::string& metric, wire::Lead lead,
+                                results::Insight insight = results::Insight::kNotes) {
     TestFamily family;
-    MUSTER_TRY(family.tasks, compare_readable(a_, b_, metric, lead));
+    MUSTER_TRY(family.tasks, compare_readable(a_, b_, metric, lead, insight));
     family.are_many = family.tasks.size() > 1;
     std::erase_if(family.tasks, [&](const TaskComparison& one) {
       return !options_.task.empty() && one.task != options_.task;
@@ -218,6 +222,26 @@ class ComparisonReport {
                       [&](const results::AnswerPair&) { ++*one.changed_texts; });
   }
 
+  // Otherwise an empty list would suggest that both runs gave the same answers.
+  Status mention_other_texts(const TaskComparison& one) {
+    const std::vector<const pb::TaskResult*> tasks = scored_tasks_of(a_);
+    const bool generates = std::ranges::any_of(tasks, [&](const pb::TaskResult* task) {
+      return task->task() == one.task &&
+             task->output_type() == eval::to_string(eval::Output::kGenerate);
+    });
+    if (options_.show != "changed" || !one.result || !generates) return {};
+    size_t count = 0;
+    const auto take = [&](const results::AnswerPair& pair) {
+      if (pair.a.score == pair.b.score) ++count;
+    };
+    MUSTER_TRY_STATUS(read_pairs(one, PairFilter::kOtherText, take));
+    if (count == 0) return {};
+    std::printf(
+        "\n%s: %zu of %zu answers have another text but the same score; --show texts lists them.\n",
+        printable(one.task).c_str(), count, one.pair_count());
+    return {};
+  }
+
   void warn_of_other_metric() const {
     if (!options_.is_plain_json() || !options_.metric.empty()) return;
     for (const TaskComparison& one : leading_.tasks) {
@@ -247,13 +271,21 @@ class ComparisonReport {
     for (const TaskComparison& one : other_.tasks)
       out[wire::kScorerMetric].push_back(results::comparison_json(one));
     if (gate_) out["gate"] = results::gate_json(*gate_);
+    if (const auto overall = results::overall_difference(a_, leading_.tasks))
+      out["overall"] = overall->json();
+    out["warnings"] = results::compared_warnings(a_, b_, leading_.tasks);
+    for (const std::string& warning : gate_ ? gate_->warnings : std::vector<std::string>())
+      print_compare_note("warning: " + warning);
     std::printf("%s\n", out.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
     return {};
   }
 
   Status print_text() {
     std::printf("%s%s", compared_side_line("A", a_).c_str(), compared_side_line("B", b_).c_str());
+    if (const auto overall = results::overall_difference(a_, leading_.tasks))
+      std::printf("\n%s\n", overall->sentence().c_str());
     if (!leading_.tasks.empty()) std::printf("\n%s", compared_scores_table(leading_.tasks).c_str());
+    std::printf("%s", notes_paragraph(results::compared_warnings(a_, b_, leading_.tasks)).c_str());
     std::set<std::string> tested;
     for (const TaskComparison& one : leading_.tasks) {
       std::printf("\n%s", comparison_paragraph(one, leading_.are_many).c_str());
@@ -263,6 +295,7 @@ class ComparisonReport {
       MUSTER_TRY_STATUS(read_shown_pairs(one, [&](const results::AnswerPair& pair) {
         std::printf("\n%s", answer_pair_paragraph(one, pair).c_str());
       }));
+      MUSTER_TRY_STATUS(mention_other_texts(one));
     }
     for (const TaskComparison& one : other_.tasks) {
       if (!one.result || tested.contains(one.task)) continue;
@@ -281,10 +314,8 @@ class ComparisonReport {
 };
 
 Status compare(CompareOptions options) {
-  if (options.max_drop && (!std::isfinite(*options.max_drop) || *options.max_drop < 0)) {
-    return fail(
-        Code::kInvalidArgument,
-        "--max_drop must be a number of at least 0, such as 0.02 for two points of accuracy");
+  if (options.max_drop) {
+    MUSTER_TRY(options.limits, results::parse_drop_limits(*options.max_drop));
   }
   ComparedRunFinder finder(options.server);
   const auto find = [&] {
@@ -341,14 +372,16 @@ void add_compare_command(CLI::App& app, Commands& commands) {
       ->type_name("NAME");
   command
       ->add_option("--show", options->show,
-                   "List these answers side by side: changed, better or worse in run B, or all")
+                   "List these answers side by side: changed, better or worse in run B, texts that "
+                   "differ, or all")
       ->type_name("WHICH")
-      ->check(CLI::IsMember({"changed", "better", "worse", "all"}));
+      ->check(CLI::IsMember({"changed", "better", "worse", "texts", "all"}));
   command
-      ->add_option_function<double>(
-          "--max_drop", [options](double limit) { options->max_drop = limit; },
+      ->add_option_function<std::string>(
+          "--max_drop", [options](const std::string& limit) { options->max_drop = limit; },
           "Exit with 1 if a task's leading score in run B is worse by more than this, or if run B "
-          "is unfinished or lacks questions of run A")
+          "is unfinished or lacks questions of run A. A list such as mmlu=0.01,wikitext=0.5,0.02 "
+          "sets it by task or group, and for the rest")
       ->type_name("AMOUNT");
   command->add_flag("--json", options->json, "Print JSON instead of text");
   add_html_flag(*command, options->html);

@@ -28,6 +28,7 @@
 #include "client/gradings.h"
 #include "client/rescoring.h"
 #include "client/scored_responses.h"
+#include "results/score_notes.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/grades.h"
@@ -224,6 +225,7 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
              client::read_imported_run(options.sources.front(), std::move(format),
                                        scorer.grading.scorer, print_note));
   MUSTER_TRY(const pb::JobRow row, options.keep(run, options.name));
+  for (const std::string& warning : results::job_warnings(run.row)) print_note(warning);
   print_note("kept as the imported run '" + options.name + "', job " + row.job() + "; " +
              "'muster view' shows it");
   ServerAddress server = options.server;

@@ -1,5 +1,6 @@
 #include "cli/comparison/comparison_text.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <optional>
@@ -7,6 +8,7 @@
 #include "base/printable.h"
 #include "cli/output/table.h"
 #include "results/comparison/comparison_json.h"
+#include "results/comparison/comparison_words.h"
 #include "wire/model/model_label.h"
 
 namespace muster::cli {
@@ -33,10 +35,9 @@ std::string compared_line(const std::string& text) {
 
 std::string left_out_cell(const results::TaskComparison& one) {
   std::string text;
-  if (one.items_a > one.common) text = std::to_string(one.items_a - one.common) + " of A";
-  if (one.items_b > one.common)
-    text.append(text.empty() ? "" : ", ")
-        .append(std::to_string(one.items_b - one.common) + " of B");
+  if (one.left_out_a() > 0) text = std::to_string(one.left_out_a()) + " of A";
+  if (one.left_out_b() > 0)
+    text.append(text.empty() ? "" : ", ").append(std::to_string(one.left_out_b()) + " of B");
   return text.empty() ? "0" : text;
 }
 
@@ -55,6 +56,19 @@ std::string difference_line(const results::TaskComparison& one, bool are_many) {
   }
   if (are_many) line += "; unadjusted p = " + shortest_number(result.p_value);
   return line + "\n";
+}
+
+std::string gate_headline(const results::Gate& gate, bool has_one_limit) {
+  if (gate.has_passed()) {
+    return "Gate passed: no score has dropped by more than " +
+           (has_one_limit ? shortest_number(gate.tasks.front().max_drop) : "its limit") + ".";
+  }
+  std::vector<std::string> failed;
+  for (const results::TaskGate& task : gate.tasks) {
+    if (!task.failures.empty()) failed.push_back(task.task);
+  }
+  return failed.empty() ? "Gate FAILED."
+                        : "Gate FAILED on " + results::names_in_words(failed) + ".";
 }
 
 }  // namespace
@@ -107,21 +121,34 @@ std::string comparison_paragraph(const results::TaskComparison& one, bool are_ma
   if (one.reported) text += "  This uses reported scores, which the pool has not checked.\n";
   if (!one.result || one.divergence) return text;
   text += difference_line(one, are_many);
-  if (one.metric.empty()) return text;
-  return text + "  metric: " + printable(one.metric) +
-         (one.prompts_differ
-              ? "; the runs have the same documents but different prompts or settings"
-              : "") +
-         "\n";
+  if (!one.metric.empty()) {
+    text +=
+        "  metric: " + printable(one.metric) +
+        (one.prompts_differ ? "; the runs have the same documents but different prompts or settings"
+                            : "") +
+        "\n";
+  }
+  for (const std::string& note : results::notes_of(one)) text += "  " + compared_line(note);
+  return text;
+}
+
+std::string notes_paragraph(const std::vector<std::string>& notes) {
+  std::string text;
+  for (const std::string& note : notes) text += compared_line(note);
+  return text.empty() ? "" : "\n" + text;
 }
 
 std::string gate_paragraph(const results::Gate& gate) {
-  const std::string limit = shortest_number(gate.max_drop);
-  std::string text = std::string("Gate ") + (gate.has_passed() ? "passed" : "FAILED") +
-                     ": B may be worse than A by at most " + limit + ".\n";
+  const bool has_one_limit = std::ranges::all_of(gate.tasks, [&](const results::TaskGate& task) {
+    return task.max_drop == gate.tasks.front().max_drop;
+  });
+  std::string text = compared_line(gate_headline(gate, has_one_limit));
+  for (const std::string& warning : gate.warnings) text += "  warning: " + compared_line(warning);
   for (const std::string& failure : gate.failures) text += "  FAILED: " + compared_line(failure);
   for (const results::TaskGate& task : gate.tasks) {
+    const std::string limit = shortest_number(task.max_drop);
     std::string line = task.task + (task.failures.empty() ? ": passed" : ": FAILED");
+    if (!has_one_limit) line += "; limit " + limit;
     if (task.drop) line += "; drop " + compared_number(task.drop, true);
     if (task.interval) {
       line += ", 95% confidence interval " + compared_number(task.interval->low, true) + " to " +

@@ -20,6 +20,9 @@ std::string compared_scores_table(const std::vector<results::TaskComparison>& ta
 std::string comparison_paragraph(const results::TaskComparison& one, bool are_many,
                                  const char* label = "");
 
+// Each note on a line of its own, after a blank line.
+std::string notes_paragraph(const std::vector<std::string>& notes);
+
 std::string gate_paragraph(const results::Gate& gate);
 
 }  // namespace muster::cli

@@ -1,11 +1,8 @@
 #include "cli/comparison/ranking_output.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstdint>
-#include <cstdio>
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -14,9 +11,7 @@
 #include "cli/comparison/ranking_labels.h"
 #include "cli/output/table.h"
 #include "eval/text.h"
-#include "results/comparison/model_distance.h"
-#include "wire/results/document_count.h"
-#include "wire/results/task_notes.h"
+#include "results/ranking/ranking_columns.h"
 
 namespace muster::cli {
 namespace {
@@ -24,27 +19,16 @@ namespace {
 using CostRow = results::Ranking::Row;
 using CostTask = results::Ranking::Task;
 
-std::string cost_number(double value) {
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), std::abs(value) < 1e5 ? "%.4f" : "%.3e", value);
-  return text.data();
+using results::RankingColumn;
+using results::RankingColumns;
+using CostRole = RankingColumn::Role;
+
+std::string cost_title(const CostTask& task, const RankingColumns& figures) {
+  return printable(task.name) + ": " + figures.measure;
 }
 
-std::string signed_cost(double value) { return (value > 0 ? "+" : "") + cost_number(value); }
-
-std::string share_text(std::optional<double> share) {
-  if (!share) return "";
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f%%", 100 * *share);
-  return text.data();
-}
-
-std::string cost_title(const CostTask& task) {
-  if (task.measures_divergence())
-    return printable(task.name) + ": nats per token (lower is closer)";
-  return printable(task.name + ": " + task.metric) +
-         (task.lower_is_better ? " (lower is better)" : "");
-}
+// What stands in the place of a distance that a row lacks.
+const char* cost_gap(const CostRow& row) { return row.is_baseline ? "baseline" : "N/A"; }
 
 size_t label_columns(const std::string& text) {
   return static_cast<size_t>(eval::length(printable(text)));
@@ -56,29 +40,15 @@ size_t widest_label(const std::vector<std::string>& labels) {
   return columns;
 }
 
-// The plots show a divergence in the place of the difference.
-CostTask as_plotted(CostTask task) {
-  if (!task.measures_divergence()) return task;
-  for (CostRow& row : task.rows) {
-    row.difference = row.divergence ? std::optional(row.divergence->mean) : std::nullopt;
-    row.interval = row.divergence ? row.divergence->interval : std::nullopt;
-  }
-  return task;
-}
-
-std::string plotted_text(const CostTask& task, double value) {
-  return task.measures_divergence() ? results::divergence_number(value) : signed_cost(value);
-}
-
-// The range of a task's differences and intervals. It includes 0.
+// The range of a column's values and intervals. It includes 0.
 struct DifferenceAxis {
   double low = 0, high = 0;
 
-  explicit DifferenceAxis(const CostTask& task) {
-    for (const CostRow& row : task.rows) {
-      const eval::Interval interval = row.interval.value_or(eval::Interval{});
-      low = std::min({low, interval.low, row.difference.value_or(0)});
-      high = std::max({high, interval.high, row.difference.value_or(0)});
+  explicit DifferenceAxis(const RankingColumn& column) {
+    for (const RankingColumn::Cell& cell : column.cells) {
+      const eval::Interval interval = cell.interval.value_or(eval::Interval{});
+      low = std::min({low, interval.low, cell.value.value_or(0)});
+      high = std::max({high, interval.high, cell.value.value_or(0)});
     }
   }
   // From 0 to `length`.
@@ -88,46 +58,31 @@ struct DifferenceAxis {
   }
 };
 
-std::vector<TextColumn> divergence_columns(const CostTask& task) {
-  std::vector<TextColumn> columns = {
-      {"dtype"}, {"Size"}, {"KL"}, {"95% interval"}, {"Same top token"}};
+std::vector<TextColumn> figure_columns(const CostTask& task, const RankingColumns& described,
+                                       bool with_sizes) {
+  std::vector<TextColumn> columns = {{"dtype"}, {"Size"}};
   for (const CostRow& row : task.rows) {
-    const auto& own = row.divergence;
-    const char* gap = row.is_baseline ? "baseline" : "N/A";
-    const std::array<std::string, 5> cells = {
-        row.dtype, format_bytes(row.bytes), own ? results::divergence_text(*own) : gap,
-        own && own->interval ? results::divergence_number(own->interval->low) + " to " +
-                                   results::divergence_number(own->interval->high)
-                             : "",
-        own ? share_text(own->same_top_token) : ""};
-    for (size_t i = 0; i < cells.size(); ++i) columns[i].cells.push_back(cells.at(i));
+    columns[0].cells.push_back(with_sizes ? row.dtype : "");
+    columns[1].cells.push_back(with_sizes ? format_bytes(row.bytes) : "");
+  }
+  for (const RankingColumn& column : described.columns) {
+    const bool is_distance = column.role == CostRole::kDistance;
+    TextColumn values{column.title}, intervals{"95% interval"};
+    for (size_t i = 0; i < task.rows.size(); ++i) {
+      const RankingColumn::Cell& cell = column.cells[i];
+      values.cells.push_back(is_distance && !cell.value ? cost_gap(task.rows[i])
+                                                        : column.text(cell));
+      intervals.cells.push_back(column.interval_text(cell));
+    }
+    columns.push_back(std::move(values));
+    if (is_distance) columns.push_back(std::move(intervals));
   }
   return columns;
 }
 
-std::vector<TextColumn> score_columns(const CostTask& task, bool with_sizes) {
-  std::vector<TextColumn> columns = {{"dtype"},        {"Size"},    {"Score"},  {"Difference"},
-                                     {"95% interval"}, {"Flipped"}, {"Changed"}};
-  for (const CostRow& row : task.rows) {
-    const char* gap = row.is_baseline ? "baseline" : "N/A";
-    const std::array<std::string, 7> cells = {
-        with_sizes ? row.dtype : "",
-        with_sizes ? format_bytes(row.bytes) : "",
-        cost_number(row.score.metric.value()),
-        row.difference ? signed_cost(*row.difference) : gap,
-        row.interval ? signed_cost(row.interval->low) + " to " + signed_cost(row.interval->high)
-                     : "",
-        share_text(row.flipped()),
-        share_text(row.changed)};
-    for (size_t i = 0; i < cells.size(); ++i) columns[i].cells.push_back(cells.at(i));
-  }
-  return columns;
-}
-
-std::string cost_table(const CostTask& task, bool with_sizes) {
+std::string cost_table(const CostTask& task, const RankingColumns& described, bool with_sizes) {
   constexpr size_t kMaxTableWidth = 100, kMinLabelWidth = 24, kMinFileWidth = 40;
-  std::vector<TextColumn> figures =
-      task.measures_divergence() ? divergence_columns(task) : score_columns(task, with_sizes);
+  std::vector<TextColumn> figures = figure_columns(task, described, with_sizes);
   std::erase_if(figures, [](const TextColumn& column) { return widest_label(column.cells) == 0; });
   const TextColumn runs{"Run", run_labels(task)};
   size_t used = 2 + runs.width();  // Each column also has a border.
@@ -151,16 +106,16 @@ std::string cost_table(const CostTask& task, bool with_sizes) {
   return table.text();
 }
 
-std::string cost_text_plot(const CostTask& task) {
+std::string cost_text_plot(const CostTask& task, const RankingColumn& distance) {
   constexpr int kLastCell = 40;
   const std::vector<std::string> labels = plot_labels(task);
   const size_t label_width = widest_label(labels) + 2;
-  const DifferenceAxis axis(task);
+  const DifferenceAxis axis(distance);
   std::string lines;
   for (size_t i = 0; i < task.rows.size(); ++i) {
-    const CostRow& row = task.rows[i];
-    if (!row.difference) continue;
-    const int zero = axis.place(0, kLastCell), point = axis.place(*row.difference, kLastCell);
+    const RankingColumn::Cell& row = distance.cells[i];
+    if (!row.value) continue;
+    const int zero = axis.place(0, kLastCell), point = axis.place(*row.value, kLastCell);
     const int from = row.interval ? axis.place(row.interval->low, kLastCell) : point;
     const int to = row.interval ? axis.place(row.interval->high, kLastCell) : point;
     const bool covers_zero = row.interval && row.interval->low <= 0 && row.interval->high >= 0;
@@ -173,27 +128,15 @@ std::string cost_text_plot(const CostTask& task) {
     lines += '\n';
   }
   if (lines.empty()) return "";
-  const std::string low = plotted_text(task, axis.low), high = plotted_text(task, axis.high);
-  return std::string(task.measures_divergence() ? "\nKL divergence" : "\nDifference") +
-         " from the baseline (│)\n" + lines + std::string(label_width, ' ') + low +
+  const std::string low = distance.number(axis.low), high = distance.number(axis.high);
+  return "\n" + distance.long_title + " from the baseline (│)\n" + lines +
+         std::string(label_width, ' ') + low +
          std::string(kLastCell + 1 - low.size() - high.size(), ' ') + high + "\n";
 }
 
-// A note that several runs share is given once.
-std::string cost_notes(const results::Ranking& ranking, const CostTask& task) {
-  const std::vector<std::string> labels = run_labels(task);
-  std::map<std::string, std::vector<std::string>> labels_by_note;
-  for (size_t i = 0; i < labels.size(); ++i)
-    labels_by_note[wire::actionable_note(task.rows[i].score.task)].push_back(labels[i]);
-  labels_by_note.erase("");
+std::string cost_paragraph(const std::vector<std::string>& notes) {
   std::string lines;
-  for (const std::string& note : ranking.notes_on(task)) lines += note + '\n';
-  for (const auto& [note, runs] : labels_by_note) {
-    std::string names;
-    for (const std::string& run : runs) names.append(names.empty() ? "" : ", ").append(run);
-    lines += (runs.size() == labels.size() ? "All runs" : names) + ": " + printable(note, 1000);
-    lines += '\n';
-  }
+  for (const std::string& note : notes) lines += note + '\n';
   return lines.empty() ? "" : "\n" + lines;
 }
 
@@ -203,20 +146,22 @@ class CostDrawing {
   explicit CostDrawing(size_t label_width)
       : left_(2 * kMargin + kCharacter * static_cast<int>(label_width)) {}
 
-  void add_task(const CostTask& task) {
+  // The first detail gets bars, if it is a share.
+  void add_task(const CostTask& task, const RankingColumns& figures) {
+    const RankingColumn &level = figures.of_role(CostRole::kLevel),
+                        &distance = figures.of_role(CostRole::kDistance);
+    const auto detail = std::ranges::find(figures.columns, CostRole::kDetail, &RankingColumn::role);
+    const bool has_bars =
+        detail != figures.columns.end() && detail->format == RankingColumn::Format::kShare;
     y_ += kLine;
-    text(kMargin, cost_title(task), "title");
+    text(kMargin, cost_title(task, figures), "title");
     y_ += kLine;
     text(left_, "File size", "dim");
-    const bool is_kl = task.measures_divergence();
-    text(left_ + kScoreEnd, is_kl ? "Same top" : "Score", "dim end");
-    text(left_ + kAxisStart,
-         std::string(is_kl ? "KL divergence" : "Difference") + ", with its 95% interval", "dim");
-    const double most_flipped =
-        std::ranges::max(task.rows, {}, &CostRow::flipped).flipped().value_or(-1);
-    if (most_flipped >= 0) text(left_ + kFlippedStart, "Flipped answers", "dim");
+    text(left_ + kScoreEnd, level.long_title, "dim end");
+    text(left_ + kAxisStart, distance.long_title + ", with its 95% interval", "dim");
+    if (has_bars) text(left_ + kDetailStart, detail->long_title, "dim");
     const uint64_t largest = std::ranges::max(task.rows, {}, &CostRow::bytes).bytes;
-    const DifferenceAxis axis(task);
+    const DifferenceAxis axis(distance);
     const std::vector<std::string> labels = plot_labels(task);
     for (size_t i = 0; i < task.rows.size(); ++i) {
       const CostRow& row = task.rows[i];
@@ -224,18 +169,18 @@ class CostDrawing {
       text(kMargin, labels[i]);
       bar(left_, static_cast<double>(row.bytes), static_cast<double>(largest),
           format_bytes(row.bytes));
-      if (row.divergence)
-        text(left_ + kScoreEnd, share_text(row.divergence->same_top_token), "end");
-      if (!is_kl) text(left_ + kScoreEnd, cost_number(row.score.metric.value()), "end");
-      difference(row, axis, row.is_baseline ? "baseline" : "N/A");
-      if (row.counts)
-        bar(left_ + kFlippedStart, *row.flipped(), most_flipped, share_text(row.flipped()));
+      if (level.cells[i].value) text(left_ + kScoreEnd, level.text(level.cells[i]), "end");
+      difference(distance, i, axis, cost_gap(row));
+      if (has_bars && detail->cells[i].value) {
+        bar(left_ + kDetailStart, *detail->cells[i].value, DifferenceAxis(*detail).high,
+            detail->text(detail->cells[i]));
+      }
     }
     y_ += kLine / 2;
     box(left_ + kAxisStart, kAxisLength, 1, "axis");
     y_ += kLine / 2;
-    text(left_ + kAxisStart, plotted_text(task, axis.low), "dim");
-    text(left_ + kAxisStart + kAxisLength, plotted_text(task, axis.high), "dim end");
+    text(left_ + kAxisStart, distance.number(axis.low), "dim");
+    text(left_ + kAxisStart + kAxisLength, distance.number(axis.high), "dim end");
     y_ += kLine / 2;
   }
 
@@ -265,7 +210,7 @@ class CostDrawing {
  private:
   static constexpr int kMargin = 16, kCharacter = 8, kLine = 26, kBarLength = 80, kAxisLength = 260;
   // Counted from `left_`.
-  static constexpr int kScoreEnd = 235, kAxisStart = 265, kDifferenceEnd = 620, kFlippedStart = 650,
+  static constexpr int kScoreEnd = 235, kAxisStart = 265, kDifferenceEnd = 620, kDetailStart = 650,
                        kRightEdge = 800;
 
   static std::string number(const std::string& name, int value) {
@@ -290,19 +235,18 @@ class CostDrawing {
     text(x + length + 6, label);
   }
 
-  void difference(const CostRow& row, const DifferenceAxis& axis, const char* gap) {
+  void difference(const RankingColumn& column, size_t index, const DifferenceAxis& axis,
+                  const char* gap) {
+    const RankingColumn::Cell& row = column.cells[index];
     const auto x = [&](double value) {
       return left_ + kAxisStart + axis.place(value, kAxisLength);
     };
     box(x(0), 1, kLine, "axis");
-    if (!row.difference) return text(left_ + kDifferenceEnd, gap, "dim end");
+    if (!row.value) return text(left_ + kDifferenceEnd, gap, "dim end");
     if (row.interval)
       box(x(row.interval->low), x(row.interval->high) - x(row.interval->low), 2, "data");
-    body_ +=
-        "<circle class='data' r='4'" + number("cx", x(*row.difference)) + number("cy", y_) + "/>\n";
-    text(left_ + kDifferenceEnd,
-         row.divergence ? results::divergence_text(*row.divergence) : signed_cost(*row.difference),
-         "end");
+    body_ += "<circle class='data' r='4'" + number("cx", x(*row.value)) + number("cy", y_) + "/>\n";
+    text(left_ + kDifferenceEnd, column.text(row), "end");
   }
 
   const int left_;  // Where the names of the models end.
@@ -317,16 +261,14 @@ std::string ranking_text(const results::Ranking& ranking) {
   for (const CostTask& task : ranking.tasks) {
     const bool is_one_file = std::ranges::all_of(
         task.rows, [&](const CostRow& row) { return row.model == task.rows.front().model; });
-    const pb::TaskResult& own = task.baseline().score.task;
-    const bool is_kl = task.measures_divergence();
-    text += (text.empty() ? "" : "\n") + cost_title(task) + ", " +
-            std::to_string(wire::document_count(own)) +
-            (is_kl ? " texts with " + std::to_string(own.listed_tokens()) + " tokens" : " items") +
+    const RankingColumns figures = results::ranking_columns(ranking, task);
+    text += (text.empty() ? "" : "\n") + cost_title(task, figures) + ", " + figures.extent +
             (is_one_file ? ", " + printable(task.rows.front().model) : "") + "\n" +
-            cost_table(task, (ranking.is_quantized || is_kl) && !is_one_file) +
-            cost_text_plot(as_plotted(task)) + cost_notes(ranking, task);
+            cost_table(task, figures, figures.has_sizes && !is_one_file) +
+            cost_text_plot(task, figures.of_role(CostRole::kDistance)) +
+            cost_paragraph(ranking.notes_on(task));
   }
-  return text;
+  return text + cost_paragraph(ranking.run_notes);
 }
 
 std::string ranking_svg(const results::Ranking& ranking) {
@@ -334,8 +276,10 @@ std::string ranking_svg(const results::Ranking& ranking) {
   for (const CostTask& task : ranking.tasks)
     label_width = std::max(label_width, widest_label(plot_labels(task)));
   CostDrawing drawing(label_width);
-  for (const CostTask& task : ranking.tasks) drawing.add_task(as_plotted(task));
+  for (const CostTask& task : ranking.tasks)
+    drawing.add_task(task, results::ranking_columns(ranking, task));
   for (const std::string& warning : ranking.warnings) drawing.add_paragraph("Warning: " + warning);
+  for (const std::string& note : ranking.run_notes) drawing.add_paragraph(note);
   return drawing.svg();
 }
 

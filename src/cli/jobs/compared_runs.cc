@@ -15,7 +15,8 @@
 #include "cli/jobs/rules_editions.h"
 #include "cli/jobs/run_lookup.h"
 #include "client/gradings.h"
-#include "client/imported_files.h"
+#include "client/imports/imported_files.h"
+#include "client/imports/samples_folder.h"
 #include "results/comparison/finished_tasks.h"
 #include "wire/results/item_marks.h"
 #include "wire/runs/run_name.h"
@@ -191,6 +192,8 @@ Result<ComparedRunFinder::Side> ComparedRunFinder::find_in_files(const std::stri
                                                                  const Request& request) {
   MUSTER_TRY(client::ImportedRun imported,
              client::read_imported_run(path, {}, std::nullopt, print_finder_note));
+  if (request.is_gate && path == request.a)
+    MUSTER_TRY_STATUS(client::check_latest_samples_cover_all(expanded(path)));
   Side side{.text = path};
   MUSTER_TRY(side.parts.emplace_back(),
              readable_import(std::move(imported), path, request.grading));
@@ -251,7 +254,7 @@ Result<ComparedRuns> ComparedRunFinder::find(const Request& request) {
           "'" + side->text +
           "' lacks one of its jobs, which was renamed or removed; find it with "
           "'muster jobs', and give the ids with a comma between them";
-      if (request.requires_all_parts) return fail(Code::kFailed, loss);
+      if (request.is_gate) return fail(Code::kFailed, loss);
       print_finder_note("warning: " + loss);
     }
     if (side->pool == nullptr || !request.grading) continue;

@@ -76,7 +76,7 @@ class ScoreGrouper {
   Result<std::vector<results::ColumnCells>> find_columns(const eval::TaskData& task) {
     std::vector<results::ColumnCells> found;
     for (const std::string& name : columns_) {
-      auto column = results::read_column(task.items, name);
+      auto column = results::read_column(task.items, name, task.num_fewshot > 0);
       if (column) {
         found.push_back(*std::move(column));
         missing_.erase(name);
@@ -168,8 +168,9 @@ Status add_grouped_scores(const client::ScoredResponses& scored,
   const std::string metric = scored.scorer.empty() ? scored.metrics.front().name()
                                                    : wire::kScorerMetric + ("," + scored.scorer);
   for (const std::string& name : columns) {
-    const auto column = results::read_column(scores.size(), columns_of, name);
+    auto column = results::read_column(scores.size(), columns_of, name);
     if (!column) return fail(column.error().in("--group_by: " + title));
+    column->questions = scored.set.questions;
     grouped[title][column->name] = grouped_entry(*column, metric, scores);
   }
   return {};

@@ -13,6 +13,7 @@
 #include "cli/output/report_page.h"
 #include "cli/output/run_note.h"
 #include "results/comparison/comparison_json.h"
+#include "results/comparison/overall_difference.h"
 #include "results/ranking/ranking_view.h"
 #include "results/report/report_data.h"
 #include "wire/model/model_label.h"
@@ -81,6 +82,7 @@ Status write_comparison_report(const std::string& path, std::span<const results:
                                wire::Lead lead, const std::string& gate) {
   std::set<std::string> names;
   for (const results::TaskComparison& one : comparisons) names.insert({one.task, one.task_of_b});
+  const auto overall = results::overall_difference(a, comparisons);
   return write_html_report(path, {.runs = {reported_side(a, names), reported_side(b, names)},
                                   .pair = [&](size_t, size_t) { return comparisons; },
                                   .answers =
@@ -89,7 +91,9 @@ Status write_comparison_report(const std::string& path, std::span<const results:
                                       },
                                   .lead = lead,
                                   .comparisons = comparisons,
-                                  .gate = gate});
+                                  .gate = gate,
+                                  .overall = overall ? overall->sentence() : "",
+                                  .warnings = results::compared_warnings(a, b, comparisons)});
 }
 
 }  // namespace muster::cli

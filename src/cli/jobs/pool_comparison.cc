@@ -79,9 +79,12 @@ RunItems readable_in_pool(client::PoolClient& pool, RunItems run) {
 Result<std::vector<results::TaskComparison>> compare_readable(std::span<const RunItems> a,
                                                               std::span<const RunItems> b,
                                                               const std::string& metric,
-                                                              wire::Lead lead) {
+                                                              wire::Lead lead,
+                                                              results::Insight insight) {
   Status failure;
-  auto tasks = results::compare_runs(a, b, readable_sources(metric, lead, failure));
+  results::CompareSources sources = readable_sources(metric, lead, failure);
+  sources.insight = [insight](const std::string&) { return insight; };
+  auto tasks = results::compare_runs(a, b, sources);
   MUSTER_TRY_STATUS(failure);
   return tasks;
 }

@@ -17,10 +17,9 @@ results::RunItems readable_in_pool(client::PoolClient& pool, results::RunItems r
 
 // results::compare_runs() with the groups, on runs that have their readers. An empty `metric` lets
 // `lead` choose. Errors are those of the readers.
-Result<std::vector<results::TaskComparison>> compare_readable(std::span<const results::RunItems> a,
-                                                              std::span<const results::RunItems> b,
-                                                              const std::string& metric,
-                                                              wire::Lead lead);
+Result<std::vector<results::TaskComparison>> compare_readable(
+    std::span<const results::RunItems> a, std::span<const results::RunItems> b,
+    const std::string& metric, wire::Lead lead, results::Insight insight = results::Insight::kBits);
 
 // The same for two runs of one pool, which need no readers.
 Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,

@@ -1,6 +1,7 @@
 #include "results/comparison/answer_pairs.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -10,10 +11,10 @@ namespace muster::results {
 namespace {
 
 bool passes_by_scores(const TaskComparison& comparison, size_t index, PairFilter filter) {
-  if (filter == PairFilter::kAll) return true;
+  if (filter == PairFilter::kAll || filter == PairFilter::kOtherText) return true;
   if (!comparison.result) return filter == PairFilter::kChanged;
   const double a = comparison.values_a[index], b = comparison.values_b[index];
-  if (filter == PairFilter::kChanged) return a != b;
+  if (filter == PairFilter::kChanged) return a != b && !std::isnan(a - b);
   const bool is_reversed = comparison.lower_is_better && !comparison.by_loglikelihood;
   return (filter == PairFilter::kBetter) != is_reversed ? b > a : b < a;
 }
@@ -29,25 +30,32 @@ class DocumentQueue {
     std::ranges::sort(wanted_);
   }
 
-  // Each wanted document can be taken once.
+  // A document can be taken as often as it is wanted.
   Result<std::vector<AnswerRow>> take(size_t document) {
     for (; next_ < wanted_.size() && wanted_[next_] <= document; ++next_) {
       const size_t index = wanted_[next_];
+      if (waiting_[index].takers++ > 0) continue;
       if (index + 1 >= starts_.size())
         return fail(Code::kDataLoss, "the job's pages lack some of its items");
       MUSTER_TRY(AnswerDocument read,
                  read_answer_document(source_, metric_, starts_[index], starts_[index + 1]));
-      waiting_[index] = std::move(read.samples);
+      waiting_[index].samples = std::move(read.samples);
     }
-    return std::move(waiting_.extract(document).mapped());
+    if (Waiting& found = waiting_.at(document); --found.takers > 0) return found.samples;
+    return std::move(waiting_.extract(document).mapped().samples);
   }
 
  private:
+  struct Waiting {
+    std::vector<AnswerRow> samples;
+    size_t takers = 0;
+  };
+
   AnswerSource source_;
   std::string metric_;
   std::vector<size_t> starts_, wanted_;
   size_t next_ = 0;  // An index into `wanted_`.
-  std::map<size_t, std::vector<AnswerRow>> waiting_;
+  std::map<size_t, Waiting> waiting_;
 };
 
 Json answer_side_json(const AnswerPair::Side& side) {
@@ -64,7 +72,7 @@ Json answer_side_json(const AnswerPair::Side& side) {
 Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, AnswerSource b,
                          PairFilter filter, const std::function<void(const AnswerPair&)>& take) {
   std::vector<size_t> listed, in_a, in_b;
-  for (size_t i = 0; std::cmp_less(i, comparison.common); ++i) {
+  for (size_t i = 0; i < comparison.pair_count(); ++i) {
     if (!passes_by_scores(comparison, i, filter)) continue;
     listed.push_back(i);
     in_a.push_back(comparison.pair(i).a);
@@ -81,12 +89,12 @@ Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, Answe
     if (comparison.result) {
       pair.a.score = comparison.values_a[i];
       pair.b.score = comparison.values_b[i];
-    } else if (filter == PairFilter::kChanged &&
-               std::ranges::equal(pair.a.samples, pair.b.samples, {}, &AnswerRow::response,
-                                  &AnswerRow::response)) {
-      continue;
     }
-    take(pair);
+    const bool needs_other_text =
+        filter == PairFilter::kOtherText || (filter == PairFilter::kChanged && !comparison.result);
+    const auto text = &AnswerRow::response;
+    if (!needs_other_text || !std::ranges::equal(pair.a.samples, pair.b.samples, {}, text, text))
+      take(pair);
   }
   return {};
 }

@@ -22,9 +22,9 @@ struct AnswerPair {
 };
 
 // "Changed" means that the scores differ, or without scores the texts. The next two describe B.
-enum class PairFilter : uint8_t { kAll, kChanged, kBetter, kWorse };
+enum class PairFilter : uint8_t { kAll, kChanged, kBetter, kWorse, kOtherText };
 
-// Passes the common documents of a compared task to `take`, in A's order. It reads each run once,
+// Passes the pairs of a compared task to `take`, in their order. It reads each run once,
 // and holds B's answers only until their turn comes. Errors are those of the cursors.
 Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, AnswerSource b,
                          PairFilter filter, const std::function<void(const AnswerPair&)>& take);

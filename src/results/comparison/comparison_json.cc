@@ -1,9 +1,12 @@
 #include "results/comparison/comparison_json.h"
 
+#include <set>
 #include <string>
 
+#include "results/comparison/comparison_words.h"
 #include "results/comparison/model_distance.h"
 #include "results/results_file.h"
+#include "results/score_notes.h"
 #include "wire/model/model_label.h"
 #include "wire/runs/submitters.h"
 
@@ -41,8 +44,8 @@ Json comparison_json(const TaskComparison& one) {
   json["prompts_differ"] = one.prompts_differ;
   json["settings_difference"] = one.settings_difference;
   json["reported"] = one.reported;
-  json["left_out_a"] = one.items_a - one.common;
-  json["left_out_b"] = one.items_b - one.common;
+  json["left_out_a"] = one.left_out_a();
+  json["left_out_b"] = one.left_out_b();
   json["targets_differ"] = one.targets_differ;
   if (one.task_of_b != one.task) json["task_b"] = one.task_of_b;
   if (one.score_a && one.score_b)
@@ -64,7 +67,30 @@ Json comparison_json(const TaskComparison& one) {
                       {"only_b", result.counts->only_b},
                       {"both_wrong", result.counts->both_wrong}};
   }
+  json["questions"] = result.items;
+  json["notes"] = one.notes;
+  if (one.bits) json[kBitsMetric] = bits_json(*one.bits);
   return json;
+}
+
+Json bits_json(const RightAnswerBits& bits) {
+  const auto& interval = bits.result.interval;
+  return {{"a", bits.values.mean_of(bits.values.a)},
+          {"b", bits.values.mean_of(bits.values.b)},
+          {"difference", bits.result.difference},
+          {"low", interval ? Json(interval->low) : Json()},
+          {"high", interval ? Json(interval->high) : Json()},
+          {"left_out", bits.left_out}};
+}
+
+std::vector<std::string> compared_warnings(std::span<const RunItems> a, std::span<const RunItems> b,
+                                           const std::vector<TaskComparison>& comparisons) {
+  std::set<std::string> names;
+  for (const TaskComparison& one : comparisons) names.insert({one.task, one.task_of_b});
+  SharedNotes notes;
+  for (const RunItems& part : a) notes.add("A", run_warnings(part.row, names));
+  for (const RunItems& part : b) notes.add("B", run_warnings(part.row, names));
+  return notes.lines(2, "A and B");
 }
 
 }  // namespace muster::results

@@ -2,6 +2,7 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/json.h"
 #include "results/comparison/run_comparison.h"
@@ -16,5 +17,10 @@ std::string name_of_parts(std::span<const RunItems> parts);
 Json compared_side_json(std::span<const RunItems> parts);
 
 Json comparison_json(const TaskComparison& one);
+Json bits_json(const RightAnswerBits& bits);
+
+// What changes how to read either run's scores of the compared tasks. Each line names its runs.
+std::vector<std::string> compared_warnings(std::span<const RunItems> a, std::span<const RunItems> b,
+                                           const std::vector<TaskComparison>& comparisons);
 
 }  // namespace muster::results

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "eval/statistics/interval.h"
+#include "results/comparison/drop_limits.h"
 #include "results/comparison/run_comparison.h"
 
 // Decides whether a new run may replace a baseline (docs/reference/comparisons.md#the-gate).
@@ -14,13 +15,14 @@
 namespace muster::results {
 
 struct GateRule {
-  double max_drop = 0;          // In the unit of each task's score.
+  DropLimits limits;
   std::string task{};           // A task or a group. Empty: every task of the baseline.
   bool follows_leading = true;  // False if the user has chosen the metric.
 };
 
 struct TaskGate {
   std::string task, metric;
+  double max_drop = 0;
   // By how much the new score is worse, in whichever direction that is. Negative: it is better.
   std::optional<double> drop{};
   std::optional<eval::Interval> interval{};  // 95%, of `drop`.
@@ -30,9 +32,10 @@ struct TaskGate {
 };
 
 struct Gate {
-  double max_drop = 0;
+  double max_drop = 0;                // Of the tasks without a limit of their own.
   std::vector<std::string> failures;  // Those of a whole run.
   std::vector<TaskGate> tasks;
+  std::vector<std::string> warnings{};  // They name the tasks whose limit no score can exceed.
 
   [[nodiscard]] bool has_passed() const;
   // Every failure with its task, those of whole runs first.
@@ -40,8 +43,9 @@ struct Gate {
 };
 
 // `comparisons` are those of compare_runs(base, changed), with the groups.
-Gate check_gate(std::span<const RunItems> base, std::span<const RunItems> changed,
-                const std::vector<TaskComparison>& comparisons, const GateRule& rule);
+// kInvalidArgument: a limit names no task, or none of the scores that it checks can exceed it.
+Result<Gate> check_gate(std::span<const RunItems> base, std::span<const RunItems> changed,
+                        const std::vector<TaskComparison>& comparisons, const GateRule& rule);
 
 Json gate_json(const Gate& gate);
 

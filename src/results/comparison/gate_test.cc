@@ -65,12 +65,13 @@ Gate gate_of(const GatedRun& base, const GatedRun& changed, double max_drop) {
       .questions = [&](const RunItems& run, const pb::TaskResult&) -> Result<TaskQuestions> {
         TaskQuestions questions;
         for (uint64_t i = 0; i < values_of(run).size(); ++i)
-          questions.documents.push_back({.document = i, .prompt = i, .question = i});
+          questions.documents.push_back({.document = i, .prompt = i, .question = i, .in_run = i});
         return questions;
       },
       .lead = wire::Lead::kScorer};
   return check_gate({&base.run, 1}, {&changed.run, 1}, compare_runs(base.run, changed.run, sources),
-                    {.max_drop = max_drop});
+                    {.limits = {max_drop}})
+      .value();
 }
 
 TEST(Gate, ADropOfExactlyTheLimitPasses) {
@@ -92,7 +93,7 @@ TEST(Gate, SaysWhenTheQuestionsAreTooFew) {
 }
 
 TEST(Gate, RespectsAMetricWhereLowerIsBetter) {
-  GatedRun low({0.1, 0.2}, "wer"), high({0.4, 0.6}, "wer");
+  GatedRun low({0.1, 0.2, 0.1, 0.2, 0.1, 0.2}, "wer"), high({0.4, 0.6, 0.4, 0.6, 0.4, 0.6}, "wer");
   low.metric().mutable_traits()->set_lower_is_better(true);
   high.metric().mutable_traits()->set_lower_is_better(true);
   EXPECT_TRUE(gate_of(high, low, 0).has_passed());
@@ -119,7 +120,7 @@ TEST(Gate, WhatCannotBeCheckedFails) {
   const auto failures = [&](const auto& change) {
     GatedRun changed(right_of(4, 4));
     change(changed);
-    return gate_of(base, changed, 1).all_failures();
+    return gate_of(base, changed, 0.9).all_failures();
   };
   EXPECT_THAT(failures([](GatedRun&) {}), ElementsAre());
   EXPECT_THAT(failures([](GatedRun& one) { one = GatedRun(right_of(3, 3)); }),
@@ -141,7 +142,7 @@ TEST(Gate, AChangedTargetFails) {
   base.task().set_questions_digest("same");
   changed.task().set_questions_digest("same");
   changed.task().set_documents_digest("other");
-  EXPECT_THAT(gate_of(base, changed, 1).all_failures(), ElementsAre(HasSubstr("target")));
+  EXPECT_THAT(gate_of(base, changed, 0.9).all_failures(), ElementsAre(HasSubstr("target")));
 }
 
 TEST(Gate, AnotherMetricDoesNotStandInForTheLeadingOne) {
@@ -149,7 +150,7 @@ TEST(Gate, AnotherMetricDoesNotStandInForTheLeadingOne) {
   pb::Metric& leading = *base.task().add_metrics();
   leading.set_name("muster_acc,contains");
   leading.mutable_traits()->set_is_of_scorer(true);
-  EXPECT_THAT(gate_of(base, GatedRun(right_of(0, 4), "exact_match"), 1).all_failures(),
+  EXPECT_THAT(gate_of(base, GatedRun(right_of(0, 4), "exact_match"), 0.9).all_failures(),
               ElementsAre(HasSubstr("lacks the baseline's leading score")));
 }
 

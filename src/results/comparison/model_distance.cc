@@ -76,10 +76,6 @@ std::string divergence_number(double nats) {
   return text.data();
 }
 
-std::string divergence_text(const eval::Divergence& divergence) {
-  return (divergence.is_lower_bound ? "≥ " : "") + divergence_number(divergence.mean);
-}
-
 Json divergence_json(const std::optional<eval::Divergence>& divergence) {
   const eval::Divergence known = divergence.value_or(eval::Divergence());
   Json json{{"kl", known.mean},

@@ -32,8 +32,7 @@ Result<eval::Divergence> read_divergence(const AnswerReaders& answers, size_t co
 // does not report its input, or cut it, do not count. Errors are those of the readers.
 Result<int64_t> count_other_inputs(const AnswerReaders& answers);
 
-// "0.00431", or "≥ 1.20000" for a bound.
-std::string divergence_text(const eval::Divergence& divergence);
+// "0.00431"
 std::string divergence_number(double nats);
 
 // The keys that docs/reference/result-files.md lists. Without a divergence, all are null.

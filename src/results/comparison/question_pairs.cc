@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cstring>
 #include <functional>
+#include <numeric>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
 #include "base/digest.h"
 #include "eval/files/prompt.h"
+#include "eval/files/responses.h"
 #include "eval/files/table.h"
 #include "eval/text.h"
 #include "results/answer_row.h"
@@ -16,6 +18,8 @@
 namespace muster::results {
 namespace {
 
+using eval::files::kInputKey;
+using eval::files::kSystemKey;
 using eval::files::PromptPart;
 
 uint64_t key_of_text(std::string_view text) {
@@ -36,7 +40,8 @@ uint64_t key_of_json(const Json& value) {
 // Null unless the document is a row of a user's file.
 const std::string* prompt_of_row(const Json& doc) {
   size_t known = 0;
-  for (const char* key : {"context", "choices", "gold", "target"}) known += doc.count(key);
+  for (const char* key : {"context", "choices", "gold", "target", kInputKey, kSystemKey})
+    known += doc.count(key);
   return known == doc.size() ? get_or_null(doc, "context").get_ptr<const std::string*>() : nullptr;
 }
 
@@ -80,6 +85,16 @@ std::optional<uint64_t> key_of_target(const eval::Item& item, bool is_row) {
   return item.target.empty() ? std::nullopt : std::optional(key_of_text(item.target));
 }
 
+std::optional<RightChoice> right_choice_of(const eval::Item& item) {
+  const size_t count = item.requests.size();
+  const auto gold = static_cast<size_t>(item.gold);
+  if (count < 2 || item.lengths.size() != count || !item.labels.empty() || gold >= count)
+    return std::nullopt;
+  const std::string& text = item.requests[gold].continuation;
+  return RightChoice{static_cast<uint32_t>(gold), static_cast<uint32_t>(count),
+                     static_cast<uint32_t>(eval::strip(text).empty() ? 0 : text.size())};
+}
+
 QuestionKeys keys_of_question(const eval::Item& item, const std::vector<PromptPart>& parts) {
   const eval::Request& first = item.requests.front();
   uint64_t choices = 0;
@@ -99,7 +114,12 @@ QuestionKeys keys_of_question(const eval::Item& item, const std::vector<PromptPa
   keys.target = key_of_target(item, row != nullptr);
   keys.document =
       item.doc.empty() ? joined_keys(keys.prompt, keys.target.value_or(0)) : key_of_json(item.doc);
-  if (row != nullptr) {
+  keys.right = right_choice_of(item);
+  if (row != nullptr && item.doc.contains(kInputKey)) {
+    // The first cell is the bare question. The joined ones are the whole input.
+    const std::string input = get_string(item.doc, kInputKey).value_or("");
+    keys.cells = {keys_of_cells({*row}, choices).front(), keys_of_cells({input}, choices).back()};
+  } else if (row != nullptr) {
     prompt = *row;
     keys.cells = keys_of_cells(parts.empty() ? std::vector{prompt} : cells_in_prompt(prompt, parts),
                                choices);
@@ -169,6 +189,12 @@ class QuestionMatcher {
     match_once(of_a, of_b, is_partial);
   }
 
+  // A target does not tell two passages apart, so the question must have only one in each run.
+  void match_bare_questions() {
+    const KeyReader read = reader_of_cells({0});
+    match_once(read, read, /*is_partial=*/true);
+  }
+
   [[nodiscard]] size_t count() const { return count_; }
   [[nodiscard]] const std::vector<size_t>& partners() const { return partners_; }
 
@@ -220,6 +246,37 @@ class QuestionMatcher {
   size_t count_ = 0;
 };
 
+// Joins the questions of both runs that some pair connects. A's come first.
+class LinkedQuestions {
+ public:
+  LinkedQuestions(const TaskQuestions& a, const TaskQuestions& b)
+      : in_a_(numbers_of(a)), in_b_(numbers_of(b)), parents_(in_a_.count + in_b_.count) {
+    std::iota(parents_.begin(), parents_.end(), 0);
+  }
+
+  void link(const DocumentPair& pair) {
+    const size_t root = of_a(pair.a);
+    parents_[of_b(pair.b)] = root;
+  }
+  size_t of_a(size_t document) { return root_of(in_a_.of_row[document]); }
+  size_t of_b(size_t document) { return root_of(in_a_.count + in_b_.of_row[document]); }
+
+ private:
+  static eval::QuestionNumbers numbers_of(const TaskQuestions& questions) {
+    std::vector<uint64_t> keys;
+    for (const QuestionKeys& one : questions.documents) keys.push_back(one.in_run);
+    return eval::number_questions(keys);
+  }
+
+  size_t root_of(size_t node) {
+    while (parents_[node] != node) node = parents_[node] = parents_[parents_[node]];
+    return node;
+  }
+
+  eval::QuestionNumbers in_a_, in_b_;
+  std::vector<size_t> parents_;
+};
+
 }  // namespace
 
 TaskQuestions read_questions(const eval::TaskData& task, const pb::TaskResult& result,
@@ -237,8 +294,14 @@ TaskQuestions read_questions(const eval::TaskData& task, const pb::TaskResult& r
   }
   const std::vector<size_t> starts = document_starts(task, result);
   questions.documents.reserve(starts.size() - 1);
-  for (size_t i = 0; i + 1 < starts.size(); ++i)
-    questions.documents.push_back(keys_of_question(task.items[starts[i]], parts));
+  for (size_t i = 0; i + 1 < starts.size(); ++i) {
+    const eval::Item item = task.items[starts[i]];
+    questions.documents.push_back(keys_of_question(item, parts));
+    questions.documents.back().in_run = eval::question_key(item, task.num_fewshot > 0);
+    const bool is_row = prompt_of_row(item.doc) != nullptr;
+    questions.are_rows &= is_row;
+    questions.has_inputs |= is_row && item.doc.contains(kInputKey);
+  }
   return questions;
 }
 
@@ -249,7 +312,8 @@ QuestionPairs pair_questions(const TaskQuestions& a, const TaskQuestions& b) {
     const KeyReader read = [member](const QuestionKeys& keys) { return keys.*member; };
     matcher.match(read, read, /*is_partial=*/false);
   }
-  if (a.prompt_template != b.prompt_template) {
+  const bool has_inputs = a.has_inputs || b.has_inputs;
+  if (a.prompt_template != b.prompt_template || has_inputs) {
     const QuestionMatcher before = matcher;
     for (const auto& [of_a, of_b] : corresponding_cells(a.columns, b.columns)) {
       QuestionMatcher tried = before;
@@ -258,6 +322,10 @@ QuestionPairs pair_questions(const TaskQuestions& a, const TaskQuestions& b) {
     }
   }
   QuestionPairs found;
+  if (const size_t whole = matcher.count(); has_inputs && a.columns.empty() && b.columns.empty()) {
+    matcher.match_bare_questions();
+    found.inputs_differ = matcher.count() > whole;
+  }
   for (size_t i = 0; i < a.documents.size(); ++i) {
     const size_t partner = matcher.partners()[i];
     if (partner == QuestionMatcher::kNone) continue;
@@ -267,6 +335,32 @@ QuestionPairs pair_questions(const TaskQuestions& a, const TaskQuestions& b) {
     found.targets_differ |= of_a.document != of_b.document && of_a.target != of_b.target;
   }
   return found;
+}
+
+eval::QuestionNumbers group_by_question(const TaskQuestions& a, const TaskQuestions& b,
+                                        std::vector<DocumentPair>& pairs) {
+  LinkedQuestions linked(a, b);
+  std::vector<bool> is_paired_a(a.documents.size()), is_paired_b(b.documents.size());
+  for (const DocumentPair& pair : pairs) {
+    linked.link(pair);
+    is_paired_a[pair.a] = is_paired_b[pair.b] = true;
+  }
+  std::unordered_map<size_t, DocumentPair> first_pairs(pairs.size());
+  for (const DocumentPair& pair : pairs) first_pairs.try_emplace(linked.of_a(pair.a), pair);
+  for (size_t i = 0; i < a.documents.size(); ++i) {
+    const auto first = is_paired_a[i] ? first_pairs.end() : first_pairs.find(linked.of_a(i));
+    if (first != first_pairs.end())
+      pairs.push_back({i, first->second.b, DocumentPair::Counts::kOnlyA});
+  }
+  for (size_t i = 0; i < b.documents.size(); ++i) {
+    const auto first = is_paired_b[i] ? first_pairs.end() : first_pairs.find(linked.of_b(i));
+    if (first != first_pairs.end())
+      pairs.push_back({first->second.a, i, DocumentPair::Counts::kOnlyB});
+  }
+  if (first_pairs.size() == pairs.size()) return {};
+  std::vector<uint64_t> keys;
+  for (const DocumentPair& pair : pairs) keys.push_back(linked.of_a(pair.a));
+  return eval::number_questions(keys);
 }
 
 }  // namespace muster::results

@@ -91,6 +91,37 @@ TEST(QuestionPairs, AChangedTargetPairsAndIsReported) {
   }
 }
 
+// The questions of an imported table with a column of passages.
+TaskQuestions table_of(const std::vector<FileRow>& rows) {
+  eval::TaskData task;
+  for (const FileRow& row : rows) {
+    const std::string input = row.passage + "\n\n" + row.question;
+    task.items.push_back(
+        {.doc_id = std::ssize(task.items),
+         .requests = {{.context = input, .kind = eval::Kind::kGenerate}},
+         .doc = {{"context", row.question}, {"input", input}, {"target", row.target}},
+         .target = row.target});
+  }
+  return read_questions(task, {}, "");
+}
+
+TEST(QuestionPairs, ImportedRowsPairByTheirPassages) {
+  const std::vector<FileRow> rows{{"Good?", "y", "1"}, {"Good?", "y", "2"}, {"Good?", "n", "3"}};
+  const TaskQuestions reversed = table_of({rows[2], rows[1], rows[0]});
+  for (const TaskQuestions& a : {table_of(rows), file_of(rows, "Text: {passage} Q: {q}")})
+    EXPECT_EQ(pair_questions(a, reversed).pairs, (Pairs{{0, 2}, {1, 1}, {2, 0}}));
+  EXPECT_THAT(
+      pair_questions(table_of(rows), table_of({{"Good?", "y", "4"}, {"Good?", "n", "5"}})).pairs,
+      ElementsAre());
+}
+
+TEST(QuestionPairs, AQuestionWithOnePassageInEachRunPairsAndIsReported) {
+  const QuestionPairs found = pair_questions(table_of({{"Who?", "x", "1"}, {"Why?", "y", "2"}}),
+                                             table_of({{"Why?", "y", "3"}, {"Who?", "x", "4"}}));
+  EXPECT_EQ(found.pairs, (Pairs{{0, 1}, {1, 0}}));
+  EXPECT_TRUE(found.inputs_differ);
+}
+
 TEST(QuestionPairs, EveryQuestionOfAShuffledFileFindsItself) {
   std::vector<size_t> order(2000);
   std::iota(order.begin(), order.end(), 0);

@@ -18,6 +18,8 @@
 
 namespace muster::results {
 
+inline constexpr double kSignificance = 0.05;
+
 // A run that is done, and what became of its items.
 struct RunItems {
   pb::JobRow row;
@@ -30,8 +32,20 @@ struct RunItems {
       read_chunk{};
 };
 
-// Two runs on one task or group that both have, by one metric. All counts are of documents:
-// one with several samples has the mean of their values.
+// The name under which a task with choices is compared by RightAnswerBits.
+inline constexpr const char* kBitsMetric = "bits_per_byte";
+
+// The bits per byte of each question's right choice. They show how far a model has moved even where
+// its accuracy is at chance.
+struct RightAnswerBits {
+  eval::PairedValues values;  // Not empty.
+  eval::Comparison result;
+  int64_t left_out =
+      0;  // Rows without one right answer, or with a log-likelihood that is not finite.
+};
+
+// Two runs on one task or group that both have, by one metric. All counts are of documents, which
+// are the rows of a file. One with several samples has the mean of their values.
 struct TaskComparison {
   std::string task;
   int64_t items_a = 0, items_b = 0;
@@ -54,14 +68,15 @@ struct TaskComparison {
   std::string settings_difference;  // See describe_difference().
   // CompareSources::values declined to read it. It counts as p = 1 when the others are adjusted.
   bool is_unread = false;
-  std::vector<double> values_a, values_b;  // Of a task with a result: one per common document.
+  std::vector<double> values_a, values_b;  // Of a task with a result: one for each pair().
   // B's main metric, if that was compared because B has `metric` only with another filter.
   std::string metric_of_b;
   bool lacks_targets = false;  // The runs have common questions, which one asked without targets.
   // The documents whose answers differ. A caller that has read the texts sets it for sentence_of().
   std::optional<int64_t> changed_texts;
   std::string task_of_b{};  // Differs from `task` only if that is each run's only task.
-  // The common documents, in A's order. Empty if they are the first ones of both runs.
+  // The common documents in A's order, and then the further rows of their questions. Empty if they
+  // are the first ones of both runs.
   std::vector<DocumentPair> pairs{};
   bool targets_differ = false;  // On some common question.
   // Each run's score on the common documents, in the metric's own unit, if that is known. A metric
@@ -73,11 +88,37 @@ struct TaskComparison {
   bool tokens_differ = false;
   // As count_other_inputs(). It is counted only if a model is quantized.
   int64_t other_inputs = 0;
+  int64_t further_a = 0, further_b = 0;  // Rows without a partner that count for their question.
+  eval::QuestionNumbers questions{};     // By pair(). Empty unless a question has several rows.
+  bool keeps_row_weights = true;         // Otherwise each question weighs the same.
+  eval::PairedValues tested{};           // What `result` is about: one entry per question.
+  bool is_reweighted = false;            // The scores are not the means of their rows.
+  bool is_share = false;                 // The metric is known to lie between 0 and 1.
+  bool direction_is_unknown = false;     // Neither run says whether higher is better.
+  std::optional<RightAnswerBits> bits{};
+  std::vector<std::string> notes{};  // Sentences that change how to read the result.
 
-  // index < common.
+  [[nodiscard]] int64_t left_out_a() const { return items_a - common - further_a; }
+  [[nodiscard]] int64_t left_out_b() const { return items_b - common - further_b; }
+  [[nodiscard]] size_t pair_count() const {
+    return static_cast<size_t>(common + further_a + further_b);
+  }
+  [[nodiscard]] bool has_clearly_changed() const { return result && p_adjusted < kSignificance; }
+  // Whether B's score is the better one. There is a result.
+  [[nodiscard]] bool is_better() const {
+    return (result->difference > 0) != (lower_is_better && !by_loglikelihood);
+  }
+  // index < pair_count().
   [[nodiscard]] DocumentPair pair(size_t index) const {
     return pairs.empty() ? DocumentPair{index, index} : pairs[index];
   }
+};
+
+// How much to find out about a task beyond its test. Each step reads more of its answers.
+enum class Insight : uint8_t {
+  kNone,
+  kBits,  // TaskComparison::bits, and the repeated questions of a run that has not counted them.
+  kNotes  // Also whether A is at chance, and whether another metric has changed.
 };
 
 struct CompareSources {
@@ -102,6 +143,7 @@ struct CompareSources {
   // Reads a task's results, at least without their texts. The arguments outlive the reader. Without
   // it, there is no `divergence` and no count of `other_inputs`.
   std::function<wire::ChunkReader(const RunItems& run, const pb::TaskResult& task)> answers{};
+  std::function<Insight(const std::string& task)> insight{};  // Null: none for any task.
 };
 
 // Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their
@@ -130,7 +172,7 @@ const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& 
 std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,
                                                      const std::string& marks);
 
-// "On the same 100 items, B answers 6 more correctly than A; that may be chance (p = 0.26)."
-std::string sentence_of(const TaskComparison& comparison);
+// Whether compare_runs() can use this name as the task's metric.
+bool can_compare_by(const pb::TaskResult& task, const std::string& metric);
 
 }  // namespace muster::results

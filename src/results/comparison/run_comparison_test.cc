@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "results/comparison/comparison_words.h"
 #include "wire/pages/run_items.h"
 
 namespace muster::results {
@@ -27,6 +28,7 @@ RunItems run_of(const std::vector<std::pair<std::string, std::string>>& tasks,
 // With a chance of that.
 std::string said(TaskComparison comparison, double p) {
   comparison.p_adjusted = p;
+  if (comparison.result) comparison.result->p_value = p;
   return sentence_of(comparison);
 }
 
@@ -69,7 +71,8 @@ TEST(RunComparison, OfSeveralTasksOneMayDifferByChance) {
   EXPECT_DOUBLE_EQ(all[0].p_adjusted, 0.0625) << "of the third there is no test";
   EXPECT_EQ(
       sentence_of(all[0]),
-      "On the same 6 items, B answers 6 more correctly than A; that may be chance (p = 0.06).");
+      "On the same 6 items, B answers 6 more correctly than A; taken alone, that is unlikely to be "
+      "chance (p = 0.03), but one of this many tasks may differ so by chance (adjusted p = 0.06).");
 }
 
 TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {

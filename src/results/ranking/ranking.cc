@@ -8,9 +8,12 @@
 #include "base/printable.h"
 #include "results/comparison/model_distance.h"
 #include "results/comparison/setup_differences.h"
+#include "results/ranking/ranking_columns.h"
 #include "results/ranking/run_variants.h"
 #include "results/run_settings.h"
+#include "results/score_notes.h"
 #include "wire/results/document_count.h"
+#include "wire/route.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::results {
@@ -36,10 +39,24 @@ bool any_later_task(std::span<const RankedRun> runs, const auto& test) {
 }
 
 Json variant_settings(const pb::JobRow& run, const pb::TaskResult& task) {
-  Json settings = shown_settings(run);
+  Json settings =
+      wire::route_of(run).records_settings() ? shown_settings(run) : stated_settings(run);
   settings.erase("lm_eval_version");  // It follows from the other settings.
   settings["num_fewshot"] = task.num_fewshot();
   return settings;
+}
+
+void mark_unknown_settings(const pb::JobRow& run, Json& variant) {
+  if (wire::route_of(run).records_settings()) return;
+  const Json stated = stated_settings(run);
+  for (const auto& setting : variant.items()) {
+    if (stated.contains(setting.key())) continue;
+    if (setting.value().is_object()) {
+      for (Json& inner : setting.value()) inner = kUnknownSetting;
+    } else {
+      setting.value() = kUnknownSetting;
+    }
+  }
 }
 
 void set_row_variants(std::span<const RankedRun> runs, RankedRows& rows) {
@@ -47,7 +64,10 @@ void set_row_variants(std::span<const RankedRun> runs, RankedRows& rows) {
   for (const Ranking::Row& row : rows)
     settings.push_back(variant_settings(runs[row.index].row, row.score.task));
   keep_differing_keys(settings);
-  for (size_t i = 0; i < rows.size(); ++i) rows[i].variant = std::move(settings[i]);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    rows[i].variant = std::move(settings[i]);
+    mark_unknown_settings(runs[rows[i].index].row, rows[i].variant);
+  }
 }
 
 // The rows are in the order of the runs. A run that is named twice gets one.
@@ -96,20 +116,22 @@ Status add_paired_difference(const MainScore& baseline,
   const auto found = std::ranges::find(comparisons, baseline.task.task(), &TaskComparison::task);
   if (found == comparisons.end()) return fail(no_mean);
   if (found->tokens_differ) return fail(Code::kInvalidArgument, found->obstacle);
-  if (!found->same_items)
+  if (found->common == 0 || found->left_out_a() + found->left_out_b() > 0)
     return fail(Code::kFailed, "the items differ; 'muster compare' pairs the common ones");
   if (!found->result) return fail(Code::kFailed, found->obstacle);
   row.divergence = found->divergence;
   const double base = baseline.metric.value(), score = row.score.metric.value();
-  const double difference = score - base;
+  const double difference = found->is_reweighted ? found->result->difference : score - base;
   const auto convert = [&](double value) { return in_score_units(value, *found, base); };
   // The interval must be about the two scores that it is shown with.
   const double error = std::abs(convert(found->result->difference) - difference);
   if (!std::isfinite(error) || error > 1e-6 * std::max(1.0, std::abs(score))) return fail(no_mean);
   row.difference = difference;
   row.counts = found->result->counts;
+  if (found->bits) row.bits = found->bits->result;
   if (found->changed_texts)
-    row.changed = static_cast<double>(*found->changed_texts) / static_cast<double>(found->common);
+    row.changed =
+        static_cast<double>(*found->changed_texts) / static_cast<double>(found->pair_count());
   if (const auto& interval = found->result->interval) {
     const double one = convert(interval->low), other = convert(interval->high);
     if (std::isfinite(one - other)) row.interval = {std::min(one, other), std::max(one, other)};
@@ -117,35 +139,43 @@ Status add_paired_difference(const MainScore& baseline,
   return {};
 }
 
-// Gives a warning that several runs share once.
-class RankingWarnings {
- public:
-  void add(const Ranking::Row& row, const std::string& text) {
-    std::vector<std::string>& labels = labels_by_text_[text];
-    const std::string label = label_with_variant(row.model, row.variant);
-    if (std::ranges::count(labels, label) == 0) labels.push_back(label);
-  }
+bool is_reweighted(const std::vector<TaskComparison>& comparisons, const std::string& task) {
+  return std::ranges::any_of(comparisons, [&](const TaskComparison& one) {
+    return one.task == task && one.is_reweighted;
+  });
+}
 
-  [[nodiscard]] std::vector<std::string> lines() const {
-    constexpr size_t kMaxLabels = 4;
-    std::vector<std::string> all;
-    for (const auto& [text, labels] : labels_by_text_) {
-      std::string line = labels.front();
-      for (size_t i = 1; i < std::min(labels.size(), kMaxLabels); ++i) line += ", " + labels[i];
-      if (labels.size() > kMaxLabels)
-        line += " and " + std::to_string(labels.size() - kMaxLabels) + " more";
-      all.push_back(line.append(": ").append(text));
+void warn_of_row(const Ranking::Row& row, const std::string& text, SharedNotes& warnings) {
+  warnings.add(label_with_variant(row.model, row.variant), {text});
+}
+
+// A model may have several jobs, whose rows have the same label.
+std::vector<std::string> notes_of_ranked_runs(std::span<const RankedRun> runs,
+                                              const std::vector<Ranking::Task>& tasks) {
+  const bool is_one_model = std::ranges::all_of(
+      runs, [&](const RankedRun& run) { return run.model == runs.front().model; });
+  std::map<size_t, std::set<std::string>> names;
+  std::map<size_t, std::string> labels;
+  std::set<std::string> distinct;
+  for (const Ranking::Task& task : tasks) {
+    for (const Ranking::Row& row : task.rows) {
+      names[row.index].insert(task.name);
+      const std::string label = !is_one_model          ? label_with_variant(row.model, row.variant)
+                                : !row.variant.empty() ? describe_variant(row.variant)
+                                : !row.name.empty()    ? row.name
+                                                       : row.job;
+      distinct.insert(labels.try_emplace(row.index, printable(label, 400)).first->second);
     }
-    return all;
   }
-
- private:
-  std::map<std::string, std::vector<std::string>> labels_by_text_;
-};
+  SharedNotes notes;
+  for (const auto& [index, label] : labels)
+    notes.add(label, run_warnings(runs[index].row, names.at(index)));
+  return notes.lines(distinct.size(), "All runs");
+}
 
 // Each model is checked against the baseline's model under the same variant, if that was run.
 void check_quantized_rows(std::span<const RankedRun> runs, const RankedRows& rows,
-                          RankingWarnings& warnings) {
+                          SharedNotes& warnings) {
   const Ranking::Row& baseline = rows.front();
   const auto model_of = [&](const Ranking::Row& row) -> const pb::ModelPin& {
     return runs[row.index].row.model();
@@ -159,13 +189,17 @@ void check_quantized_rows(std::span<const RankedRun> runs, const RankedRows& row
     const std::string differences =
         setup_differences(runs[reference.index].row, runs[row.index].row, row.has_other_inputs);
     if (differences.empty()) continue;
-    warnings.add(row, "not only the weights differ from " + baseline.model + ", but also " +
-                          differences + ". That can look like a loss from quantization");
+    warn_of_row(row,
+                "not only the weights differ from " + baseline.model + ", but also " + differences +
+                    ". That can look like a loss from quantization",
+                warnings);
   }
   const Ranking::Row& largest = *std::ranges::max_element(rows, {}, &Ranking::Row::bytes);
   if (has_quantized_weights(model_of(baseline)) && largest.bytes > baseline.bytes) {
-    warnings.add(baseline, "it is the baseline because it is named first, but " + largest.model +
-                               " is larger. Name the original model first");
+    warn_of_row(baseline,
+                "it is the baseline because it is named first, but " + largest.model +
+                    " is larger. Name the original model first",
+                warnings);
   }
 }
 
@@ -237,14 +271,16 @@ std::vector<std::string> Ranking::notes_on(const Task& task) const {
 }
 
 Json Ranking::json() const {
-  Json out{{"tasks", Json::array()}, {"warnings", warnings}};
+  Json out{{"tasks", Json::array()}, {"warnings", warnings}, {"run_notes", run_notes}};
   for (const Task& task : tasks) {
     Json entry{
         {"task", task.name}, {"metric", task.metric}, {"higher_is_better", !task.lower_is_better}};
     for (const Row& row : task.rows) {
       Json& added = entry["models"].emplace_back(ranked_row_json(row));
-      if (task.measures_divergence()) added.update(divergence_json(row.divergence));
+      if (row.score.task.listed_tokens() > 0 || task.measures_divergence())
+        added.update(divergence_json(row.divergence));
     }
+    entry.update(ranking_columns(*this, task).json());
     out["tasks"].push_back(std::move(entry));
   }
   return out;
@@ -301,8 +337,10 @@ std::string describe_variant(const Json& variant) {
       line += describe_variant(value);
       continue;
     }
-    const std::string text =
-        value.is_null() ? "(default)" : value.dump(-1, ' ', false, Json::error_handler_t::replace);
+    const std::string text = value.is_null() ? "(default)"
+                             : value == kUnknownSetting
+                                 ? kUnknownSetting
+                                 : value.dump(-1, ' ', false, Json::error_handler_t::replace);
     line += printable(setting.key()) + "=" + printable(text, kMaxValueBytes);
   }
   return line;
@@ -314,7 +352,7 @@ std::string label_with_variant(const std::string& model, const Json& variant) {
 
 Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::Lead lead) {
   Ranking ranking{.tasks = unpaired_tasks(runs, lead), .is_quantized = has_quantized_model(runs)};
-  RankingWarnings warnings;
+  SharedNotes warnings;
   std::map<std::pair<size_t, size_t>, Result<std::vector<TaskComparison>>> pairs;
   for (Ranking::Task& task : ranking.tasks) {
     const Ranking::Row& baseline = task.rows.front();
@@ -324,9 +362,16 @@ Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::L
       const Status paired = pairs.at(key).and_then([&](const std::vector<TaskComparison>& tasks) {
         return add_paired_difference(baseline.score, tasks, row);
       });
+      if (paired && is_reweighted(*pairs.at(key), task.name)) {
+        warn_of_row(row,
+                    "rows of " + task.name +
+                        " repeat a question; the difference is a mean over the questions, and the "
+                        "scores are over the rows",
+                    warnings);
+      }
       if (paired) continue;
       const std::string why = task.name + " was not compared: " + paired.error().message;
-      warnings.add(row, why);
+      warn_of_row(row, why, warnings);
       if (task.measures_divergence() && paired.error().code == Code::kInvalidArgument &&
           ranking.refusal.empty())
         ranking.refusal = row.model + ": " + why;
@@ -339,6 +384,7 @@ Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::L
     }
   }
   ranking.warnings = warnings.lines();
+  ranking.run_notes = notes_of_ranked_runs(runs, ranking.tasks);
   return ranking;
 }
 

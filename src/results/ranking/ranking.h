@@ -37,7 +37,8 @@ struct Ranking {
     std::string model, job, name, dtype;
     uint32_t run = 0;
     uint64_t bytes = 0;
-    // The settings in which the task's rows differ, by key. Null where this run has the default.
+    // The settings in which the task's rows differ, by key. Null where this run has the default,
+    // and kUnknownSetting where that is not known.
     Json variant = Json::object();
     MainScore score;
     bool is_baseline = false;
@@ -51,6 +52,7 @@ struct Ranking {
     bool has_other_inputs = false;                 // Equal prompts got other tokens than there.
     std::string first_job{};                       // Of its model, like `first_run`.
     uint32_t first_run = 0;
+    std::optional<eval::Comparison> bits{};  // The change in the right answers' bits per byte.
 
     // The share of documents that went from right to wrong, or from wrong to right.
     [[nodiscard]] std::optional<double> flipped() const;
@@ -65,7 +67,7 @@ struct Ranking {
     [[nodiscard]] const Row& baseline() const;
     // Its rows are compared by their divergence instead of their scores.
     [[nodiscard]] bool measures_divergence() const {
-      return baseline().score.task.listed_tokens() > 0;
+      return rows.size() > 1 && baseline().score.task.listed_tokens() > 0;
     }
   };
 
@@ -75,6 +77,8 @@ struct Ranking {
   std::vector<std::string> warnings{};
   // The first warning about a model that has no KL divergence because its tokens differ, or empty.
   std::string refusal{};
+  // The runs' own warnings, each once and after the runs that have it. They are printable.
+  std::vector<std::string> run_notes{};
 
   // What the reader of a task's table must know about its differences, in whole sentences.
   [[nodiscard]] std::vector<std::string> notes_on(const Task& task) const;
@@ -91,6 +95,9 @@ bool has_divergence(std::span<const RankedRun> runs);
 
 // Whether two runs of one task differ in one of kVariedSettings.
 bool has_variants(std::span<const RankedRun> runs);
+
+// The value of a setting that the files of an imported run do not state.
+inline constexpr const char* kUnknownSetting = "(unknown)";
 
 // One printable line, such as `system_instruction="Be brief", num_fewshot=5`.
 std::string describe_variant(const Json& variant);

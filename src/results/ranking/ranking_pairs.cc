@@ -12,11 +12,9 @@ namespace {
 
 Status set_changed_texts(AnswerSource a, AnswerSource b, TaskComparison& comparison) {
   int64_t changed = 0;
-  const auto count = [&](const AnswerPair& pair) {
-    const auto text = &AnswerRow::response;
-    if (!std::ranges::equal(pair.a.samples, pair.b.samples, {}, text, text)) ++changed;
-  };
-  Status read = read_answer_pairs(comparison, std::move(a), std::move(b), PairFilter::kAll, count);
+  const auto count = [&](const AnswerPair&) { ++changed; };
+  Status read =
+      read_answer_pairs(comparison, std::move(a), std::move(b), PairFilter::kOtherText, count);
   if (read) comparison.changed_texts = changed;
   return read || read.error().code == Code::kUnsupported ? Status() : read;
 }

@@ -4,10 +4,8 @@
 #include <utility>
 
 #include "base/printable.h"
-#include "results/score_interval.h"
+#include "results/ranking/ranking_columns.h"
 #include "wire/results/document_count.h"
-#include "wire/results/grades.h"
-#include "wire/results/task_notes.h"
 
 namespace muster::results {
 namespace {
@@ -21,7 +19,7 @@ Json viewed_row_json(const Ranking::Row& row, bool with_size, bool with_differen
           {"bytes", with_size ? Json(row.bytes) : Json()},
           {"value", row.score.metric.value()},
           {"n", wire::document_count(row.score.task)},
-          {"interval", score_bounds_json(row.score)},
+          {"interval", bounds_json(score_bounds(row.score))},
           {"is_baseline", row.is_baseline},
           {"difference", paired(row.difference)},
           {"difference_interval", with_differences ? bounds_json(row.interval) : Json()},
@@ -37,16 +35,6 @@ Json viewed_divergence_json(const Ranking::Row& row) {
           {"is_lower_bound", row.divergence->is_lower_bound},
           {"same_top_token", row.divergence->same_top_token},
           {"tokens", row.divergence->tokens}};
-}
-
-// They say whether a pool's check was weak.
-std::set<std::string> notes_of_rows(const Ranking::Task& task) {
-  std::set<std::string> notes;
-  for (const Ranking::Row& row : task.rows) {
-    if (const std::string note = wire::actionable_note(row.score.task); !note.empty())
-      notes.insert("Note: " + printable(note, 1000));
-  }
-  return notes;
 }
 
 }  // namespace
@@ -65,36 +53,23 @@ void keep_named_tasks(std::set<std::string> names, pb::JobResult& result) {
   keep(*result.mutable_groups(), [](const pb::GroupResult& group) { return group.group(); });
 }
 
-Json bounds_json(const std::optional<eval::Interval>& interval) {
-  return interval ? Json{{"low", interval->low}, {"high", interval->high}} : Json();
-}
-
-Json score_bounds_json(const MainScore& score) {
-  const auto interval = interval_of(score.task, score.metric);
-  if (!interval || wire::count_of(pb::MISS_NOT_GRADED, score.task) > 0) return nullptr;
-  return bounds_json(interval->wide);
-}
-
 Json ranked_tasks_json(const Ranking& ranking, bool with_differences) {
   Json tasks = Json::array();
   for (const Ranking::Task& task : ranking.tasks) {
-    const bool is_kl = task.measures_divergence() && task.rows.size() > 1;
+    const RankingColumns table = ranking_columns(ranking, task, with_differences);
     Json rows = Json::array();
     for (const Ranking::Row& row : task.rows) {
-      rows.push_back(viewed_row_json(row, ranking.is_quantized || is_kl, with_differences));
-      if (is_kl) rows.back()["divergence"] = viewed_divergence_json(row);
+      rows.push_back(viewed_row_json(row, table.has_sizes, with_differences));
+      if (task.measures_divergence()) rows.back()["divergence"] = viewed_divergence_json(row);
     }
-    Json notes = Json::array();
-    for (const std::string& note : ranking.notes_on(task)) {
-      if (with_differences || is_kl) notes.push_back(note);
-    }
-    for (const std::string& note : is_kl ? notes_of_rows(task) : std::set<std::string>())
-      notes.push_back(note);
-    tasks.push_back({{"task", task.name},
-                     {"metric", task.metric},
-                     {"higher_is_better", !task.lower_is_better},
-                     {"rows", std::move(rows)},
-                     {"notes", std::move(notes)}});
+    const bool has_distances = table.of_role(RankingColumn::Role::kDistance).has_values();
+    tasks.push_back(
+        {{"task", task.name},
+         {"metric", task.metric},
+         {"higher_is_better", !task.lower_is_better},
+         {"rows", std::move(rows)},
+         {"notes", has_distances ? ranking.notes_on(task) : std::vector<std::string>()}});
+    tasks.back().update(table.json());
   }
   return tasks;
 }

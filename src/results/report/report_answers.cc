@@ -1,6 +1,7 @@
 #include "results/report/report_answers.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <numeric>
@@ -94,7 +95,7 @@ std::set<size_t> changed_documents(const ReportedTask& task) {
   for (const ReportedTask::Member& member : task.members) {
     if (!member.paired || !member.paired->result) continue;
     for (size_t i = 0; i < member.paired->values_a.size(); ++i) {
-      if (member.paired->values_a[i] != member.paired->values_b[i])
+      if (std::abs(member.paired->values_a[i] - member.paired->values_b[i]) > 0)
         changed.insert(member.paired->pair(i).a);
     }
   }
@@ -284,7 +285,7 @@ void note_unlisted_questions(const std::vector<ReportedTask>& tasks,
     all += task.documents;
     listed += task.quota;
     for (const ReportedTask::Member& member : task.members)
-      unpaired += member.paired ? member.paired->items_b - member.paired->common : 0;
+      unpaired += member.paired ? member.paired->left_out_b() : 0;
   }
   if (listed < all) {
     notes.push_back(std::to_string(all - listed) + " of " + std::to_string(all) +

@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "results/comparison/comparison_words.h"
+#include "results/ranking/ranking_columns.h"
 #include "results/ranking/ranking_view.h"
 #include "results/report/report_answers.h"
 #include "results/run_settings.h"
@@ -14,6 +16,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
+#include "wire/route.h"
 #include "wire/runs/submitters.h"
 #include "wire/runs/unfinished_run.h"
 
@@ -41,6 +44,16 @@ Json reported_run_json(const RankedRun& run) {
   const pb::JobRow& row = run.row;
   const pb::JobRequest& request = row.request();
   Json settings = run_settings(request);
+  std::vector<std::string> notes = run_notes(row);
+  if (!wire::route_of(row).records_settings()) {
+    const Json stated = stated_settings(row);
+    for (const auto& setting : stated.items()) {
+      if (!setting.value().is_null() && setting.key() != "num_fewshot")
+        settings[setting.key()] = setting.value();
+    }
+    if (!stated.contains("repeats"))
+      notes.emplace_back("Settings that are not listed are unknown, because its files lack them.");
+  }
   if (request.has_fewshot_seed()) settings["fewshot_seed"] = request.fewshot_seed();
   if (request.has_sampling_seed()) settings["sampling_seed"] = request.sampling_seed();
   if (!request.scorer().empty()) settings["scorer"] = request.scorer();
@@ -53,7 +66,7 @@ Json reported_run_json(const RankedRun& run) {
           {"run", row.run()},
           {"state", wire::state_word(row)},
           {"settings", std::move(settings)},
-          {"notes", run_notes(row)},
+          {"notes", notes},
           {"metrics", reported_metrics_json(wire::scores_of(row))}};
 }
 
@@ -73,7 +86,8 @@ Json reported_comparison_json(const TaskComparison& one) {
           {"by_loglikelihood", one.by_loglikelihood},
           {"difference", one.result ? Json(one.result->difference) : Json()},
           {"interval", one.result ? bounds_json(one.result->interval) : Json()},
-          {"counts", std::move(counts)}};
+          {"counts", std::move(counts)},
+          {"notes", notes_of(one)}};
 }
 
 // The series of each task's leading metric.
@@ -90,7 +104,7 @@ Json reported_series_json(const ReportSources& sources) {
       points.push_back({{"step", step},
                         {"name", checkpoint_name(*point.run)},
                         {"value", point.score.metric.value()},
-                        {"interval", score_bounds_json(point.score)}});
+                        {"interval", bounds_json(score_bounds(point.score))}});
     }
     const wire::MetricName metric = wire::split_metric_name(first.metric.name());
     all.push_back({{"task", first.task.task()},
@@ -126,7 +140,9 @@ Result<Json> report_data(ReportSources sources) {
       sources.lead);
   MUSTER_TRY(ReportAnswers answers, report_answers(sources));
   Json runs = Json::array(), comparisons = Json::array();
-  std::vector<std::string> warnings = is_ranking ? ranking.warnings : std::vector<std::string>();
+  std::vector<std::string> warnings = is_ranking ? ranking.warnings : sources.warnings;
+  if (is_ranking && sources.runs.size() > 1)
+    warnings.insert(warnings.end(), ranking.run_notes.begin(), ranking.run_notes.end());
   for (const RankedRun& run : sources.runs) {
     runs.push_back(reported_run_json(run));
     if (run.row.state() == pb::JOB_STATE_DONE) continue;
@@ -138,6 +154,7 @@ Result<Json> report_data(ReportSources sources) {
   return Json{
       {"version", MUSTER_VERSION},
       {"gate", sources.gate},
+      {"overall", sources.overall},
       {"runs", std::move(runs)},
       {"scores", ranked_tasks_json(ranking, is_ranking)},
       {"comparisons", std::move(comparisons)},

@@ -1,8 +1,12 @@
 // Two runs on the same items.
 #include <algorithm>
 #include <cmath>
+#include <span>
 #include <utility>
 
+#include "results/comparison/comparison_json.h"
+#include "results/comparison/comparison_words.h"
+#include "results/comparison/overall_difference.h"
 #include "results/comparison/run_comparison.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
@@ -70,11 +74,12 @@ struct SideOfTask {
   std::string TaskComparison::*task;
   std::vector<double> TaskComparison::*values;
   size_t results::DocumentPair::*position;
+  std::optional<double> TaskComparison::*score;
 };
 constexpr SideOfTask kSideA{&TaskComparison::task, &TaskComparison::values_a,
-                            &results::DocumentPair::a};
+                            &results::DocumentPair::a, &TaskComparison::score_a};
 constexpr SideOfTask kSideB{&TaskComparison::task_of_b, &TaskComparison::values_b,
-                            &results::DocumentPair::b};
+                            &results::DocumentPair::b, &TaskComparison::score_b};
 
 // The task's marks, with those of the common documents first.
 std::string marks_in_paired_order(const RunItems& run, const pb::TaskResult& task,
@@ -83,7 +88,8 @@ std::string marks_in_paired_order(const RunItems& run, const pb::TaskResult& tas
   const auto samples = static_cast<size_t>(wire::items_per_document(task));
   if (what.pairs.empty() || samples == 0) return marks;
   std::vector<bool> is_common(marks.size() / samples);
-  for (const results::DocumentPair& pair : what.pairs) {
+  for (const results::DocumentPair& pair :
+       std::span(what.pairs).first(static_cast<size_t>(what.common))) {
     is_common.at(pair.*side.position) = true;
     ordered += marks.substr(pair.*side.position * samples, samples);
   }
@@ -123,11 +129,19 @@ Json side_json(const CompareQuery& query, const RunItems& run, const TaskCompari
     if (result.task() != what->*part.task) continue;
     if (result.task() != what->task) side["task"] = result.task();
     const std::string marks = marks_in_paired_order(run, result, *what, part);
-    side["score"] =
-        query.by_scorer ? scorer_score_json(run, result, *what, marks, what->*part.values)
-        : what->same_items
-            ? main_score_json(run.row, result)
-            : main_score_json(run.row, result, marks, static_cast<size_t>(what->common));
+    std::vector<double> values = what->*part.values;
+    values.resize(std::min(values.size(), static_cast<size_t>(what->common)));
+    side["score"] = query.by_scorer    ? scorer_score_json(run, result, *what, marks, values)
+                    : what->same_items ? main_score_json(run.row, result)
+                                       : main_score_json(run.row, result, marks,
+                                                         static_cast<size_t>(what->common));
+    // The run's own interval is not about a mean of other rows, or with other weights.
+    if (what->result && side["score"].is_object() && what->questions.count > 0 &&
+        (what->is_reweighted || !what->same_items)) {
+      side["score"].update({{"value", finite((what->*part.score).value_or(NAN))},
+                            {"stderr", nullptr},
+                            {"interval", nullptr}});
+    }
   }
   return side;
 }
@@ -307,6 +321,10 @@ void add_result(const TaskComparison& what, Json& json) {
   json["by_loglikelihood"] = what.by_loglikelihood;
   json["has_samples"] = what.has_samples;
   json["settings_difference"] = what.settings_difference;
+  json["left_out_a"] = what.left_out_a();
+  json["left_out_b"] = what.left_out_b();
+  json["notes"] = results::notes_of(what);
+  if (what.bits) json[results::kBitsMetric] = results::bits_json(*what.bits);
   if (!what.result) return;
   const eval::Comparison& result = *what.result;
   json["p"] = result.p_value;
@@ -344,9 +362,16 @@ Json nothing_in_common() {
 // The task that is asked for, or the first; null: there is none with items in common.
 const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::string& task) {
   for (const TaskComparison& one : all) {
-    if (one.common > 0 && (task.empty() || one.task == task)) return &one;
+    if (one.common > 0 && !one.is_group && (task.empty() || one.task == task)) return &one;
   }
   return nullptr;
+}
+
+// A file's task may have another name in B, so A's first task is the fallback.
+std::string first_common_task(const pb::JobRow& a, const pb::JobRow& b) {
+  const auto& tasks = a.request().tasks();
+  const auto common = std::ranges::find_first_of(tasks, b.request().tasks());
+  return common != tasks.end() ? *common : tasks.empty() ? "" : tasks[0];
 }
 
 // The comparison has chosen the task's metric. Without common verdicts, all answers are listed.
@@ -390,19 +415,26 @@ Answer compare(const ApiSources& sources, const Request& request) {
     query.task.clear();
   MUSTER_ANSWER(const wire::TextAccess access_a, text_access_of(sources, query.caller, a.row));
   MUSTER_ANSWER(const wire::TextAccess access_b, text_access_of(sources, query.caller, b.row));
+  const std::string shown = query.task.empty() ? first_common_task(a.row, b.row) : query.task;
   results::CompareSources compared =
-      compare_sources(sources.archive, query.task, [&](const pb::TaskResult& task) {
+      compare_sources(sources.archive, shown, [&](const pb::TaskResult& task) {
         return wire::may_read(std::min(access_a, access_b), task.gated());
       });
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
   compared.lead = query.verdict.lead;
+  compared.with_groups = true;
+  compared.insight = [&](const std::string& task) {
+    return task == shown ? results::Insight::kNotes : results::Insight::kNone;
+  };
   const auto all = results::compare_runs(a, b, compared);
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
   json["tasks"] = Json::array();
   for (const TaskComparison& one : all) {
-    if (one.common > 0) json["tasks"].push_back(one.task);
+    if (one.common > 0 && !one.is_group) json["tasks"].push_back(one.task);
   }
+  if (const auto overall = results::overall_difference({&a, 1}, all))
+    json["overall"] = overall->json();
   if (query.verdict.is_asked) json["gradings"] = common_gradings_json(gradings_a, gradings_b);
   if (what != nullptr) {
     add_result(*what, json);

@@ -99,6 +99,7 @@ results::Ranking rank_stored_runs(const ApiSources& sources, const RankingQuery&
       compared = compare_sources(sources.archive, query.task, may_read);
       compared.with_groups = true;
       compared.lead = query.verdict.lead;
+      compared.insight = [](const std::string&) { return results::Insight::kBits; };
       stored = stored_answers(sources.archive, may_read);
     }
     return results::compare_runs(runs[a].items, runs[b].items, compared);
@@ -137,7 +138,8 @@ Answer get_ranking(const ApiSources& sources, const Request& request) {
   const results::Ranking ranking = rank_stored_runs(sources, query, runs, shown);
   Reply reply = json_reply({{"runs", std::move(listed)},
                             {"tasks", results::ranked_tasks_json(ranking, true)},
-                            {"warnings", ranking.warnings}});
+                            {"warnings", ranking.warnings},
+                            {"run_notes", ranking.run_notes}});
   make_private(reply);
   return reply;
 }

@@ -115,7 +115,7 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
       const eval::TaskData data,
       read_stored_task(archive, run, task.task(), static_cast<size_t>(task.items()), budget.bytes));
   ColumnValues out;
-  MUSTER_TRY(out.cells, results::read_column(data.items, column));
+  MUSTER_TRY(out.cells, results::read_column(data.items, column, task.num_fewshot() > 0));
   MUSTER_TRY(out.scores, read_compared_values(archive, run, task, metric.traits().value_index(),
                                               out.cells.values.size(), budget));
   return out;

@@ -45,9 +45,9 @@ class Decisions(PoolTest):
         self.assertRegex(text, r"^A: base, .*\nB: fewer, .*\n\n.*\n.*\n\|quiz *\|acc_norm\|.*\| +3\| +1 of A\|")
         self.assertIn("document 3 (0 in B)", text)
         self.assertEqual([task["task"] for task in self.compared("base", "base")["tasks"]], ["tinyMMLU", "quiz"])
-        failures = self.compared("base", "fewer", "--max_drop", "1", code=1)["gate"]["failures"]
+        failures = self.compared("base", "fewer", "--max_drop", "0.99", code=1)["gate"]["failures"]
         self.assertRegex("\n".join(failures), "tinyMMLU: the new run has no .*\nquiz: the new run lacks 1 of")
-        self.out("compare", "fewer", "base", "--max_drop", "1")
+        self.out("compare", "fewer", "base", "--max_drop", "0.99")
 
         shuffled = self.quiz("shuffled", list(reversed(CITIES)))
         self.out("run", "--local", "--llm_name", NEOX, "--tasks", shuffled, "--name", "mine")
@@ -67,7 +67,7 @@ class Decisions(PoolTest):
         self.evaluate("old", tasks, "--limit", "2")
         self.evaluate("new", tasks, "--limit", "2", "--prompt", "Q: {question}")
         self.assertIn("warning: 'old' lacks one of its jobs", self.muster("compare", "old", "new").stderr)
-        self.assert_fails(self.muster("compare", "old", "new", "--max_drop", "1"), 1, "'old' lacks one of its jobs")
+        self.assert_fails(self.muster("compare", "old", "new", "--max_drop", "0.99"), 1, "'old' lacks one of its jobs")
 
     def test_the_website_pairs_questions_only_for_who_may_read_both_runs(self) -> None:
         listen = f"127.0.0.1:{free_port()}"
@@ -103,9 +103,9 @@ class Decisions(PoolTest):
         self.assertIn("too few questions", self.out("compare", good, good, "--max_drop", "0.02"))
         self.out("compare", good, bad, "--max_drop", "0.75")
         moved = self.responses("moved.jsonl", CITIES, CITIES | {"Peru": "Cusco"})
-        self.assert_fails(self.muster("compare", good, moved, "--max_drop", "1"), 1, "target")
+        self.assert_fails(self.muster("compare", good, moved, "--max_drop", "0.99"), 1, "target")
         other = self.responses("other/good.jsonl", {"Chile": "Lima"}, {"Chile": "Lima"})
-        self.assert_fails(self.muster("compare", good, other, "--max_drop", "1"), 1, "no question in common")
+        self.assert_fails(self.muster("compare", good, other, "--max_drop", "0.99"), 1, "no question in common")
         for limit in ("-1", "nan", "2%"):
             self.assert_fails(self.muster("compare", good, bad, f"--max_drop={limit}"), 2)
 

@@ -44,7 +44,7 @@ class Report(PoolTest):
         self.assertIn(MARKUP, task["questions"][0]["question"])
         self.assertEqual((task["questions"][0]["target"], alone["left_out"]), ("B. no", []))
 
-        both = self.report("compare", "first", "second", "--max_drop", "1", code=1, env=ada)
+        both = self.report("compare", "first", "second", "--max_drop", "0.99", code=1, env=ada)
         self.assertEqual([run["label"] for run in both["runs"]], ["first", "second"])
         self.assertEqual(sum(both["comparisons"][0]["counts"].values()), 3)
         self.assertNotEqual(both["gate"], "")

@@ -1,0 +1,126 @@
+#include "results/comparison/drop_limits.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <sstream>
+
+#include "base/printable.h"
+#include "eval/files/benchmark.h"
+#include "eval/text.h"
+#include "results/comparison/comparison_words.h"
+#include "wire/results/partial_result.h"
+#include "wire/results/result_outline.h"
+
+namespace muster::results {
+namespace {
+
+std::optional<double> limit_in_text(const std::string& text) {
+  char* end = nullptr;
+  const double limit = std::strtod(text.c_str(), &end);
+  if (text.empty() || *end != '\0' || !std::isfinite(limit) || limit < 0) return std::nullopt;
+  return limit;
+}
+
+bool limit_names_task(const std::string& name, const std::string& task) {
+  if (fnmatch(name.c_str(), task.c_str(), FNM_NOESCAPE) == 0) return true;
+  const std::filesystem::path file(name);
+  return file.has_extension() && eval::files::benchmark_name(file.stem().string()) == task;
+}
+
+// The task's own name takes precedence. Of several patterns, the strictest counts.
+std::optional<LimitedTask> own_limit(const DropLimits& limits, const std::string& task) {
+  if (limits.named.contains(task)) return LimitedTask{task, limits.named.at(task), task};
+  std::optional<LimitedTask> found;
+  for (const auto& [name, limit] : limits.named) {
+    if (limit_names_task(name, task) && (!found || limit < found->limit))
+      found = LimitedTask{task, limit, name};
+  }
+  return found;
+}
+
+Status check_limit_names(std::span<const RunItems> base, const DropLimits& limits) {
+  std::vector<std::string> tasks, names;
+  for (const RunItems& part : base) {
+    const auto& own = part.row.request().tasks();
+    tasks.insert(tasks.end(), own.begin(), own.end());
+    for (const pb::GroupResult& group : wire::scores_of(part.row).groups())
+      names.push_back(group.group());
+  }
+  names.insert(names.end(), tasks.begin(), tasks.end());
+  for (const auto& entry : limits.named) {
+    const auto fits = [&](const std::string& task) { return limit_names_task(entry.first, task); };
+    if (std::ranges::count(names, entry.first) > 0 || std::ranges::any_of(tasks, fits)) continue;
+    return fail(Code::kInvalidArgument, "--max_drop names " + printable(entry.first) +
+                                            ", but the baseline has only " + names_in_words(names));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<DropLimits> parse_drop_limits(const std::string& text) {
+  DropLimits limits;
+  bool has_rest = false;
+  std::istringstream parts(text + ",");
+  for (std::string part; std::getline(parts, part, ',');) {
+    const size_t equals = part.rfind('=');
+    const bool has_name = equals != std::string::npos;
+    const std::string name = has_name ? eval::strip(part.substr(0, equals)) : "";
+    const auto limit = limit_in_text(eval::strip(has_name ? part.substr(equals + 1) : part));
+    if (!limit || has_name == name.empty()) {
+      return fail(Code::kInvalidArgument,
+                  "--max_drop must be a number of at least 0, such as 0.02 for two points of "
+                  "accuracy, or a list such as mmlu=0.01,wikitext=0.5,0.02");
+    }
+    if (has_name ? !limits.named.emplace(name, *limit).second : has_rest) {
+      return fail(Code::kInvalidArgument,
+                  "--max_drop has two limits for " +
+                      (has_name ? printable(name) : "the tasks without a name"));
+    }
+    if (!has_name) limits.rest = *limit;
+    has_rest |= !has_name;
+  }
+  return limits;
+}
+
+Result<std::vector<LimitedTask>> limited_tasks(std::span<const RunItems> base,
+                                               const DropLimits& limits, const std::string& only) {
+  MUSTER_TRY_STATUS(check_limit_names(base, limits));
+  if (!only.empty())
+    return std::vector{own_limit(limits, only).value_or(LimitedTask{only, limits.rest})};
+  std::vector<LimitedTask> checked;
+  for (const RunItems& part : base) {
+    std::set<std::string> in_checked_groups;
+    std::map<std::string, std::string> groups_without_score;  // By task.
+    for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(part.row))) {
+      if (entry.group == nullptr || !limits.named.contains(entry.group->group())) continue;
+      const std::string& group = entry.group->group();
+      if (wire::aggregates(entry)) checked.push_back({group, limits.named.at(group), group});
+      for (const pb::TaskResult* task : entry.tasks) {
+        if (wire::aggregates(entry)) in_checked_groups.insert(task->task());
+        if (!wire::aggregates(entry)) groups_without_score[task->task()] = group;
+      }
+    }
+    for (const std::string& task : part.row.request().tasks()) {
+      if (const auto own = own_limit(limits, task)) {
+        checked.push_back(*own);
+      } else if (in_checked_groups.contains(task)) {
+        continue;
+      } else if (const auto group = groups_without_score.find(task);
+                 group != groups_without_score.end()) {
+        checked.push_back({task, limits.named.at(group->second), group->second});
+      } else {
+        checked.push_back({task, limits.rest});
+      }
+    }
+  }
+  return checked;
+}
+
+}  // namespace muster::results

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "results/comparison/run_comparison.h"
+
+// The value of --max_drop, and the tasks that each of its limits applies to.
+namespace muster::results {
+
+// Each limit is in the unit of the score that it checks.
+struct DropLimits {
+  double rest = 0;                        // For the tasks without a limit of their own.
+  std::map<std::string, double> named{};  // By task, group, file or pattern.
+};
+
+// Reads "0.02" or "mmlu=0.01,wikitext=0.5,0.02". The error is kInvalidArgument.
+Result<DropLimits> parse_drop_limits(const std::string& text);
+
+struct LimitedTask {
+  std::string task;  // Or a group, whose mean is checked.
+  double limit = 0;
+  std::string named_as{};  // The key of DropLimits::named, or empty.
+};
+
+// What a gate checks: each task of the baseline, but a group with a limit and a score in the place
+// of its tasks. If `only` is not empty, it is that task or group alone.
+// kInvalidArgument: a limit names nothing in the baseline.
+Result<std::vector<LimitedTask>> limited_tasks(std::span<const RunItems> base,
+                                               const DropLimits& limits, const std::string& only);
+
+}  // namespace muster::results
