@@ -110,6 +110,12 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
     grade: { cause: right ? 'right' : 'wrong_answer', scorer: 'number' }, ...(right && { thinking: 'Two trays of nine.', finished_thinking: true }),
   } });
   return ok({
-    a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, has_muster_acc: task.kind === 'generate', same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, counts, difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,
+    a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, has_muster_acc: task.kind === 'generate', same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, left_out_a: n_a - n, left_out_b: n_b - n, counts,
+    notes: task.kind === 'generate' ? [] : ['Bits per byte of the right answers (lower is better): A 1.0883, B 1.3120; B - A +0.2237, 95% interval +0.1904 to +0.2570.'],
+    ...(tasks.length > 1 && { overall: {
+      sentence: 'Overall, B scores 0.0500 lower than A on the mean of 2 equally weighted tasks (95% interval of B - A: -0.0830 to -0.0170), which is unlikely to be chance (p = 0.003); no task alone has clearly changed.',
+      difference: -0.05, low: -0.083, high: -0.017, p: 0.003, averaged: tasks.map((one) => one.task), not_averaged: [], worse: [], better: [],
+    } }),
+    difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,
     items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, a: { ...said(pair.a), ...text_of(pair.a.right) }, b: { ...said(pair.b), ...text_of(pair.b.right) } })), next: page.next });
 }

@@ -40,6 +40,14 @@ export function checkpoint_table(scenario: fx.Scenario): Reply {
   return ok({ columns, rows, series: all, has_muster_acc: all.length > 0, is_complete: true });
 }
 
+type Column = fx.Schemas['RankedColumn'];
+type Cell = Column['cells'][number];
+
+function column(title: string, role: Column['role'], format: Column['format'], cells: Partial<Cell>[], help = ''): Column[] {
+  const whole = cells.map((cell) => ({ value: cell.value ?? null, interval: cell.interval ?? null, is_lower_bound: cell.is_lower_bound ?? false }));
+  return whole.some(({ value }) => value !== null) ? [{ key: title.toLowerCase(), title, help, role, format, cells: whole }] : [];
+}
+
 // The runs are those of checkpoint_table(). On its own questions they stand for quantized files with a varied prompt.
 export function ranking(query: URLSearchParams): Reply {
   const words = query.get('runs')!.split(','), first = query.get('baseline') ?? words[0]!, task = query.get('task')!;
@@ -62,8 +70,21 @@ export function ranking(query: URLSearchParams): Reply {
       const divergence = { model: `./q/model-Q${9 - index}_0.gguf`, value, interval: is_lower_bound ? null : { low: 0.9 * value, high: 1.1 * value }, is_lower_bound, same_top_token: 1 - 0.1 * index, tokens: 7400 };
       return { ...row, bytes: 270e6 / (index + 1), flipped: null, divergence: index === 0 ? null : divergence };
     });
-    return ok({ runs, tasks: [{ task, metric: 'bits_per_byte', higher_is_better: false, rows: measured, notes: [] }], warnings: [] });
+    const columns = [
+      ...column('KL', 'distance', 'nats', measured.map((row) => row.divergence ?? {})),
+      ...column('Same top token', 'level', 'share', measured.map((row) => ({ value: row.divergence?.same_top_token ?? null }))),
+    ];
+    const described = { measure: 'nats per token (lower is closer)', extent: '8 texts with 7400 tokens', columns };
+    return ok({ runs, tasks: [{ task, metric: 'bits_per_byte', higher_is_better: false, rows: measured, notes: [], ...described }], warnings: [], run_notes: [] });
   }
   const notes = [`Every interval includes 0, so these ${n} items cannot tell any run from the baseline.`];
-  return ok({ runs, tasks: [{ task, metric: 'acc', higher_is_better: true, rows, notes }], warnings: is_own ? ['./runA/checkpoint-1000: not only the weights differ, but also the chat template'] : [] });
+  const columns = [
+    ...column('Score', 'level', 'score', rows),
+    ...column('Difference', 'distance', 'signed', rows.map((row) => ({ value: row.difference, interval: row.difference_interval })), 'One whose interval includes 0 may be chance.'),
+    ...column('Flipped', 'detail', 'share', rows.map((row) => ({ value: row.flipped })), 'Flipped: the share of answers that went from right to wrong, or from wrong to right.'),
+    ...column('Changed', 'detail', 'share', rows.map((row) => ({ value: row.changed })), 'Changed: the share with another text.'),
+    ...column('Bits/byte', 'detail', 'signed', rows.map((row) => ({ value: is_own || row.difference === null ? null : -row.difference }))),
+  ];
+  const run_notes = is_own ? ['All runs: the server refused temperature'] : [];
+  return ok({ runs, tasks: [{ task, metric: 'acc', higher_is_better: true, rows, notes, measure: 'acc', extent: `${n} items`, columns }], run_notes, warnings: is_own ? ['./runA/checkpoint-1000: not only the weights differ, but also the chat template'] : [] });
 }

@@ -3600,7 +3600,7 @@ export interface components {
              * @description The number of items that both runs answered, matched by digest. The statistics cover these items.
              */
             common: number;
-            /** @description The common items, counted by which run is correct. All are 0 unless the test is mcnemar. */
+            /** @description The common items, counted by which run is correct. All are 0 unless each item is right or wrong. */
             counts: {
                 /**
                  * Format: int64
@@ -3659,6 +3659,54 @@ export interface components {
             gradings?: components["schemas"]["Grading"][];
             /** @description Requires `verdict`. If false, the items only pair the answers: ignore `right`. `only` then has no effect. */
             has_verdicts?: boolean;
+            /**
+             * Format: int64
+             * @description The number of items of run a whose question run b lacks.
+             */
+            left_out_a?: number;
+            /**
+             * Format: int64
+             * @description The number of items of run b whose question run a lacks.
+             */
+            left_out_b?: number;
+            /** @description Sentences on how to read the task's result. Those that need the texts are only for their readers. */
+            notes?: string[];
+            /** @description The bits per byte of the right choices. Only for a caller who may read the texts of both runs. */
+            bits_per_byte?: {
+                /** @description The mean of run a. */
+                a: number;
+                /** @description The mean of run b. */
+                b: number;
+                /** @description b minus a. Lower is better. */
+                difference: number;
+                /** @description The lower bound of its 95 % interval. */
+                low: number | null;
+                /** @description The upper bound of its 95 % interval. */
+                high: number | null;
+                /** @description The number of items without one right answer or a finite log-likelihood. */
+                left_out: number;
+            };
+            /** @description The mean difference over the tasks and groups, each with the same weight. Absent for a single task. */
+            overall?: {
+                /** @description As `muster compare` prints it. */
+                sentence: string;
+                /** @description b minus a. Null if no score lies between 0 and 1. */
+                difference: number | null;
+                /** @description The lower bound of its 95 % interval. */
+                low: number | null;
+                /** @description The upper bound of its 95 % interval. */
+                high: number | null;
+                /** @description The two-sided p-value. */
+                p: number | null;
+                /** @description The tasks and groups in the mean. */
+                averaged: components["schemas"]["TaskName"][];
+                /** @description Those with another scale, or without an interval. */
+                not_averaged: components["schemas"]["TaskName"][];
+                /** @description Those on which b is clearly worse. */
+                worse: components["schemas"]["TaskName"][];
+                /** @description Those on which b is clearly better. */
+                better: components["schemas"]["TaskName"][];
+            };
         };
         /** @description An error type. */
         ProblemKind: {
@@ -4839,6 +4887,8 @@ export interface components {
             tasks: components["schemas"]["RankedTask"][];
             /** @description What differs besides the weights, and why a run has no difference. */
             warnings: string[];
+            /** @description The runs' own warnings, such as a refused setting. Each begins with the runs that have it. */
+            run_notes: string[];
         };
         /** @description The runs that have one task and metric. */
         RankedTask: {
@@ -4851,6 +4901,39 @@ export interface components {
             rows: components["schemas"]["RankedRow"][];
             /** @description Sentences on how to read the table. */
             notes: string[];
+            /** @description What the figures measure, for a caption. */
+            measure: string;
+            /** @description What the baseline answered, such as `100 items`. */
+            extent: string;
+            /** @description The figures to show, in order. Each has at least one value. */
+            columns: components["schemas"]["RankedColumn"][];
+        };
+        /** @description One figure of each run in a ranking. */
+        RankedColumn: {
+            /** @description Such as score, difference, flipped, changed, bits_per_byte, kl or same_top_token. */
+            key: string;
+            /** @description The column's header. */
+            title: string;
+            /** @description A sentence that explains it. May be empty. */
+            help: string;
+            /**
+             * @description How good a run is, how far it is from the baseline, or a figure that a narrow view may omit.
+             * @enum {string}
+             */
+            role: "level" | "distance" | "detail";
+            /**
+             * @description How to print a value.
+             * @enum {string}
+             */
+            format: "score" | "signed" | "nats" | "share";
+            /** @description One for each row. */
+            cells: {
+                /** @description Null if it is not known, or if the run is the baseline of this figure. */
+                value: number | null;
+                interval: components["schemas"]["Bounds"];
+                /** @description Whether the true value is at least this. */
+                is_lower_bound: boolean;
+            }[];
         };
         /** @description A run's score. The figures that compare it are null for the baseline, and where they are not known. */
         RankedRow: {

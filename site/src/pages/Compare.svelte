@@ -50,6 +50,7 @@
     return axis_of(scores.flatMap((one) => [one.value ?? NaN, one.interval?.low ?? NaN, one.interval?.high ?? NaN]));
   });
   const has_texts = $derived(data?.items.some((item) => item.a.text ?? item.b.text) ?? false);
+  const has_counts = $derived(Object.values(data?.counts ?? {}).some((number) => number > 0));
   const has_verdicts = $derived(data?.has_verdicts !== false);
   const unit = $derived(data?.has_samples ? 'document' : 'item');
   // A chance stays on one line.
@@ -87,29 +88,31 @@
         {@render task_picker()}
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
+        {#if data.overall}<p class="overall" dir="auto">{unbroken(data.overall.sentence)}</p>{/if}
+        {@render task_picker()}
         <dl class="runs">
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             <div><dt><span class="strong">{letter}</span> <a class="cut" dir="auto" href={run_path(one.job, one.run)}>{run_label(one)}</a></dt><dd>{one.score ? score(one.score.value) : kNone}</dd></div>
           {/each}
         </dl>
-        <p class="sentence">{unbroken(data.sentence ?? '')}</p>
-        {@render task_picker()}
+        <p class="sentence" class:of-one={data.overall !== undefined}>{unbroken(data.sentence ?? '')}</p>
+        <Notes notes={data.notes} />
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
         {:else if data.a.score?.uploaded && !session.is_local}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
-        {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share, and leaves out {count(data.items_a - data.common)} of A and {count(data.items_b - data.common)} of B.</p>{/if}
+        {#if (data.left_out_a || data.left_out_b) && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share, and leaves out {count(data.left_out_a ?? 0)} of A and {count(data.left_out_b ?? 0)} of B.</p>{/if}
         {#snippet scores()}
           {#if data.a.score ?? data.b.score}<section class="card stack">
             <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
             {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
               {#if one.score}
-                <div class="line"><span class="strong">{letter}</span><span class="who">{#if one.name !== undefined}<strong class="cut" dir="auto">{one.name}</strong>{/if}<ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
+                <div class="line"><span class="strong">{letter}</span><span class="who">{#if one.name !== undefined}<strong class="cut" dir="auto">{one.name}</strong>{/if}<ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong figure">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
               {/if}
             {/each}
             <div class="line"><span></span><span></span><span></span><AxisLine {axis} most={5} /></div>
             {#if data.difference}
               {@const own = axis_of([data.difference.low, data.difference.high, 0])}
-              <div class="line"><span></span><span class="strong">B − A</span><span class="strong">{signed(data.difference.value, 4)}</span><Interval axis={own} value={data.difference.value} interval={data.difference} zero /></div>
+              <div class="line"><span></span><span class="strong">B − A</span><span class="strong figure">{signed(data.difference.value, 4)}</span><Interval axis={own} value={data.difference.value} interval={data.difference} zero /></div>
               <div class="line"><span></span><span></span><span></span><AxisLine axis={own} most={5} /></div>
             {/if}
             <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
@@ -120,10 +123,10 @@
         {/snippet}
         <!-- A link to the answers that changed shows those first. -->
         {#if !has_answers_first}{@render scores()}{/if}
-        {#if data.test === 'mcnemar' || (data.test && data.has_samples) || has_texts || (data.test && is_of_scorer(data.a.score ?? { metric: '' }))}
+        {#if has_counts || (data.test && data.has_samples) || has_texts || (data.test && is_of_scorer(data.a.score ?? { metric: '' }))}
           <section class="card stack">
             <h2>{data.has_samples && has_verdicts ? 'Correct samples by document' : 'Items'}</h2>
-            {#if data.test === 'mcnemar'}<Fourfold counts={data.counts} />
+            {#if has_counts}<Fourfold counts={data.counts} />
             {:else if has_verdicts}<Filters name="only" label="Filter documents" choices={kByMajority} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
             {#if data.items.length === 0}<Empty says={only === 'changed' ? 'Both runs get the same questions right.' : 'No items match this filter.'} />
@@ -146,6 +149,9 @@
   .runs dt { display: flex; gap: 0.5rem }
   .runs dd { margin: 0; font-size: var(--size-24); font-weight: 600; font-variant-numeric: tabular-nums }
   .sentence { font-size: var(--size-24); font-weight: 600; line-height: 1.3; letter-spacing: -0.01em; max-width: 90ch }
+  .overall { font-size: var(--size-17); font-weight: 600; max-width: 90ch }
+  .sentence.of-one { font-size: var(--size-17) }
+  .figure { white-space: nowrap }
   .metric { font-weight: 400 }
   .line { display: grid; grid-template-columns: 1rem minmax(4rem, 20rem) 5rem minmax(0, 1fr); gap: 0.75rem; align-items: center }
   .who { display: flex; flex-direction: column; align-items: flex-start; min-width: 0 }
@@ -156,7 +162,7 @@
     .pickers button { justify-self: start }
     .sentence { font-size: var(--size-17) }
     /* The name has a line of its own. */
-    .line { grid-template-columns: 1rem 4.25rem minmax(0, 1fr); gap: 0 0.4rem }
+    .line { grid-template-columns: 1rem 4.75rem minmax(0, 1fr); gap: 0 0.4rem }
     .line > :nth-child(2) { grid-column: 2 / -1 }
     .line > :nth-child(3) { grid-column: 2 }
   }

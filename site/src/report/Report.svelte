@@ -20,6 +20,7 @@
 <header class="frame"><Logo />muster report</header>
 <main class="stack wide">
   <h1 dir="auto">{title}</h1>
+  {#if data.overall !== ''}<p class="overall" dir="auto">{data.overall}</p>{/if}
   <Notes notes={data.warnings} title="Warnings" />
   {#if data.gate !== ''}<pre class="card text-block" dir="auto">{data.gate}</pre>{/if}
   {#each data.comparisons as comparison, index (index)}<ReportComparison {comparison} />{/each}
@@ -48,6 +49,7 @@
 
 <style>
   main, footer { max-width: 85rem; margin-inline: auto; padding: 1.5rem }
+  .overall { font-size: var(--size-17); font-weight: 600; max-width: 90ch }
   footer { padding-top: 0 }
   @media (max-width: 639px) { main, footer { padding-inline: 1rem } }
 </style>

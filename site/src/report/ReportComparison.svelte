@@ -4,6 +4,7 @@
   import { axis_of } from '../lib/scale.ts';
   import AxisLine from '../parts/scores/AxisLine.svelte';
   import Interval from '../parts/scores/Interval.svelte';
+  import Notes from '../parts/scores/Notes.svelte';
   import type { Comparison } from './data.ts';
   let { comparison }: { comparison: Comparison } = $props();
 
@@ -24,6 +25,7 @@
       {#if counts}Both correct: {count(counts.both_right)}. Only A: {count(counts.only_a)}. Only B: {count(counts.only_b)}. Both wrong: {count(counts.both_wrong)}.{/if}
     </p>
   {/if}
+  <Notes notes={comparison.notes} />
 </section>
 
 <style>

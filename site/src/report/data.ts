@@ -12,14 +12,14 @@ export interface Run {
 }
 export interface Comparison {
   task: string; sentence: string; metric: string; settings_difference: string; by_loglikelihood: boolean;
-  difference: number | null; interval: Bounds | null; counts: Schemas['Comparison']['counts'] | null;
+  difference: number | null; interval: Bounds | null; counts: Schemas['Comparison']['counts'] | null; notes: string[];
 }
 export type Answer = ShownAnswer & Required<Pick<ShownAnswer, 'text'>> & { has_verdict: boolean };
 // `answers` has one for each of its task's `runs`, or null if that run lacks the question.
 export interface Question { id: number; question: string; choices: string[]; target: string; columns: [string, string][]; has_changed: boolean; answers: (Answer | null)[] }
 export interface TaskAnswers { task: string; runs: number[]; total: number; questions: Question[] }
 export interface ReportData {
-  version: string; gate: string; runs: Run[]; scores: Schemas['RankedTask'][]; comparisons: Comparison[]; series: PlottedSeries[];
+  version: string; gate: string; overall: string; runs: Run[]; scores: Schemas['RankedTask'][]; comparisons: Comparison[]; series: PlottedSeries[];
   answers: TaskAnswers[]; warnings: string[]; left_out: string[];
 }
 

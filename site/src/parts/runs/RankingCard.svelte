@@ -48,7 +48,7 @@
           {/snippet}
         </RankingTable>
       {/each}
-      <Notes notes={data.warnings} title="Warnings" />
+      <Notes notes={[...data.warnings, ...data.run_notes]} title="Warnings" />
     {/snippet}
   </Shown>
   {#if chosen.runs.length > kMaxRuns}<p class="caption">These are the first {kMaxRuns} of {chosen.runs.length} runs. Search to rank others.</p>{/if}
