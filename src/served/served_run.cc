@@ -6,19 +6,16 @@
 #include <set>
 #include <utility>
 
-#include "eval/generation_settings.h"
 #include "eval/thinking.h"
 #include "host/imports/item_chunks.h"
 #include "host/scores/built_in_scorer.h"
 #include "host/scores/lm_eval_scorer.h"
 #include "host/scores/score_job.h"
 #include "served/chat/reply_text.h"
-#include "wire/pages/item_requests.h"
+#include "wire/results/finished_task.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/merge_scores.h"
-#include "wire/results/note_parts.h"
 #include "wire/results/notes.h"
-#include "wire/results/task_notes.h"
 #include "wire/task_options.h"
 
 namespace muster::served {
@@ -30,7 +27,6 @@ struct AnsweredItems {
   pb::TaskResult result;
   std::vector<pb::ItemResult> items;
   std::string first_failure;
-  int64_t failed = 0;
 };
 
 template <typename Noted>
@@ -52,18 +48,9 @@ void add_usage(const Reply& reply, pb::TokenUsage& usage) {
 }
 
 pb::TaskResult describe_served_task(const eval::TaskData& task) {
-  pb::TaskResult result;
-  result.set_task(task.task);
-  result.set_alias(task.alias);
-  result.set_gated(task.gated);
-  result.set_version(task.version);
-  result.set_num_fewshot(task.num_fewshot);
-  result.set_documents(task.documents);
-  result.set_items(std::ssize(task.items));
-  result.set_output_type(std::string(eval::to_string(task.scoring.output)));
+  pb::TaskResult result = wire::describe_task(task);
   result.set_uploaded(true);
   result.add_numeric_classes(kServedClass);
-  wire::add_notes(wire::notes_of_text(task.note), result);
   return result;
 }
 
@@ -93,7 +80,7 @@ class RunBuilder {
                  failure != answers_.collected.failures.end()) {
         item.set_marks(wire::item_mark::kFailed);
         item.set_failure(failure->second);
-        if (out.failed++ == 0)
+        if (out.first_failure.empty())
           out.first_failure = task.task + " item " + std::to_string(i) + ": " + failure->second;
       }
     }
@@ -101,24 +88,31 @@ class RunBuilder {
     return out;
   }
 
-  // Call it when all tasks are answered. A run without thinking gets no marker, like a
+  // Call it once, when all tasks are answered. A run without thinking gets no marker, like a
   // checkpoint's.
-  void describe(eval::TaskData& task, AnsweredItems& answered) {
+  void complete_row() {
     if (thoughts_ > 0 && row_.request().think_end_token().empty())
       row_.mutable_request()->set_think_end_token(marker_);
+    pb::ServedModel& served = *row_.mutable_model()->mutable_served();
+    served.mutable_dropped_settings()->Assign(dropped_.begin(), dropped_.end());
+    served.set_reported_name(reported_name_);
+  }
+
+  void finish(eval::TaskData& task, AnsweredItems& answered) const {
     eval::apply_unawaited_think_end(row_.request().think_end_token(), task.items);
-    add_endings(answered);
-    add_settings(task, answered);
+    std::vector<const pb::ItemResult*> items;
+    for (const pb::ItemResult& item : answered.items) items.push_back(&item);
+    const wire::TaskAnswers view = wire::view_of_answers(task.items, items);
+    const wire::AnswerFindings found = wire::finish_task(row_, task, view, answered.result);
+    add_server_notes(task, view, found, answered.result);
     if (!row_.request().think_end_token().empty()) return;
     for (pb::ItemResult& item : answered.items) {
       for (pb::Response& response : *item.mutable_responses()) response.clear_answer_offset();
     }
   }
 
-  void describe_server(pb::JobResult& result) {
-    pb::ServedModel& served = *row_.mutable_model()->mutable_served();
-    served.mutable_dropped_settings()->Assign(dropped_.begin(), dropped_.end());
-    served.set_reported_name(reported_name_);
+  void describe_server(pb::JobResult& result) const {
+    const pb::ServedModel& served = row_.model().served();
     const bool is_renamed = !reported_name_.empty() && reported_name_ != row_.model().name();
     add_served_note("served by " + (served.server().empty() ? "" : served.server() + " at ") +
                         served.url() + (is_renamed ? " as " + reported_name_ : "") +
@@ -149,58 +143,22 @@ class RunBuilder {
     return to_response(reply, item.requests.front().generation, marker_, template_thinks_);
   }
 
-  static void add_endings(AnsweredItems& answered) {
-    pb::TaskResult& result = answered.result;
-    int64_t full_contexts = 0;
-    for (const pb::ItemResult& item : answered.items) {
-      for (const pb::Response& response : item.responses()) {
-        if (response.ending() == pb::ENDING_LIMIT) result.set_cut_texts(result.cut_texts() + 1);
-        if (response.filled_context()) ++full_contexts;
-        if (!response.has_answer_offset())
-          result.set_unfinished_thinking(result.unfinished_thinking() + 1);
-      }
-    }
-    wire::add_notes({wire::make_note(pb::Note::CUTS, wire::note_on_cuts(result))}, result);
-    add_served_note(share_of(full_contexts, result,
-                             "texts ended at the server's own limit or context length, which "
-                             "max_gen_toks cannot raise"),
-                    result);
-  }
-
-  void add_settings(const eval::TaskData& task, AnsweredItems& answered) const {
-    const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
-    const bool samples = first.generation.do_sample.value_or(false);
-    eval::Generation sent;
-    sent.max_tokens = first.generation.max_tokens;
-    sent.do_sample = samples;
-    for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
-      const std::optional<double> value = setting.get(first.generation);
-      if (value && (samples || !setting.is_for_sampling) && !dropped_.contains(setting.name))
-        setting.set(*value, sent);
-    }
-    pb::TaskResult& result = answered.result;
-    *result.mutable_generation() = wire::to_message(sent);
-    int64_t too_long = 0;
-    bool has_pair = false, are_equal = true;
-    const auto facts = task.items.facts();
-    for (size_t i = 0; i < answered.items.size(); ++i) {
-      const auto& own = answered.items[i].responses();
-      if (own.empty()) continue;
-      if (own[0].tokens() > (*facts)[i].max_tokens) ++too_long;
-      if (!(*facts)[i].follows_sample || answered.items[i - 1].responses().empty()) continue;
-      has_pair = true;
-      are_equal = are_equal && answered.items[i - 1].responses(0).text() == own[0].text();
-    }
+  // They follow the notes of wire::finish_task(), whose causes they complete.
+  void add_server_notes(const eval::TaskData& task, const wire::TaskAnswers& view,
+                        const wire::AnswerFindings& found, pb::TaskResult& result) const {
+    if (found.has_unexplained_equal_samples)
+      add_served_note("the server may ignore the temperature or the seed", result);
+    if (found.full_contexts > 0)
+      add_served_note("the server may also have a lower token limit of its own", result);
+    const auto too_long = std::ranges::count_if(view.items, [](const wire::AnswerOutline& item) {
+      return item.response != nullptr && item.response->tokens() > item.facts->max_tokens;
+    });
     add_served_note(share_of(too_long, result, "texts have more tokens than max_gen_toks allows"),
                     result);
-    if (samples && (!sent.top_p || !sent.top_k))
+    const pb::Generation& sent = result.generation();
+    if (sent.do_sample() && (!sent.has_top_p() || !sent.has_top_k()))
       add_served_note("top_p, top_k and min_p are the server's own unless you set them", result);
-    if (samples && has_pair && are_equal) {
-      add_served_note(
-          "all samples of each document are equal, so the repeats add nothing; the server may "
-          "ignore the temperature or the seed",
-          result);
-    }
+    const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
     const Json messages = parse_json(first.context, first.context.size()).value_or(Json::array());
     if (answers_.dialect == Dialect::kOpenAi && !messages.empty() &&
         get_or_null(messages.back(), "role") == "assistant")
@@ -238,11 +196,8 @@ Result<host::JobEvaluation> score_served_tasks(const pb::JobRow& row,
       lm_eval);
 }
 
-// Returns why the result is incomplete, or nothing.
-std::string merge_evaluation(const host::JobEvaluation& evaluation,
-                             std::vector<AnsweredItems>& answered, pb::JobResult& result) {
-  int64_t failed = 0, items = 0;
-  std::string item_cause, scorer_cause;
+void merge_evaluation(const host::JobEvaluation& evaluation, std::vector<AnsweredItems>& answered,
+                      pb::JobResult& result) {
   for (size_t i = 0; i < answered.size(); ++i) {
     AnsweredItems& task = answered[i];
     wire::merge_scores(evaluation.result.tasks(static_cast<int>(i)), task.result);
@@ -250,16 +205,9 @@ std::string merge_evaluation(const host::JobEvaluation& evaluation,
         std::ranges::find(evaluation.items, task.result.task(), &pb::ItemScores::task);
     for (int j = 0; scores != evaluation.items.end() && j < scores->items_size(); ++j)
       wire::merge_scores(scores->items(j), task.items[static_cast<size_t>(j)]);
-    if (failed == 0) item_cause = task.first_failure;
-    if (task.result.has_incomplete())
-      scorer_cause = "cannot score " + task.result.task() + ": " + task.result.incomplete().cause();
-    failed += task.failed;
-    items += task.result.items();
     *result.add_tasks() = task.result;
   }
   *result.mutable_groups() = evaluation.result.groups();
-  if (failed == 0) return scorer_cause;
-  return std::to_string(failed) + " of " + std::to_string(items) + " items failed; " + item_cause;
 }
 
 }  // namespace
@@ -271,14 +219,16 @@ ServedRun make_served_run(pb::JobRow row, std::vector<eval::TaskData> tasks,
   RunBuilder builder(row, answers);
   std::vector<AnsweredItems> answered;
   for (const eval::TaskData& task : tasks) answered.push_back(builder.answer(task));
-  for (size_t i = 0; i < tasks.size(); ++i) builder.describe(tasks[i], answered[i]);
+  builder.complete_row();
+  for (size_t i = 0; i < tasks.size(); ++i) builder.finish(tasks[i], answered[i]);
   pb::JobResult result;
   builder.describe_server(result);
   std::string reason;
   if (!made.error) {
     const auto evaluation = score_served_tasks(row, tasks, answered, lm_eval);
-    if (evaluation) reason = merge_evaluation(*evaluation, answered, result);
+    if (evaluation) merge_evaluation(*evaluation, answered, result);
     if (!evaluation) made.error = evaluation.error();
+    reason = wire::incomplete_reason(result);
   }
   if (made.error) {
     if (row.settled_items() > 0) {

@@ -21,6 +21,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
+#include "wire/results/finished_task.h"
 #include "wire/results/grades.h"
 #include "wire/results/gradings.h"
 #include "wire/results/item_marks.h"
@@ -33,7 +34,6 @@
 namespace muster::host {
 namespace {
 
-// As in the chunks of a coordinator.
 const Json& entry_of_task(const ImportedTask& task, const char* section) {
   return get_or_null(get_or_null(*task.results, section), task.samples.name);
 }
@@ -61,17 +61,13 @@ eval::TaskData imported_task_data(const ImportedTask& task) {
       if (i > 0) item.requests.front().generation.repeat = static_cast<uint32_t>(i);
     }
   }
+  data.items.keep_facts();
   return data;
 }
 
 pb::TaskResult imported_task_result(const SampledTask& samples, const eval::TaskData& data,
                                     const ImportedMetrics& scores) {
-  pb::TaskResult result;
-  result.set_task(data.task);
-  result.set_version(data.version);
-  result.set_num_fewshot(data.num_fewshot);
-  result.set_items(std::ssize(data.items));
-  result.set_documents(data.documents);
+  pb::TaskResult result = wire::describe_task(data);
   result.set_evaluated_documents(std::ssize(samples.documents));
   result.set_output_type(std::string(eval::to_string(samples.output)));
   result.set_uploaded(true);
@@ -80,8 +76,8 @@ pb::TaskResult imported_task_result(const SampledTask& samples, const eval::Task
   std::vector<Digest> documents, requests;
   for (const SampledDocument& document : samples.documents)
     documents.push_back(eval::document_digest(document.item));
-  for (size_t i = 0; i < data.items.size(); ++i)
-    requests.push_back(eval::request_digest(data.items.read(i, eval::Detail::kRequests).requests));
+  const auto facts = data.items.facts();
+  for (const eval::ItemFacts& item : *facts) requests.push_back(item.digest);
   result.set_documents_digest(std::string(eval::frozen_digest(documents).view()));
   result.set_task_digest(std::string(eval::frozen_digest(requests).view()));
   if (samples.output != eval::Output::kGenerate) return result;
@@ -341,6 +337,22 @@ void describe_imported_run(const Json& results, const std::string& source, Impor
   add_stated_settings(results, row);
 }
 
+// Call it after imported_job_id(), so that the id does not depend on the wording of these notes.
+void finish_imported_tasks(ImportedRun& run) {
+  for (size_t i = 0; i < run.tasks.size(); ++i) {
+    std::vector<const pb::ItemResult*> answers;
+    for (const pb::ItemChunk& chunk : run.chunks[i]) {
+      for (const pb::ItemResult& answer : chunk.results()) answers.push_back(&answer);
+    }
+    pb::TaskResult& result = *run.row.mutable_result()->mutable_tasks(static_cast<int>(i));
+    // The texts have lost their thinking, so only their grades tell this.
+    if (result.misses_size() > pb::MISS_UNFINISHED_THINKING)
+      result.set_unfinished_thinking(result.misses(pb::MISS_UNFINISHED_THINKING));
+    wire::finish_task(run.row, run.tasks[i], wire::view_of_answers(run.tasks[i].items, answers),
+                      result);
+  }
+}
+
 }  // namespace
 
 Result<ImportedRun> import_run(std::vector<ImportedTask> tasks, const std::string& source,
@@ -361,6 +373,7 @@ Result<ImportedRun> import_run(std::vector<ImportedTask> tasks, const std::strin
     *run.grading->mutable_scores() = wire::graded_part(graded);
   }
   describe_imported_run(results, source, run);
+  finish_imported_tasks(run);
   if (scorer) run.row.mutable_request()->set_scorer(std::string(to_string(*scorer)));
   return run;
 }

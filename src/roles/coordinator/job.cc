@@ -16,6 +16,7 @@
 #include "wire/failure.h"
 #include "wire/model/capabilities.h"
 #include "wire/records/run_key.h"
+#include "wire/results/finished_task.h"
 #include "wire/route.h"
 #include "wire/runs/redundancy.h"
 #include "wire/short_id.h"
@@ -417,7 +418,7 @@ void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects
   add_metrics(*evaluated.metrics, *finish_.mutable_result());
   for (const pb::ItemScores& scores : evaluated.items) chunks_.add_scores(scores);
   phase_ = Phase::kFlushing;
-  const std::string reason = incomplete_reason(finish_.result());
+  const std::string reason = wire::incomplete_reason(finish_.result());
   if (reason.empty()) return;
   pb::JobResult partial = std::move(*finish_.mutable_result());
   give_up({Code::kFailed, reason}, effects);

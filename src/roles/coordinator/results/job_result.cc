@@ -9,14 +9,11 @@
 #include "base/token_lists.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
-#include "roles/coordinator/results/sampling.h"
-#include "roles/coordinator/results/thinking_notes.h"
 #include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/state/list_votes.h"
 #include "wire/records/run_key.h"
+#include "wire/results/finished_task.h"
 #include "wire/results/merge_scores.h"
-#include "wire/results/note_parts.h"
-#include "wire/results/task_notes.h"
 #include "wire/route.h"
 #include "wire/segments.h"
 
@@ -127,30 +124,21 @@ std::string note_on_split_markers(const pb::ModelPin& model, const FrozenTask& t
          "(convert the model again)";
 }
 
-std::string note_on_full_contexts(std::span<const Item> items) {
-  const auto count = std::ranges::count_if(items, [](const Item& item) {
-    return is_ended_by_limit(item) && item.value.responses.front().filled_context();
-  });
-  if (count == 0) return "";
-  return "in " + std::to_string(count) + " of " + std::to_string(items.size()) +
-         " generated texts the limit was the model's context, which max_gen_toks cannot raise";
-}
-
-void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskResult& out) {
+wire::TaskAnswers view_of_items(std::span<const Item> items) {
+  wire::TaskAnswers view{
+      .items = {},
+      .asked = [items](size_t i) { return items[i].for_scoring().requests.front().generation; },
+      .text = [items](size_t i) { return items[i].value.responses.text(); },
+      .whole = [items](size_t i) { return items[i].value.responses.whole().front(); }};
+  view.items.reserve(items.size());
   for (const Item& item : items) {
-    if (const uint32_t length = prompt_cut_to(item)) {
-      out.set_cut_prompts(out.cut_prompts() + 1);
-      out.set_cut_to(length);
-    }
+    const Responses& responses = item.value.responses;
+    view.items.push_back({.facts = item.facts,
+                          .response = responses.empty() ? nullptr : &responses.front(),
+                          .is_ended_by_limit = is_ended_by_limit(item),
+                          .prompt_cut_to = prompt_cut_to(item)});
   }
-  out.set_cut_texts(std::ranges::count_if(items, is_ended_by_limit));
-  wire::add_notes({wire::make_note(pb::Note::CUTS, wire::note_on_cuts(out))}, out);
-  add_note(note_on_full_contexts(items), out);
-  const uint32_t limit = model.generation().max_tokens();
-  if (limit == 0 || std::ranges::none_of(items, &Item::generates)) return;
-  add_note("the model's max_new_tokens sets the limit to " + std::to_string(limit) +
-               " tokens; --gen_kwargs max_gen_toks=N overrides it",
-           out);
+  return view;
 }
 
 bool has_contested_vote(const Item* item) {
@@ -209,20 +197,6 @@ std::string note_on_unanswered(const Items& items) {
          " requests have no answer, because they failed or the job was closed first";
 }
 
-pb::TaskResult describe_task(const FrozenTask& task) {
-  pb::TaskResult out;
-  out.set_task(task.task);
-  out.set_alias(task.alias);
-  out.set_gated(task.gated);
-  out.set_version(task.version);
-  out.set_num_fewshot(task.num_fewshot);
-  out.set_documents(task.documents);
-  out.set_items(static_cast<int64_t>(task.items.size()));
-  wire::add_notes(wire::notes_of_text(task.note), out);
-  out.set_output_type(std::string(eval::to_string(task.scoring.output)));
-  return out;
-}
-
 std::string first_failure(const Items& items, size_t task) {
   const auto own = items.of_task(task);
   const auto failed = std::ranges::find_if(own, &Item::has_failed);
@@ -246,21 +220,6 @@ Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks>
           row,         std::move(causes)};
 }
 
-std::string incomplete_reason(const pb::JobResult& result) {
-  int64_t failed = 0, items = 0;
-  std::string item_cause, scorer_cause;
-  for (const pb::TaskResult& task : result.tasks()) {
-    items += task.items();
-    if (!task.has_incomplete()) continue;
-    const pb::IncompleteScore& score = task.incomplete();
-    if (failed == 0) item_cause = score.cause();
-    if (scorer_cause.empty()) scorer_cause = "cannot score " + task.task() + ": " + score.cause();
-    failed += score.failed_items();
-  }
-  if (failed == 0) return scorer_cause;
-  return std::to_string(failed) + " of " + std::to_string(items) + " items failed; " + item_cause;
-}
-
 void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result) {
   MUSTER_CHECK(evaluated.tasks_size() == result.tasks_size());
   for (int i = 0; i < result.tasks_size(); ++i) {
@@ -273,14 +232,12 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
                            const wire::Notes& notes) {
   const FrozenTask& task = items.frozen().tasks()[index];
   const std::span<const Item> own = items.of_task(index);
-  pb::TaskResult added = describe_task(task);
+  pb::TaskResult added = wire::describe_task(task);
   added.set_task_digest(items.frozen().task_digest(index));
   added.set_uploaded(wire::route_of(row).is_upload());
   add_votes(own, row.request(), added);
   add_classes(own, items.rules(), added);
-  add_thinking(row, task, own, added);
-  add_cuts(own, row.model(), added);
-  add_sampling(row, own, added);
+  wire::finish_task(row, task, view_of_items(own), added);
   add_note(note_on_contests(own), added);
   add_note(note_on_split_markers(row.model(), task), added);
   add_note(note_on_unanswered(items), added);
@@ -295,7 +252,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
 }
 
 pb::TaskResult unchecked_result(const pb::JobRow& row, const Items& items, size_t index) {
-  pb::TaskResult result = describe_task(items.frozen().tasks()[index]);
+  pb::TaskResult result = wire::describe_task(items.frozen().tasks()[index]);
   result.set_uploaded(wire::route_of(row).is_upload());
   add_votes(items.of_task(index), row.request(), result);
   result.set_provisional(true);

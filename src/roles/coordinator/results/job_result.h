@@ -21,9 +21,6 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
 // The same for JobRow.unchecked. It lacks the notes, whose counts cover only settled items.
 pb::TaskResult unchecked_result(const pb::JobRow& row, const Items& items, size_t index);
 
-// Why the job has failed although it has this result; empty if every task is complete.
-std::string incomplete_reason(const pb::JobResult& result);
-
 // What a job whose items are all settled or failed comes to, without its metrics: for each task of
 // how many votes it is and of which classes. An open job may also have unanswered items. Pure.
 //

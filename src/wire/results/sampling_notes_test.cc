@@ -1,15 +1,15 @@
-#include "roles/coordinator/results/sampling.h"
+#include "wire/results/sampling_notes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <memory>
+#include <array>
 #include <string_view>
 
 #include "eval/task_data.h"
-#include "roles/coordinator/results/job_result.h"
+#include "wire/results/finished_task.h"
 
-namespace muster::roles::coordinator {
+namespace muster::wire {
 namespace {
 
 using testing::HasSubstr;
@@ -18,24 +18,19 @@ using testing::HasSubstr;
 pb::TaskResult sampled_result(eval::Generation settings, std::string_view texts,
                               const pb::JobRow& row = {}) {
   settings.max_tokens = 8;
-  const auto tasks = std::make_shared<FrozenTasks>(1);
   eval::ItemList documents;
   for (const int64_t doc_id : {0, 1})
     documents.push_back(
         {.doc_id = doc_id, .requests = {{"q", "", eval::Kind::kGenerate, settings}}});
-  tasks->front().items = documents.repeated(2);
-  Items items{1, [](const Item&) { return 1; }};
-  Rng rng(1);
-  items.freeze(tasks, rng);
-  for (uint32_t i = 0; i < texts.size(); ++i) {
-    pb::Response response;
-    response.set_text(std::string(texts.substr(i, 1)));
-    response.set_ending(pb::ENDING_END_TOKEN);
-    Vote value;
-    value.responses = std::vector{response};
-    items.settle(i, value, 1);
-  }
-  return task_result(row, items, 0, {});
+  const eval::TaskData task{.items = documents.repeated(2)};
+  std::array<pb::ItemResult, 4> answers;
+  for (size_t i = 0; i < texts.size(); ++i)
+    answers.at(i).add_responses()->set_text(std::string(texts.substr(i, 1)));
+  pb::TaskResult result = describe_task(task);
+  finish_task(row, task,
+              view_of_answers(task.items, {&answers[0], &answers[1], &answers[2], &answers[3]}),
+              result);
+  return result;
 }
 
 TEST(SamplingNote, NamesEachNarrowSettingWithItsOriginAndRemedy) {
@@ -78,5 +73,19 @@ TEST(AppliedGeneration, HasOnlyTheNumbersAndSwitchesThatApplied) {
   EXPECT_FALSE(sampled_result(settings, "aabb").generation().has_top_k());
 }
 
+TEST(AppliedGeneration, LacksWhatTheServerRefused) {
+  pb::JobRow row;
+  row.mutable_model()->mutable_served()->add_dropped_settings("top_p");
+  const pb::TaskResult result = sampled_result({.do_sample = true, .top_p = 0.01}, "abcd", row);
+  EXPECT_FALSE(result.generation().has_top_p());
+  EXPECT_EQ(result.note(), "");
+}
+
+TEST(AppliedGeneration, IsUnknownForAnImport) {
+  pb::JobRow row;
+  row.set_is_imported(true);
+  EXPECT_FALSE(sampled_result({.do_sample = true}, "aabb", row).has_generation());
+}
+
 }  // namespace
-}  // namespace muster::roles::coordinator
+}  // namespace muster::wire

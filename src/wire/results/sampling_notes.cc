@@ -1,4 +1,4 @@
-#include "roles/coordinator/results/sampling.h"
+#include "wire/results/sampling_notes.h"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +12,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
 
-namespace muster::roles::coordinator {
+namespace muster::wire {
 namespace {
 
 // The values at which a setting leaves the likeliest token as almost the only choice.
@@ -27,14 +27,15 @@ constexpr auto kNarrowRanges = std::to_array<NarrowRange>({{"temperature", 0, 0.
                                                            {"top_p", 0, 0.02, "0.95"},
                                                            {"min_p", 0.99, 1, "0"}});
 
-pb::Generation numeric_settings(const eval::Generation& applied) {
-  eval::Generation kept{.max_tokens = applied.max_tokens,
-                        .do_sample = applied.do_sample.value_or(false)};
+eval::Generation applied_settings(const eval::Generation& asked, const pb::ModelPin& model) {
+  eval::Generation kept{.max_tokens = asked.max_tokens,
+                        .do_sample = asked.do_sample.value_or(false)};
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
-    const std::optional<double> value = setting.get(applied);
-    if (value && (kept.do_sample == true || !setting.is_for_sampling)) setting.set(*value, kept);
+    const std::optional<double> value = setting.get(asked);
+    if (!value || std::ranges::count(model.served().dropped_settings(), setting.name) > 0) continue;
+    if (kept.do_sample == true || !setting.is_for_sampling) setting.set(*value, kept);
   }
-  return wire::to_message(kept);
+  return kept;
 }
 
 // "top_k=1 (from --gen_kwargs)"
@@ -42,7 +43,7 @@ std::string with_origin(const eval::GenerationSetting& setting, double value,
                         const pb::JobRow& row) {
   const auto kwargs = eval::parse_gen_kwargs(row.request().gen_kwargs());
   const char* origin = value == setting.fallback ? "the default" : "from the task or request";
-  if (setting.get(wire::from_message(row.model().generation())) == value)
+  if (setting.get(from_message(row.model().generation())) == value)
     origin = "from the model's generation_config.json";
   if (kwargs && !get_or_null(*kwargs, setting.name).is_null()) origin = "from --gen_kwargs";
   std::ostringstream text;
@@ -51,20 +52,25 @@ std::string with_origin(const eval::GenerationSetting& setting, double value,
 }
 
 // False if no document has two settled samples.
-bool are_samples_equal(std::span<const Item> items) {
+bool are_samples_equal(const TaskAnswers& answers) {
   bool has_pair = false;
-  for (size_t i = 1; i < items.size(); ++i) {
-    const Responses &before = items[i - 1].value.responses, &own = items[i].value.responses;
-    if (!items[i].facts->follows_sample || before.empty() || own.empty()) continue;
-    if (before.text().view() != own.text().view()) return false;
+  for (size_t i = 1; i < answers.items.size(); ++i) {
+    const AnswerOutline &before = answers.items[i - 1], &own = answers.items[i];
+    if (!own.facts->follows_sample || before.response == nullptr || own.response == nullptr)
+      continue;
+    if (answers.text(i - 1).view() != answers.text(i).view()) return false;
     has_pair = true;
   }
   return has_pair;
 }
 
-std::string note_on_sampling(const eval::Generation& applied, bool are_equal,
-                             const pb::JobRow& row) {
-  std::string narrow, all, remedy;
+// Lists for a note. `narrow` and `remedy` are empty unless sampling has no choice.
+struct SamplingWords {
+  std::string all, narrow, remedy;
+};
+
+SamplingWords sampling_words(const eval::Generation& applied, const pb::JobRow& row) {
+  SamplingWords words;
   const auto append = [](std::string& list, const char* separator, const std::string& part) {
     list.append(list.empty() ? "" : separator).append(part);
   };
@@ -72,11 +78,16 @@ std::string note_on_sampling(const eval::Generation& applied, bool are_equal,
     const std::optional<double> value = setting.get(applied);
     const auto* range = std::ranges::find(kNarrowRanges, setting.name, &NarrowRange::setting);
     if (!value || range == kNarrowRanges.end() || *value == setting.neutral) continue;
-    append(all, ", ", with_origin(setting, *value, row));
+    append(words.all, ", ", with_origin(setting, *value, row));
     if (*value < range->low || *value > range->high) continue;
-    append(narrow, ", ", with_origin(setting, *value, row));
-    append(remedy, ",", std::string(setting.name) + "=" + range->usual);
+    append(words.narrow, ", ", with_origin(setting, *value, row));
+    append(words.remedy, ",", std::string(setting.name) + "=" + range->usual);
   }
+  return words;
+}
+
+std::string note_on_sampling(const SamplingWords& words, bool are_equal) {
+  const auto& [all, narrow, remedy] = words;
   const std::string equal = "all samples of each document are equal";
   if (!narrow.empty()) {
     return (are_equal ? equal + ", because " : "") + "sampling is as good as greedy with " +
@@ -89,14 +100,17 @@ std::string note_on_sampling(const eval::Generation& applied, bool are_equal,
 
 }  // namespace
 
-void add_sampling(const pb::JobRow& row, std::span<const Item> items, pb::TaskResult& out) {
-  const auto first = std::ranges::find_if(items, &Item::generates);
-  if (first == items.end()) return;
-  const eval::Generation applied = first->for_scoring().requests.front().generation;
-  *out.mutable_generation() = numeric_settings(applied);
-  if (!applied.do_sample.value_or(false)) return;
-  const std::string note = note_on_sampling(applied, are_samples_equal(items), row);
-  wire::add_notes({wire::make_note(pb::Note::OTHER, note)}, out);
+bool add_sampling(const pb::JobRow& row, const TaskAnswers& answers, pb::TaskResult& out) {
+  const auto first = std::ranges::find_if(answers.items, &AnswerOutline::generates);
+  if (first == answers.items.end()) return false;
+  const eval::Generation applied = applied_settings(
+      answers.asked(static_cast<size_t>(first - answers.items.begin())), row.model());
+  *out.mutable_generation() = to_message(applied);
+  if (!applied.do_sample.value_or(false)) return false;
+  const SamplingWords words = sampling_words(applied, row);
+  const bool are_equal = are_samples_equal(answers);
+  add_notes({make_note(pb::Note::OTHER, note_on_sampling(words, are_equal))}, out);
+  return are_equal && words.narrow.empty();
 }
 
-}  // namespace muster::roles::coordinator
+}  // namespace muster::wire

@@ -1,17 +1,17 @@
-#include "roles/coordinator/results/thinking_notes.h"
+#include "wire/results/thinking_notes.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
 #include "wire/route.h"
 
-namespace muster::roles::coordinator {
+namespace muster::wire {
 namespace {
 
 // Thinking of this length is more than the opening of any format.
@@ -39,19 +39,20 @@ struct ThinkingFindings {
 };
 
 // The marker of a text that seems to contain thinking, or else null.
-const char* likely_thinking_end(const Item& item) {
-  const SharedBytes text = item.value.responses.text();
+const char* likely_thinking_end(const TaskAnswers& answers, size_t index) {
+  const AnswerOutline& item = answers.items[index];
+  const SharedBytes text = answers.text(index);
   if (const eval::ThinkingFormat* format = eval::format_that_opens(text.view())) return format->end;
   if (item.facts->likely_thinking_end != nullptr) return item.facts->likely_thinking_end;
   return text.view().find("think>") != std::string_view::npos ? "</think>" : nullptr;
 }
 
-void check_separated_text(const Item& item, std::optional<uint32_t> end_id,
+void check_separated_text(const TaskAnswers& answers, size_t index, std::optional<uint32_t> end_id,
                           ThinkingFindings& found) {
-  if (item.value.responses.front().answer_offset() > kMaxOpeningBytes) return;
-  const eval::Generation asked = item.for_scoring().requests.front().generation;
-  const std::vector<pb::Response> whole = item.value.responses.whole();
-  const eval::Response response = wire::to_responses(whole).front();
+  if (answers.items[index].response->answer_offset() > kMaxOpeningBytes) return;
+  const eval::Generation asked = answers.asked(index);
+  const std::array whole{answers.whole(index)};
+  const eval::Response response = to_responses(whole).front();
   // Only an engine that awaits a special token can tell where it is in the text.
   if (end_id && !asked.thinks() && std::ranges::count(whole.front().token_ids(), *end_id) > 0 &&
       eval::split_thinking(asked, response).thinking.empty())
@@ -62,18 +63,20 @@ void check_separated_text(const Item& item, std::optional<uint32_t> end_id,
   if (doubt.is_certain) found.wrong_marker.add(doubt.better_marker);
 }
 
-ThinkingFindings find_thinking(const pb::JobRow& row, std::span<const Item> items) {
+ThinkingFindings find_thinking(const pb::JobRow& row, const TaskAnswers& answers) {
   ThinkingFindings found;
   // The client of a stream, such as `muster serve`, separates the thinking itself.
-  const bool is_streamed = wire::route_of(row.request()).streams_answers();
-  for (const Item& item : items) {
-    if (item.value.responses.empty()) continue;
+  const bool is_streamed = route_of(row.request()).streams_answers();
+  for (size_t i = 0; i < answers.items.size(); ++i) {
+    const AnswerOutline& item = answers.items[i];
+    if (item.response == nullptr) continue;
     if (!item.generates()) {
       found.choices.add(item.facts->likely_thinking_end);
     } else if (item.facts->thinks || !row.request().think_end_token().empty()) {
-      check_separated_text(item, eval::think_end_id_of(row.request().think_end_token()), found);
+      check_separated_text(answers, i, eval::think_end_id_of(row.request().think_end_token()),
+                           found);
     } else if (!is_streamed) {
-      found.unmarked.add(likely_thinking_end(item));
+      found.unmarked.add(likely_thinking_end(answers, i));
     }
   }
   return found;
@@ -109,20 +112,20 @@ std::string note_on_unlocated(int64_t count, size_t items) {
 
 }  // namespace
 
-void add_thinking(const pb::JobRow& row, const eval::TaskData& task, std::span<const Item> items,
+void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,
                   pb::TaskResult& out) {
-  const ThinkingFindings found = find_thinking(row, items);
+  const ThinkingFindings found = find_thinking(row, answers);
   out.set_unfinished_thinking(found.unfinished);
-  const bool is_mostly_doubted = 2 * found.doubted_marker.count > std::ssize(items);
+  const bool is_mostly_doubted = 2 * found.doubted_marker.count > std::ssize(answers.items);
   const bool is_asked = task.scoring.output == eval::Output::kUnscored && !task.scoring.external;
   for (const std::string& note :
-       {note_on_choices(found.choices, items.size()),
-        note_on_unlocated(found.unlocated, items.size()),
-        note_on_unmarked(found.unmarked, items.size(), is_asked),
+       {note_on_choices(found.choices, answers.items.size()),
+        note_on_unlocated(found.unlocated, answers.items.size()),
+        note_on_unmarked(found.unmarked, answers.items.size(), is_asked),
         note_on_marker(is_mostly_doubted ? found.doubted_marker : found.wrong_marker,
-                       items.size())}) {
-    wire::add_notes({wire::make_note(pb::Note::OTHER, note)}, out);
+                       answers.items.size())}) {
+    add_notes({make_note(pb::Note::OTHER, note)}, out);
   }
 }
 
-}  // namespace muster::roles::coordinator
+}  // namespace muster::wire

@@ -1,16 +1,15 @@
-#include "roles/coordinator/results/thinking_notes.h"
+#include "wire/results/thinking_notes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <string>
 
 #include "eval/thinking.h"
-#include "roles/coordinator/results/job_result.h"
+#include "wire/results/finished_task.h"
 #include "wire/results/notes.h"
 
-namespace muster::roles::coordinator {
+namespace muster::wire {
 namespace {
 
 using testing::HasSubstr;
@@ -23,21 +22,18 @@ struct OneItemTask {
 pb::TaskResult result_of_one_item(const OneItemTask& one) {
   pb::JobRow row;
   row.mutable_request()->set_think_end_token(one.job_marker);
-  const auto tasks = std::make_shared<FrozenTasks>(1);
-  tasks->front().note = one.note;
-  tasks->front().scoring.output = eval::Output::kUnscored;
-  tasks->front().items.push_back({.requests = {one.request}});
-  eval::apply_unawaited_think_end(one.job_marker, tasks->front().items);
-  Items items{1, [](const Item&) { return 1; }};
-  Rng rng(1);
-  items.freeze(tasks, rng);
-  Vote value;
-  pb::Response& response = value.responses.emplace_back();
+  eval::TaskData task{.note = one.note};
+  task.scoring.output = eval::Output::kUnscored;
+  task.items.push_back({.requests = {one.request}});
+  eval::apply_unawaited_think_end(one.job_marker, task.items);
+  pb::ItemResult answer;
+  pb::Response& response = *answer.add_responses();
   response.set_text(one.text);
   response.add_token_ids(35);
   response.set_ending(pb::ENDING_END_TOKEN);
-  items.settle(0, value, 1);
-  return task_result(row, items, 0, {});
+  pb::TaskResult result = describe_task(task);
+  finish_task(row, task, view_of_answers(task.items, {&answer}), result);
+  return result;
 }
 
 eval::Request generating(const std::string& prompt, const std::string& marker = "") {
@@ -80,9 +76,8 @@ TEST(ThinkingNotes, WarnOfChoicesInsideTheThinking) {
 TEST(ThinkingNotes, ATasksManyNotesStayWhole) {
   const std::string clause(300, 'a');
   const std::string notes = clause + "; " + clause + "; short";
-  EXPECT_EQ(wire::join_notes(wire::notes_of(result_of_one_item({{"Q", "A"}, "", "", notes}))),
-            notes);
+  EXPECT_EQ(join_notes(notes_of(result_of_one_item({{"Q", "A"}, "", "", notes}))), notes);
 }
 
 }  // namespace
-}  // namespace muster::roles::coordinator
+}  // namespace muster::wire

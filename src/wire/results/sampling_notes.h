@@ -1,0 +1,14 @@
+#pragma once
+
+#include "wire/pb.h"
+#include "wire/results/task_answers.h"
+
+namespace muster::wire {
+
+// Sets `out.generation` to the numbers and switches that applied to the task's first text. Stop
+// strings and markers are left out, because a result is public, and so are the settings that a
+// server has refused. Adds a note if those settings leave sampling no choice, or if all samples of
+// each document are equal. Returns whether they are equal although there was a choice.
+bool add_sampling(const pb::JobRow& row, const TaskAnswers& answers, pb::TaskResult& out);
+
+}  // namespace muster::wire
