@@ -188,7 +188,12 @@ Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskD
     MUSTER_TRY(graded.applied, host::grade_task(task, set, grading, result, scores));
   }
   notes.insert(notes.end(), graded.applied.notes.begin(), graded.applied.notes.end());
+  std::vector<size_t> first_texts;
+  for (size_t i = 0; i < set.texts.size(); ++i) {
+    if (set.sample(i) == 0) first_texts.push_back(i);
+  }
   graded.responses = scored_responses(std::move(set), result, scores);
+  graded.responses.items = answered_task.items.select(std::move(first_texts));
   graded.responses.notes.insert(graded.responses.notes.begin(), notes.begin(), notes.end());
   return graded;
 }

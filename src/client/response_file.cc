@@ -151,6 +151,9 @@ class SampleReader {
       set.problems.back().targets = *std::move(targets);
     }
     file_.columns.push_back(columns_[row]);
+    file_.items.push_back(
+        {.requests = {{.context = prompt_in(arguments), .kind = eval::Kind::kGenerate}},
+         .doc = doc_[row]});
     if (has_judge_)
       set.sources.push_back(host::source_of_prompt(prompt_in(arguments), doc_[row], columns_[row]));
     if (const std::string prompt = prompt_in(arguments); !prompt.empty())

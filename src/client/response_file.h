@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "eval/answers/reading.h"
 #include "eval/files/column_use.h"
+#include "eval/item.h"
 #include "host/scores/response_set.h"
 #include "wire/pb.h"
 
@@ -21,6 +22,7 @@ struct ResponseFile {
   // Of a table, by problem: the `system` and `input` of eval::files::ResponseRow.
   std::vector<std::pair<std::string, std::string>> inputs;
   // The members below come only from a samples file.
+  std::vector<eval::Item> items;                // One per problem, with what it asks.
   std::vector<std::string> metrics;             // Of its task.
   std::optional<eval::answers::Scorer> scorer;  // That muster applied.
   std::vector<pb::Grade> grades;                // Those that muster stored: none, or one per text.

@@ -90,6 +90,7 @@ Result<ScoredResponses> score_file(const std::string& path, host::Grading gradin
   }
   ScoredResponses scored{.set = std::move(file.set), .notes = std::move(file.notes)};
   scored.columns = std::move(file.columns);
+  scored.items = std::move(file.items);
   if (grading.lacks_scorer()) grading.scorer = file.scorer;
   if (grading.is_automatic() && !file.metrics.empty() &&
       std::ranges::none_of(file.metrics, host::compares_with_target)) {

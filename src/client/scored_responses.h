@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "client/response_file.h"
+#include "eval/item_list.h"
 #include "host/scores/response_set.h"
 #include "wire/pb.h"
 
@@ -25,6 +26,7 @@ struct ScoredResponses {
   std::string model{};                      // Set if the command scores several runs.
   std::string judge_warning{};              // Set if the judge has failed its controls.
   std::vector<Json> columns{};              // Of a file, as in ResponseFile.
+  eval::ItemList items{};  // One per problem, to show its question. Empty for a table.
 };
 
 // `path` is a samples file of muster or lm-eval, or a table with the columns response and target.

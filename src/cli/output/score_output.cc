@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "cli/output/marked_text.h"
 #include "cli/output/table.h"
+#include "results/answer_row.h"
 #include "wire/results/grades.h"
 #include "wire/results/judge_check.h"
 
@@ -28,6 +29,12 @@ std::string listed_field(const char* label, const std::string& value) {
 // A worked solution has its answer at the end, and a prompt its question.
 std::string text_end(const std::string& text) {
   return marked_excerpt(text, {}, kListedFieldBytes);
+}
+
+// A scorer's question can include the examples, so that of the answer row is preferred.
+std::string listed_question(const client::ScoredResponses& scored, size_t problem) {
+  return text_end(scored.items.empty() ? scored.set.problems[problem].question
+                                       : results::shown_question(scored.items[problem]).text);
 }
 
 std::string listed_targets(const std::vector<std::string>& targets) {
@@ -83,7 +90,8 @@ std::string scored_text_paragraph(const client::ScoredResponses& scored, size_t 
   // The target of a generating task that no scorer suits may be anything, such as a test program.
   const bool is_pick = set.texts[text].text.empty() && !grade.answer().empty();
   const bool is_marked = grade.begin() < grade.end();
-  return head + "\n" + listed_field("question: ", text_end(problem.question)) +
+  return head + "\n" +
+         listed_field("question: ", listed_question(scored, set.texts[text].problem)) +
          listed_field("target:   ",
                       scored.scorer.empty() && !is_pick ? "" : listed_targets(problem.targets)) +
          listed_field("answer:   ", is_marked ? "" : printable(grade.answer())) +
