@@ -171,6 +171,12 @@ Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskD
     return graded;
   const eval::TaskData& answered_task = *answered.data;
   host::ResponseSet set = host::response_set_of(std::move(answered));
+  const auto has_ending = [](const roles::Responses& one) {
+    return !one.empty() && one.front().ending() != pb::ENDING_UNSPECIFIED;
+  };
+  if (std::ranges::none_of(settled, has_ending))
+    set.unrecorded_limit =
+        task.items.read(0, eval::Detail::kScoring).requests.front().generation.max_tokens;
   if (grading.judge) set.sources = host::sources_of(answered_task);
   std::vector<std::string> notes;
   if (part.has_failures()) {

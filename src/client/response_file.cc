@@ -1,7 +1,11 @@
 #include "client/response_file.h"
 
 #include <algorithm>
+#include <cmath>
+#include <cstdint>
 #include <filesystem>
+#include <iterator>
+#include <map>
 #include <utility>
 
 #include "client/benchmark_file.h"
@@ -9,6 +13,8 @@
 #include "eval/files/table.h"
 #include "eval/question_key.h"
 #include "eval/thinking.h"
+#include "host/imports/sample_layouts.h"
+#include "host/imports/sampled_task.h"
 #include "host/scores/problems.h"
 #include "host/scores/sources.h"
 #include "wire/results/grades.h"
@@ -64,6 +70,7 @@ Status read_response_rows(const Table& table, const eval::files::Settings& setti
     set.problems.push_back(std::move(row.problem));
     set.numbers.push_back(static_cast<int64_t>(row.number));
   }
+  set.unrecorded_limit = host::logged_token_limit(Json());
   file.columns = std::move(read.columns);
   file.notes.insert(file.notes.end(), read.notes.begin(), read.notes.end());
   return {};
@@ -82,9 +89,22 @@ void read_stored_grade(const Json& stored, host::ResponseSet::Text& text, Respon
   grade.set_program(get_string(stored, "program").value_or(""));
 }
 
-// lm-eval has written the arguments as a list of pairs and as an object.
+const Json& logged_argument(Json&&, size_t) = delete;  // The result would point into it.
+
+// An argument of the first request. lm-eval has written the arguments as lists and as objects.
+const Json& logged_argument(const Json& arguments, size_t index) {
+  static const Json kAbsent;
+  if (!arguments.is_structured() || arguments.empty()) return index == 0 ? arguments : kAbsent;
+  const Json& request = arguments.front();
+  if (!request.is_structured()) return index == 0 ? request : kAbsent;
+  const auto named = request.find("arg_" + std::to_string(index));
+  if (named != request.end()) return *named;
+  return index < request.size() ? *std::next(request.begin(), static_cast<int64_t>(index))
+                                : kAbsent;
+}
+
 std::string prompt_in(const Json& arguments) {
-  const Json* value = &arguments;
+  const Json* value = &logged_argument(arguments, 0);
   while (value->is_structured() && !value->empty()) value = &value->front();
   return value->is_string() ? value->get<std::string>() : "";
 }
@@ -95,11 +115,17 @@ class SampleReader {
       : table_(table), has_judge_(has_judge), file_(file) {}
 
   Status read() {
-    const NamedColumn filter(table_, "filter");
     const Row& first = table_.rows().front();
-    for (const Row& row : table_.rows()) {
-      if (filter[row] == filter[first]) MUSTER_TRY_STATUS(add_document(row));
+    const std::vector<const Row*> rows = rows_of_first_filter();
+    const std::optional<size_t> wanted = responses_per_document(rows);
+    size_t padded = 0;
+    for (const Row* row : rows) {
+      MUSTER_TRY_STATUS(add_document(*row, wanted.value_or(SIZE_MAX)));
+      if (wanted && response_count(*row) > *wanted) ++padded;
     }
+    if (padded > 0) file_.notes.push_back(host::note_on_padding(padded));
+    if (!muster_[first].contains("grades"))
+      file_.set.unrecorded_limit = host::logged_token_limit(logged_argument(arguments_[first], 1));
     for (const Json& name : NamedColumn(table_, "metrics")[first]) {
       // lm-eval lists "bypass" after --predict_only.
       if (name.is_string() && name != "bypass") file_.metrics.push_back(name.get<std::string>());
@@ -112,6 +138,48 @@ class SampleReader {
   }
 
  private:
+  // A program that has rewritten the file may have made it "3" or 3.0.
+  [[nodiscard]] std::optional<int64_t> id_of(const Row& row) const {
+    if (id_[row].is_number_integer()) return id_[row].get<int64_t>();
+    const double id = host::sampled_number(id_[row]).value_or(-1);
+    if (id < 0 || id > INT32_MAX || id != std::floor(id)) return std::nullopt;
+    return static_cast<int64_t>(id);
+  }
+
+  // A line without a filter is of a later one if it repeats an earlier line's id and responses.
+  [[nodiscard]] std::vector<const Row*> rows_of_first_filter() const {
+    const NamedColumn filter(table_, "filter");
+    std::vector<const Row*> rows;
+    std::map<int64_t, const Row*> by_id;
+    for (const Row& row : table_.rows()) {
+      if (filter[row] != filter[table_.rows().front()]) continue;
+      if (const auto id = id_of(row); id && filter[row].is_null()) {
+        const auto [earlier, is_new] = by_id.emplace(*id, &row);
+        if (!is_new && responses_[*earlier->second] == responses_[row]) continue;
+      }
+      rows.push_back(&row);
+    }
+    return rows;
+  }
+
+  // 0 if the line is malformed.
+  [[nodiscard]] size_t response_count(const Row& row) const {
+    const Json& requests = responses_[row];
+    const bool is_one_request =
+        requests.is_array() && requests.size() == 1 && requests.front().is_array();
+    return is_one_request ? requests.front().size() : 0;
+  }
+
+  // Nothing if the documents really have different numbers, which this reader accepts.
+  [[nodiscard]] std::optional<size_t> responses_per_document(std::vector<const Row*> rows) const {
+    const auto has_id = [&](const Row* row) { return id_of(*row).has_value(); };
+    if (!std::ranges::all_of(rows, has_id)) return std::nullopt;
+    std::ranges::stable_sort(rows, {}, [&](const Row* row) { return id_of(*row); });
+    std::vector<size_t> counts;
+    for (const Row* row : rows) counts.push_back(std::max<size_t>(response_count(*row), 1));
+    return host::unpadded_responses(counts);
+  }
+
   // A file does not say whether the thinking was removed. It was not if some text has its end.
   void find_open_thinking(const std::string& prompt) {
     const eval::PromptThinking thinking = eval::thinking_in_prompt(prompt, "");
@@ -128,10 +196,9 @@ class SampleReader {
     }
   }
 
-  Status add_document(const Row& row) {
+  Status add_document(const Row& row, size_t max_texts) {
     const Json& requests = responses_[row];
-    const bool is_one_request = requests.is_array() && requests.size() == 1 &&
-                                requests.front().is_array() && !requests.front().empty();
+    const bool is_one_request = response_count(row) > 0;
     if (is_one_request && std::ranges::any_of(requests.front(), &Json::is_null)) {
       unanswered_.add(row.number);
       return {};
@@ -143,33 +210,37 @@ class SampleReader {
       return fail(responses_.error(row, "expected generated text; a scorer cannot read scores"));
     const Json& target = target_[row];
     host::ResponseSet& set = file_.set;
-    set.problems.push_back(host::problem_of(doc_[row], eval::files::cell_text(target).value_or(""),
-                                            prompt_in(arguments)));
+    eval::Item& item = file_.items.emplace_back();
+    item.requests = {{.context = prompt_in(arguments), .kind = eval::Kind::kGenerate}};
+    item.doc = doc_[row];
+    item.target = eval::files::cell_text(target).value_or("");
+    item.messages = host::messages_in_prompt(logged_argument(arguments, 0));
+    set.problems.push_back(host::problem_of(item));
     if (target.is_array()) {
       auto targets = eval::files::texts_of(target);
       if (!targets) return fail(target_.error(row, targets.error().message));
       set.problems.back().targets = *std::move(targets);
     }
     file_.columns.push_back(columns_[row]);
-    file_.items.push_back(
-        {.requests = {{.context = prompt_in(arguments), .kind = eval::Kind::kGenerate}},
-         .doc = doc_[row]});
-    if (has_judge_)
+    if (has_judge_) {
       set.sources.push_back(host::source_of_prompt(prompt_in(arguments), doc_[row], columns_[row]));
+      if (!item.messages.is_null()) set.sources.back().messages = item.messages;
+    }
     if (const std::string prompt = prompt_in(arguments); !prompt.empty())
       set.questions.push_back(
           eval::extended_key(eval::extended_key(0, prompt),
                              target.dump(-1, ' ', false, Json::error_handler_t::replace)));
     const Json& grades = get_or_null(muster_[row], "grades");
-    for (size_t i = 0; const Json& text : requests.front()) {
-      set.texts.push_back({.problem = set.numbers.size(), .text = text.get<std::string>()});
+    const size_t count = std::min(response_count(row), max_texts);
+    for (size_t i = 0; i < count; ++i) {
+      set.texts.push_back(
+          {.problem = set.numbers.size(), .text = requests.front()[i].get<std::string>()});
       if (grades.is_array() && i < grades.size())
-        read_stored_grade(grades[i++], set.texts.back(), file_);
+        read_stored_grade(grades[i], set.texts.back(), file_);
     }
     const std::string own = eval::files::cell_text(exact_match_[row]).value_or("");
-    file_.is_exact_match.push_back(requests.front().size() == 1 && (own == "1" || own == "1.0"));
-    const Json& id = id_[row];
-    set.numbers.push_back(id.is_number_integer() ? id.get<int64_t>() : std::ssize(set.numbers));
+    file_.is_exact_match.push_back(count == 1 && (own == "1" || own == "1.0"));
+    set.numbers.push_back(id_of(row).value_or(std::ssize(set.numbers)));
     return {};
   }
 

@@ -56,13 +56,14 @@ Json group_scores(const wire::OutlineEntry& outline) {
   return entry;
 }
 
-// Whether higher is better, by the metrics' names without filters.
+// Whether higher is better, by the metrics' names without filters. Null if that is unknown.
 Json directions_of(const std::vector<const pb::TaskResult*>& tasks) {
   Json directions = Json::object();
   for (const pb::TaskResult* task : tasks) {
     for (const pb::Metric& metric : task->metrics()) {
       directions[wire::split_metric_name(metric.name()).metric] =
-          !metric.traits().lower_is_better();
+          metric.traits().direction_is_unknown() ? Json()
+                                                 : Json(!metric.traits().lower_is_better());
     }
   }
   return directions;

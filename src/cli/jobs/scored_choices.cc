@@ -67,7 +67,8 @@ Result<bool> read_scored_choices(client::PoolClient& pool, const pb::JobRow& row
     const auto output =
         eval::to_output(result.output_type()).value_or(eval::Output::kMultipleChoice);
     if (metric == nullptr || output != eval::Output::kMultipleChoice ||
-        !wire::traits_of(result.task(), *metric).is_proportion())
+        !wire::traits_of(result.task(), *metric).is_proportion() ||
+        metric->traits().lower_is_better())
       continue;
     if (!only.empty() && !selected.contains(result.task())) continue;
     MUSTER_TRY(auto source, stored_answer_source(pool, row, run, result));

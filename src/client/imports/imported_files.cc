@@ -12,6 +12,7 @@
 #include "client/imports/samples_folder.h"
 #include "eval/files/responses.h"
 #include "eval/tasks/evaluate.h"
+#include "host/imports/sample_layouts.h"
 #include "host/scores/model_column.h"
 #include "wire/results/leading_metric.h"
 #include "wire/results/notes.h"
@@ -162,7 +163,9 @@ Result<ImportedRun> read_imported_run(const std::string& path, ResponseFormat fo
       for (const std::string& note : table.notes) on_note(path + ": " + note);
       samples = task_of_response_table(std::move(table));
     } else {
-      samples = host::read_sampled_task(*text);
+      samples = host::read_sampled_task(
+          *text, host::logged_filters(listed_task_name(file.task, own), own));
+      if (samples && !samples->note.empty()) on_note(file.path.string() + ": " + samples->note);
       if (samples && own.is_null()) {
         on_note(file.path.string() +
                 ": it has no results file beside it, so its scores are computed from its lines");

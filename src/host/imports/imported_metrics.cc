@@ -1,6 +1,7 @@
 #include "host/imports/imported_metrics.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <optional>
 #include <set>
@@ -10,6 +11,7 @@
 
 #include "eval/metric.h"
 #include "eval/tasks/task.h"
+#include "eval/text.h"
 #include "wire/results/grades.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
@@ -21,8 +23,40 @@ bool is_perplexity_name(const std::string& name) {
   return name.ends_with("perplexity") || name == "bits_per_byte";
 }
 
+// Whether a word of the name is that of a usual accuracy or similarity, as in "exact_match".
+bool is_name_of_merit(const std::string& name) {
+  constexpr auto kWords = std::to_array<std::string_view>(
+      {"acc",    "accuracy", "correct", "em",     "exact",     "match",     "pass",   "verify",
+       "mc",     "f",        "fscore",  "mcc",    "mrr",       "precision", "recall", "bleu",
+       "bleurt", "chrf",     "rouge",   "rougel", "rougelsum", "bertscore"});
+  const std::string text = eval::lower(name);
+  for (size_t begin = 0; begin < text.size();) {
+    const size_t end =
+        std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz", begin), text.size());
+    if (std::ranges::count(kWords, std::string_view(text).substr(begin, end - begin)) > 0)
+      return true;
+    begin = end + 1;
+  }
+  return false;
+}
+
+// Nothing if neither the results file nor the name says it. Older files have it only in `configs`.
+std::optional<bool> higher_is_better(const std::string& metric, const std::string& task,
+                                     const Json& results) {
+  if (is_perplexity_name(metric)) return false;
+  const auto of_task = [&](const char* key) -> const Json& {
+    return get_or_null(get_or_null(results, key), task);
+  };
+  if (const auto stated = get_bool(of_task("higher_is_better"), metric.c_str())) return *stated;
+  for (const Json& entry : get_or_null(of_task("configs"), "metric_list")) {
+    const auto stated = get_bool(entry, "higher_is_better");
+    if (stated && get_or_null(entry, "metric") == metric) return *stated;
+  }
+  return is_name_of_merit(metric) ? std::optional(true) : std::nullopt;
+}
+
 // The metrics in one entry of `results`, without muster's own, which are computed again.
-std::vector<pb::Metric> metrics_in_results(const Json& entry, const Json& directions) {
+std::vector<pb::Metric> metrics_in_results(const Json& entry) {
   std::vector<pb::Metric> metrics;
   if (!entry.is_object()) return metrics;
   for (const auto& score : entry.items()) {
@@ -37,8 +71,6 @@ std::vector<pb::Metric> metrics_in_results(const Json& entry, const Json& direct
     metric.set_value(*value);
     const auto error = sampled_number(get_or_null(entry, name.metric + "_stderr," + name.filter));
     if (error) metric.set_stderr(*error);
-    metric.mutable_traits()->set_lower_is_better(get_or_null(directions, name.metric) == false ||
-                                                 is_perplexity_name(name.metric));
   }
   return metrics;
 }
@@ -76,7 +108,6 @@ std::optional<pb::Metric> metric_from_samples(const SampledTask& task, const std
     }
     metric.set_value(name == "bits_per_byte" ? -sum / length / std::log(2.0)
                                              : std::exp(-sum / length));
-    metric.mutable_traits()->set_lower_is_better(true);
   } else if (const auto error = eval::mean_stderr(values); error && std::isfinite(*error)) {
     metric.set_stderr(*error);
   }
@@ -143,9 +174,12 @@ const pb::TaskResult* add_imported_group(const std::string& name, const Json& re
     }
   }
   for (pb::Metric& metric :
-       metrics_in_results(get_or_null(get_or_null(results, "results"), name), Json())) {
+       metrics_in_results(get_or_null(get_or_null(results, "results"), name))) {
     if (const pb::Metric* own = wire::find_metric(first->metrics(), metric.name()))
       *metric.mutable_traits() = own->traits();
+    else
+      metric.mutable_traits()->set_lower_is_better(
+          is_perplexity_name(wire::split_metric_name(metric.name()).metric));
     metric.mutable_traits()->clear_value_index();
     *group.add_metrics() = std::move(metric);
   }
@@ -159,16 +193,16 @@ Result<ImportedMetrics> imported_metrics(const SampledTask& task, const Json& re
     return get_or_null(get_or_null(results, key), task.name);
   };
   const int64_t count = std::ssize(task.documents);
+  // With --samples, lm-eval 0.4.9 to 0.4.11 count all documents. The hash shows that none is lost.
   if (const int64_t listed = get_int(section("n-samples"), "effective").value_or(count);
-      listed != count) {
+      listed != count && section("task_hashes") != task.lines_hash) {
     return fail(Code::kDataLoss, "it ends after " + std::to_string(count) +
                                      " documents, but its results file counts " +
                                      std::to_string(listed) +
                                      "; it may be truncated, so write it again");
   }
-  ImportedMetrics out{
-      .metrics = metrics_in_results(section("results"), section("higher_is_better")),
-      .values = std::vector<std::vector<double>>(task.documents.size())};
+  ImportedMetrics out{.metrics = metrics_in_results(section("results")),
+                      .values = std::vector<std::vector<double>>(task.documents.size())};
   for (const std::string& key : task.metrics) {
     if (std::ranges::count(out.metrics, key, &pb::Metric::name) > 0) continue;
     const bool is_reported =
@@ -194,13 +228,18 @@ Result<ImportedMetrics> imported_metrics(const SampledTask& task, const Json& re
   for (pb::Metric& metric : out.metrics) {
     const std::vector<double> values = sampled_values(task, metric.name());
     pb::MetricTraits& traits = *metric.mutable_traits();
+    const auto direction =
+        higher_is_better(wire::split_metric_name(metric.name()).metric, task.name, results);
+    traits.set_lower_is_better(direction == false);
+    traits.set_direction_is_unknown(!direction);
     if (!values.empty()) {
       traits.set_value_index(static_cast<uint32_t>(out.values.front().size()));
       traits.set_is_mean(std::abs(eval::mean(values) - metric.value()) <=
                          1e-9 * std::max(1.0, std::abs(metric.value())));
-      traits.set_is_proportion(traits.is_mean() && std::ranges::all_of(values, [](double value) {
-                                 return value == 0 || value == 1;
-                               }));
+      // Views take a proportion's 1 for a right answer, or for a wrong one if lower is better.
+      traits.set_is_proportion(
+          direction.has_value() && traits.is_mean() &&
+          std::ranges::all_of(values, [](double value) { return value == 0 || value == 1; }));
     }
     // A metric without values keeps its place, because muster_acc follows all the others.
     for (size_t i = 0; i < out.values.size(); ++i)

@@ -91,7 +91,8 @@ pb::TaskResult imported_task_result(const SampledTask& samples, const eval::Task
 pb::ItemScores imported_item_scores(const SampledTask& samples, const pb::TaskResult& result,
                                     const ImportedMetrics& scores) {
   const pb::Metric* main = wire::main_metric(result);
-  const bool has_verdicts = main != nullptr && main->traits().is_proportion();
+  const bool has_verdicts =
+      main != nullptr && main->traits().is_proportion() && !main->traits().lower_is_better();
   pb::ItemScores items;
   items.set_task(samples.name);
   for (size_t i = 0; i < samples.documents.size(); ++i) {
@@ -140,6 +141,8 @@ ResponseSet imported_responses(const SampledTask& samples, const eval::TaskData&
     }
   }
   ResponseSet set = response_set_of(std::move(answered));
+  if (samples.documents.front().answers.front().grade.is_null())
+    set.unrecorded_limit = samples.documents.front().item.requests.front().generation.max_tokens;
   // The thinking was removed before the file was written, unless some text has its end.
   const auto has_end = [&](const ResponseSet::Text& one) {
     return one.text.find(set.open_thinking->end) != std::string::npos;
@@ -337,6 +340,13 @@ void describe_imported_run(const Json& results, const std::string& source, Impor
   add_stated_settings(results, row);
 }
 
+std::string note_on_direction(const pb::TaskResult& task) {
+  const pb::Metric* main = wire::main_metric(task);
+  if (main == nullptr || !main->traits().direction_is_unknown()) return "";
+  return "the files do not say whether a higher " + main->name() +
+         " is better; put the results file of the same run beside the samples";
+}
+
 // Call it after imported_job_id(), so that the id does not depend on the wording of these notes.
 void finish_imported_tasks(ImportedRun& run) {
   for (size_t i = 0; i < run.tasks.size(); ++i) {
@@ -345,6 +355,7 @@ void finish_imported_tasks(ImportedRun& run) {
       for (const pb::ItemResult& answer : chunk.results()) answers.push_back(&answer);
     }
     pb::TaskResult& result = *run.row.mutable_result()->mutable_tasks(static_cast<int>(i));
+    wire::add_notes({wire::make_note(pb::Note::OTHER, note_on_direction(result))}, result);
     // The texts have lost their thinking, so only their grades tell this.
     if (result.misses_size() > pb::MISS_UNFINISHED_THINKING)
       result.set_unfinished_thinking(result.misses(pb::MISS_UNFINISHED_THINKING));

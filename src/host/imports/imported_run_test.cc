@@ -6,7 +6,10 @@
 #include <cmath>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "base/digest.h"
+#include "host/imports/sample_layouts.h"
 #include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
 
@@ -29,7 +32,7 @@ std::string generated_line(int id, const std::string& text, const Json& more = J
 }
 
 Result<ImportedRun> imported(const std::string& text, const Json& results = {}) {
-  MUSTER_TRY(SampledTask samples, read_sampled_task(text));
+  MUSTER_TRY(SampledTask samples, read_sampled_task(text, logged_filters("t", results)));
   samples.name = "t";
   return import_run({{std::move(samples), "f", &results}}, "f", std::nullopt);
 }
@@ -114,6 +117,139 @@ TEST(ImportedRun, RefusesWhatIsCutOrIncomplete) {
   EXPECT_THAT(error(generated_line(0, "", {{"metrics", {"bleu"}}, {"bleu", {"a", "b"}}})),
               HasSubstr("put the results file"));
   EXPECT_THAT(error("\n"), HasSubstr("no samples"));
+}
+
+Json with_texts(const std::vector<std::string>& texts) {
+  return {{"resps", Json::array({Json(texts)})}};
+}
+
+TEST(ImportedRun, LeavesOutTheResponsesThatPadAProcess) {
+  const std::string first = generated_line(0, "7", with_texts({"7", "8"}));
+  const std::string padded = generated_line(1, "7", with_texts({"7", "7", "8", "8"})) + first;
+  EXPECT_THAT(read_sampled_task(padded).value().note, HasSubstr("1 document has more responses"));
+  const pb::TaskResult task = imported(padded).value().row.result().tasks(0);
+  EXPECT_EQ(task.items(), 4);
+  EXPECT_EQ(wire::scorer_metric(task.metrics())->value(), 0.75);
+  for (const std::vector<std::string>& texts : {std::vector<std::string>{"7"}, {"7", "7", "7"}}) {
+    EXPECT_THAT(imported(first + generated_line(1, "7", with_texts(texts))).error().message,
+                HasSubstr("but the first has 2"));
+  }
+}
+
+std::string line_without_filter(int id, const std::string& text, double value) {
+  Json line = Json::parse(generated_line(id, text, {{"exact_match", value}}));
+  line.erase("filter");
+  line.erase("metrics");
+  return line.dump() + "\n";
+}
+
+TEST(ImportedRun, LinesWithoutAFilterFollowTheOrderOfTheFilters) {
+  const std::string strict = line_without_filter(0, "7", 0) + line_without_filter(1, "8", 0);
+  const std::string loose = line_without_filter(0, "7", 1) + line_without_filter(1, "8", 0);
+  const auto metrics = [](const std::string& text, const std::string& results) {
+    const ImportedRun run = imported(text, Json::parse(results)).value();
+    std::string listed;
+    for (const pb::Metric& metric : run.row.result().tasks(0).metrics()) {
+      if (metric.traits().is_of_scorer() || !metric.traits().is_proportion()) continue;
+      listed += metric.name() + "=" + Json(metric.value()).dump() + " ";
+    }
+    return listed;
+  };
+  EXPECT_EQ(metrics(strict + loose,
+                    R"({"configs": {"t": {"filter_list": [{"name": "z"}, {"name": "a"}]}}})"),
+            "exact_match,z=0.0 exact_match,a=0.5 ");
+  EXPECT_EQ(metrics(loose, R"({"configs": {"t": {"filter_list": [{"name": "z"}]}},)"
+                           R"("results": {"t": {"exact_match,z": 0.5}}})"),
+            "exact_match,z=0.5 ");
+  EXPECT_EQ(metrics(strict + loose, "null"), "exact_match,filter-1=0.0 exact_match,filter-2=0.5 ");
+  EXPECT_EQ(metrics(loose, "null"), "exact_match=0.5 ");
+  EXPECT_THAT(logged_filters("gsm8k", {}),
+              testing::ElementsAre("strict-match", "flexible-extract"));
+  EXPECT_THAT(imported(strict + line_without_filter(0, "7", 1)).error().message,
+              HasSubstr("only 1 of 2"));
+  EXPECT_THAT(imported(strict + line_without_filter(0, "9", 0)).error().message,
+              HasSubstr("line 3: document 0 occurs twice"));
+}
+
+TEST(ImportedRun, TheHashOfItsLinesShowsThatASelectionIsWhole) {
+  const Json hashes{{"doc_hash", "d"}, {"prompt_hash", "p"}, {"target_hash", "t"}};
+  Json results;
+  results["n-samples"]["t"]["effective"] = 1319;
+  results["task_hashes"]["t"] = sha256("dptdpt").hex();
+  EXPECT_TRUE(imported(generated_line(5, "7", hashes) + generated_line(9, "7", hashes), results));
+  EXPECT_THAT(imported(generated_line(5, "7", hashes), results).error().message,
+              HasSubstr("truncated"));
+}
+
+TEST(ImportedRun, AQuestionMayHaveOneChoice) {
+  const std::string one =
+      R"({"doc_id": 0, "exact_match": 1, "arguments": [["Q", " a"]], "resps": [[[-1, true]]]})"
+      "\n";
+  const std::string two =
+      R"({"doc_id": 1, "exact_match": 0, "arguments": [["R", " a"], ["R", " b"]], )"
+      R"("resps": [[[-1, false]], [[-2, false]]]})"
+      "\n";
+  for (const std::string& text : {one + two, two + one}) {
+    const pb::TaskResult task = imported(text).value().row.result().tasks(0);
+    EXPECT_EQ(task.output_type(), "multiple_choice");
+    EXPECT_EQ(wire::main_metric(task)->value(), 0.5);
+  }
+  EXPECT_THAT(imported(two + generated_line(0, "7")).error().message, HasSubstr("the kind of"));
+}
+
+TEST(ImportedRun, OnlyAMetricThatShouldRiseMakesAnswersRightOrWrong) {
+  const auto task_with = [](const std::string& metric, const std::string& results) {
+    const std::string line =
+        generated_line(0, "7", {{"metrics", Json::array({metric})}, {metric, 0}});
+    return imported(line, Json::parse(results)).value().row.result().tasks(0);
+  };
+  const pb::TaskResult unknown = task_with("wer", "null");
+  EXPECT_TRUE(unknown.metrics(0).traits().direction_is_unknown());
+  EXPECT_FALSE(unknown.metrics(0).traits().is_proportion());
+  EXPECT_TRUE(unknown.misses().empty());
+  EXPECT_THAT(unknown.note(), HasSubstr("whether a higher wer is better"));
+  for (const char* results :
+       {R"({"higher_is_better": {"t": {"wer": false}}})",
+        R"({"configs": {"t": {"metric_list": [{"metric": "wer", "higher_is_better": false}]}}})"}) {
+    const pb::TaskResult lower = task_with("wer", results);
+    EXPECT_TRUE(lower.metrics(0).traits().lower_is_better());
+    EXPECT_FALSE(lower.metrics(0).traits().direction_is_unknown());
+    EXPECT_TRUE(lower.misses().empty());
+  }
+  for (const char* metric :
+       {"pass@1", "prompt_level_strict_acc", "rougeL_max", "f1", "math_verify"})
+    EXPECT_EQ(task_with(metric, "null").misses(pb::MISS_WRONG_ANSWER), 1) << metric;
+}
+
+TEST(ImportedRun, NotesMissesThatLookCut) {
+  const auto note = [](const std::string& ending, size_t bytes) {
+    std::string text, lines;
+    while (text.size() < bytes) text += "We add 1 to it. ";
+    for (int id = 0; id < 3; ++id) lines += generated_line(id, text + ending);
+    return imported(lines).value().row.result().tasks(0).note();
+  };
+  EXPECT_THAT(note("Then 3 times", 800), HasSubstr("3 of 3 misses look cut"));
+  EXPECT_THAT(note("Then 3 times", 100), testing::Not(HasSubstr("look cut")));
+  EXPECT_THAT(note("So it is **9.**\n", 800), testing::Not(HasSubstr("look cut")));
+  EXPECT_THAT(note("\n#### 9", 800), testing::Not(HasSubstr("look cut")));
+}
+
+TEST(ImportedRun, ReadsTheMessagesOfAChatApi) {
+  const Json messages = Json::parse(R"([{"role": "user", "content": "Why?\nA. So"}])");
+  for (const Json& prompt : {Json::array({messages.dump()}), Json(messages.dump()), messages}) {
+    Json more;
+    more["arguments"]["gen_args_0"] = {{"arg_0", prompt}, {"arg_1", Json::object()}};
+    EXPECT_EQ(imported(generated_line(0, "7", more)).value().tasks.at(0).items.front().messages,
+              messages);
+  }
+  for (const char* other : {R"("[{x")", R"(["Q"])", "[]", R"([{"role": "user"}])", "3"})
+    EXPECT_TRUE(messages_in_prompt(Json::parse(other)).is_null()) << other;
+}
+
+TEST(ImportedRun, CountsCutTexts) {
+  const Json grades = Json::array({Json{{"reached_limit", true}}});
+  const std::string line = generated_line(0, "8", {{"muster", {{"grades", grades}}}});
+  EXPECT_EQ(imported(line).value().row.result().tasks(0).cut_texts(), 1);
 }
 
 }  // namespace

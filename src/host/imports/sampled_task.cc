@@ -6,21 +6,18 @@
 #include <set>
 #include <utility>
 
+#include "base/digest.h"
 #include "base/printable.h"
 #include "eval/exact_match.h"
 #include "eval/files/json_rows.h"
 #include "eval/files/limits.h"
 #include "eval/files/table.h"
-#include "eval/generation_settings.h"
 #include "eval/text.h"
-
+#include "host/imports/sample_layouts.h"
 #include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {
-
-// lm-eval's default. A samples file need not state the limit.
-constexpr uint32_t kSampledTokenLimit = 256;
 
 tl::unexpected<Error> bad_sample(const std::string& what) { return fail(Code::kDataLoss, what); }
 
@@ -71,10 +68,7 @@ Result<eval::Request> sampled_request(const Json& arguments) {
   }
   // The texts are already cut, so only the limit is kept, for display.
   request.kind = eval::Kind::kGenerate;
-  const int64_t limit = get_int(second, "max_gen_toks").value_or(0);
-  request.generation.max_tokens = limit > 0 && limit <= eval::kMaxGeneratedTokens
-                                      ? static_cast<uint32_t>(limit)
-                                      : kSampledTokenLimit;
+  request.generation.max_tokens = logged_token_limit(second);
   return request;
 }
 
@@ -109,11 +103,15 @@ Status read_sampled_answers(const Json& line, SampledDocument& document) {
       return fail(Code::kUnsupported, "a document with several generations cannot be imported");
   }
   const eval::Kind kind = requests.front().kind;
+  if (kind == eval::Kind::kGenerate) {
+    const Json& first = numbered_entry(arguments, "gen_args_", 0);
+    document.item.messages = messages_in_prompt(numbered_entry(first, "arg_", 0));
+  }
   document.answers.resize(kind == eval::Kind::kGenerate ? responses.front().size() : 1);
   const Json& grades = get_or_null(get_or_null(line, "muster"), "grades");
   for (const Json& samples : responses) {
-    if (!samples.is_array() || samples.empty() || samples.size() > wire::kMaxRepeats)
-      return bad_sample("each entry of 'resps' must be a list of 1 to 1024 responses");
+    if (!samples.is_array() || samples.empty())
+      return bad_sample("each entry of 'resps' must be a list of at least 1 response");
     for (size_t i = 0; i < document.answers.size(); ++i) {
       SampledAnswer& answer = document.answers[i];
       MUSTER_TRY(answer.responses.emplace_back(), sampled_response(kind, samples[i]));
@@ -187,6 +185,15 @@ std::vector<std::string> sampled_metric_names(const Json& line) {
   return names;
 }
 
+bool has_equal_responses(const SampledDocument& a, const SampledDocument& b) {
+  const auto is_equal = [](const pb::Response& one, const pb::Response& other) {
+    return one.text() == other.text() && one.loglikelihood() == other.loglikelihood();
+  };
+  return std::ranges::equal(a.answers, b.answers, [&](const auto& one, const auto& other) {
+    return std::ranges::equal(one.responses, other.responses, is_equal);
+  });
+}
+
 // Collects the lines, of which a document has one per filter.
 class SampleCollector {
  public:
@@ -195,21 +202,17 @@ class SampleCollector {
     if (number < 0 || number > INT32_MAX || number != std::floor(number))
       return bad_sample("'doc_id' must be a whole number of at least 0");
     const auto id = static_cast<int64_t>(number);
-    const std::string filter = get_string(line, "filter").value_or("none");
-    if (!documents_by_filter_[filter].insert(id).second) {
-      return bad_sample("document " + std::to_string(id) + " occurs twice under the filter " +
-                        printable(filter, 100));
-    }
+    for (const char* key : {"doc_hash", "prompt_hash", "target_hash"})
+      hasher_.add(get_string(line, key).value_or(""));
     const auto [entry, is_new] = documents_.try_emplace(id);
-    SampledDocument& document = entry->second;
-    if (is_new) MUSTER_TRY_STATUS(add_document(line, id, document));
-    MUSTER_TRY_STATUS(add_values(line, filter, document));
-    if (task_.output == eval::Output::kGenerate) add_filtered(line, filter, document);
-    return {};
+    if (is_new) MUSTER_TRY_STATUS(add_document(line, id, entry->second));
+    if (const auto filter = get_string(line, "filter")) return add_scores(line, id, *filter);
+    return keep_unnamed(line, id, is_new);
   }
 
-  Result<SampledTask> finish(size_t last_line) && {
+  Result<SampledTask> finish(size_t last_line, const std::vector<std::string>& filters) && {
     if (documents_.empty()) return bad_sample("it has no samples");
+    MUSTER_TRY_STATUS(add_unnamed(filters));
     for (const auto& [filter, ids] : documents_by_filter_) {
       if (ids.size() == documents_.size()) continue;
       return bad_sample("line " + std::to_string(last_line) + ": the file ends with only " +
@@ -217,6 +220,8 @@ class SampleCollector {
                         " documents under the filter " + printable(filter, 100) +
                         "; it may be truncated, so write it again");
     }
+    MUSTER_TRY_STATUS(remove_padding());
+    task_.lines_hash = hasher_.finish_sha256().hex();
     for (auto& [id, document] : documents_) {
       add_sampled_choices(document);
       task_.documents.push_back(std::move(document));
@@ -237,10 +242,76 @@ class SampleCollector {
       task_.output = sampled_output(item);
       task_.scorer = get_string(get_or_null(line, "muster"), "scorer").value_or("");
       task_.judge_check = get_or_null(get_or_null(line, "muster"), "judge_check");
-      answers_ = document.answers.size();
     }
-    if (sampled_output(item) == task_.output && document.answers.size() == answers_) return {};
-    return bad_sample("the kind or the number of its responses differs from the first line's");
+    // A question may have a single choice, as in WebQuestions.
+    if (item.requests.size() > 1 && task_.output == eval::Output::kLoglikelihood)
+      task_.output = eval::Output::kMultipleChoice;
+    if (documents_.size() == 1) kind_ = item.requests.front().kind;
+    if (item.requests.front().kind == kind_) return {};
+    return bad_sample("the kind of its responses differs from the first line's");
+  }
+
+  Status add_scores(const Json& line, int64_t id, const std::string& filter) {
+    if (!documents_by_filter_[filter].insert(id).second) {
+      return bad_sample("document " + std::to_string(id) + " occurs twice under the filter " +
+                        printable(filter, 100));
+    }
+    SampledDocument& document = documents_.at(id);
+    MUSTER_TRY_STATUS(add_values(line, filter, document));
+    if (task_.output == eval::Output::kGenerate) add_filtered(line, filter, document);
+    return {};
+  }
+
+  // The names of the filters depend on their number, which only the end of the file shows.
+  Status keep_unnamed(const Json& line, int64_t id, bool is_new) {
+    std::vector<Json>& lines = unnamed_lines_[id];
+    if (!is_new) {
+      SampledDocument again;
+      MUSTER_TRY_STATUS(read_sampled_answers(line, again));
+      if (!has_equal_responses(again, documents_.at(id)) || lines.size() == wire::kMaxMetrics)
+        return bad_sample("document " + std::to_string(id) + " occurs twice");
+    }
+    Json& kept = lines.emplace_back(Json::object());
+    for (const auto& entry : line.items()) {
+      if (entry.key() != "doc" && entry.key() != "arguments" && entry.key() != "resps")
+        kept[entry.key()] = entry.value();
+    }
+    return {};
+  }
+
+  Status add_unnamed(std::vector<std::string> filters) {
+    size_t count = 0;
+    for (const auto& [id, lines] : unnamed_lines_) count = std::max(count, lines.size());
+    if (filters.size() != count) {
+      filters.clear();
+      for (size_t i = 1; i <= count; ++i)
+        filters.push_back(count == 1 ? "none" : "filter-" + std::to_string(i));
+    }
+    for (const auto& [id, lines] : unnamed_lines_) {
+      for (size_t i = 0; i < lines.size(); ++i)
+        MUSTER_TRY_STATUS(add_scores(lines[i], id, filters[i]));
+    }
+    return {};
+  }
+
+  Status remove_padding() {
+    std::vector<size_t> counts;
+    for (const auto& [id, document] : documents_) counts.push_back(document.answers.size());
+    const size_t wanted = unpadded_responses(counts).value_or(0);
+    if (wanted > wire::kMaxRepeats) return bad_sample("a document may have at most 1024 responses");
+    size_t padded = 0;
+    for (auto& [id, document] : documents_) {
+      const size_t own = document.answers.size();
+      if (own == counts.front()) continue;
+      if (wanted == 0) {
+        return bad_sample("document " + std::to_string(id) + " has " + std::to_string(own) +
+                          " responses, but the first has " + std::to_string(counts.front()));
+      }
+      document.answers.resize(wanted);
+      ++padded;
+    }
+    task_.note = note_on_padding(padded);
+    return {};
   }
 
   Status add_values(const Json& line, const std::string& filter, SampledDocument& document) {
@@ -277,7 +348,9 @@ class SampleCollector {
   }
 
   SampledTask task_;
-  size_t answers_ = 0;  // Of each document.
+  eval::Kind kind_ = eval::Kind::kLoglikelihood;  // Of all requests.
+  Hasher hasher_;
+  std::map<int64_t, std::vector<Json>> unnamed_lines_;  // Those without a filter, by doc_id.
   std::map<int64_t, SampledDocument> documents_;
   std::map<std::string, std::set<int64_t>> documents_by_filter_;
 };
@@ -309,7 +382,8 @@ bool is_samples_text(std::string_view text) {
   return all && !all->empty() && is_sample(all->front());
 }
 
-Result<SampledTask> read_sampled_task(std::string_view text) {
+Result<SampledTask> read_sampled_task(std::string_view text,
+                                      const std::vector<std::string>& filters) {
   SampleCollector collector;
   if (first_visible_byte(text) == '[') {
     MUSTER_TRY(const Json all, parse_sample_array(text));
@@ -317,7 +391,8 @@ Result<SampledTask> read_sampled_task(std::string_view text) {
       if (const Status added = collector.add(all[i]); !added)
         return fail(added.error().in("sample " + std::to_string(i + 1)));
     }
-    return std::move(collector).finish(static_cast<size_t>(std::ranges::count(text, '\n')) + 1);
+    return std::move(collector).finish(static_cast<size_t>(std::ranges::count(text, '\n')) + 1,
+                                       filters);
   }
   size_t number = 0;
   while (!text.empty()) {
@@ -329,7 +404,7 @@ Result<SampledTask> read_sampled_task(std::string_view text) {
         parse_sample_line(line).and_then([&](const Json& json) { return collector.add(json); });
     if (!added) return fail(added.error().in("line " + std::to_string(number)));
   }
-  return std::move(collector).finish(number);
+  return std::move(collector).finish(number, filters);
 }
 
 }  // namespace muster::host

@@ -35,14 +35,18 @@ struct SampledTask {
   std::string scorer;                      // That of muster_acc. Empty: the file names none.
   std::vector<SampledDocument> documents;  // By doc_id. All have equally many answers.
   Json judge_check{};                      // Null unless the judge has failed its controls.
+  std::string lines_hash{};                // What lm-eval writes to `task_hashes` for these lines.
+  std::string note{};                      // What the reader has left out. May be empty.
 };
 
 // Whether the decoded text begins like a samples file, with JSON lines or one array.
 bool is_samples_text(std::string_view text);
 
 // The task has no name yet, and at least one document. kDataLoss names the first bad line. kFailed:
-// the run that wrote the file lacked an answer.
-Result<SampledTask> read_sampled_task(std::string_view text);
+// the run that wrote the file lacked an answer. `filters` is from logged_filters(), and names the
+// filters of lines that do not say theirs.
+Result<SampledTask> read_sampled_task(std::string_view text,
+                                      const std::vector<std::string>& filters = {});
 
 // A finite number. lm-eval writes some as strings.
 std::optional<double> sampled_number(const Json& value);

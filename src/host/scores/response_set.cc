@@ -11,6 +11,7 @@
 #include "eval/answers/conventions.h"
 #include "eval/metric.h"
 #include "host/lm_eval/lm_eval.h"
+#include "host/scores/cut_texts.h"
 #include "host/scores/repeat_metrics.h"
 #include "host/scores/repeated_questions.h"
 #include "wire/bounds.h"
@@ -116,6 +117,19 @@ Result<GradedSet> read_samples(const Grading& grading, const ResponseSet& set,
   return grading.judge(set, samples, &by_rules);
 }
 
+// A text that clearly gives its answer was not ended too early, wherever it stops.
+void add_note_on_cut_misses(const ResponseSet& set, GradedSet& graded) {
+  if (set.unrecorded_limit == 0) return;
+  int64_t cut = 0, misses = 0;
+  for (size_t i = 0; i < set.texts.size(); ++i) {
+    if (wire::is_right(graded.grades[i])) continue;
+    ++misses;
+    if (!graded.readings[i].is_marked && looks_cut(set.texts[i].text, set.unrecorded_limit)) ++cut;
+  }
+  if (std::string note = note_on_seemingly_cut(cut, misses); !note.empty())
+    graded.notes.push_back(std::move(note));
+}
+
 // `values` has one entry per verdict.
 void add_scorer_mean(const char* suffix, const pb::GradingInfo& info,
                      const std::vector<double>& values, TaskScores& scores) {
@@ -193,6 +207,7 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
       grade.set_miss(pb::MISS_WRONG_ANSWER);
   }
   for (const size_t text : graded.ungraded) graded.grades[text].set_miss(pb::MISS_NOT_GRADED);
+  if (grading.is_by_rules()) add_note_on_cut_misses(set, graded);
   if (graded.ungraded.empty()) return graded;
   graded.notes.push_back(
       "the score is incomplete: the judge gave no verdict on " +

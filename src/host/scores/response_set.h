@@ -44,6 +44,8 @@ struct ResponseSet {
   const eval::ThinkingFormat* open_thinking = nullptr;
   std::vector<Source> sources{};      // One per problem, but only if a judge grades the set.
   std::vector<uint64_t> questions{};  // As eval::question_key(): one per problem, or none.
+  // The token limit that the texts probably had, if nothing records which of them reached it.
+  uint32_t unrecorded_limit = 0;
 
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;

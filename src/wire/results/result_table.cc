@@ -90,6 +90,11 @@ std::pair<std::string, std::string> spread_cells(const pb::TaskResult& task,
   return {"in", "[" + fixed4(range->low()) + ", " + fixed4(range->high()) + "]"};
 }
 
+const char* direction_cell(const pb::MetricTraits& traits) {
+  if (traits.direction_is_unknown()) return "";
+  return traits.lower_is_better() ? "↓" : "↑";
+}
+
 // A row per metric. A task without metrics has one row with its number of items.
 TableRows entry_rows(const OutlineEntry& entry) {
   const pb::TaskResult task = entry_as_task(entry);
@@ -102,8 +107,8 @@ TableRows entry_rows(const OutlineEntry& entry) {
     const auto [sign, spread] = spread_cells(task, *metric);
     const MetricName name = split_metric_name(metric->name());
     rows.push_back({"", "", name.filter, shots, metric_label(name.metric) + metric_caveat(task),
-                    metric->traits().lower_is_better() ? "↓" : "↑", fixed4(metric->value()), sign,
-                    spread, votes, classes});
+                    direction_cell(metric->traits()), fixed4(metric->value()), sign, spread, votes,
+                    classes});
   }
   if (rows.empty()) {
     const std::string items =

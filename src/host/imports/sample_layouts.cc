@@ -1,0 +1,62 @@
+#include "host/imports/sample_layouts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "eval/generation_settings.h"
+#include "eval/tasks/task.h"
+
+namespace muster::host {
+
+std::optional<size_t> unpadded_responses(std::span<const size_t> counts) {
+  const auto is_multiple = [&](size_t count) { return count % counts.front() == 0; };
+  if (counts.empty() || !std::ranges::all_of(counts, is_multiple)) return std::nullopt;
+  return counts.front();
+}
+
+std::string note_on_padding(size_t padded_documents) {
+  if (padded_documents == 0) return "";
+  return std::to_string(padded_documents) +
+         (padded_documents == 1 ? " document has" : " documents have") +
+         " more responses than the first; the extra ones are left out, because lm-eval adds them "
+         "only to keep several processes in step";
+}
+
+Json messages_in_prompt(const Json& prompt) {
+  // lm-eval wraps the text in a named tuple, which is written as a list.
+  const Json& inner = prompt.is_array() && prompt.size() == 1 ? prompt.front() : prompt;
+  const auto* text = inner.get_ptr<const std::string*>();
+  if (text != nullptr && !text->starts_with("[{")) return nullptr;
+  const Json listed = text != nullptr ? parse_json(*text, text->size()).value_or(Json()) : prompt;
+  if (!listed.is_array()) return nullptr;
+  Json messages;
+  for (const Json& message : listed) {
+    const Json &role = get_or_null(message, "role"), &content = get_or_null(message, "content");
+    if (!role.is_string() || !content.is_string()) return nullptr;
+    messages.push_back({{"role", role}, {"content", content}});
+  }
+  return messages;
+}
+
+uint32_t logged_token_limit(const Json& settings) {
+  constexpr uint32_t kDefaultLimit = 256;
+  const int64_t limit = get_int(settings, "max_gen_toks").value_or(0);
+  return limit > 0 && limit <= eval::kMaxGeneratedTokens ? static_cast<uint32_t>(limit)
+                                                         : kDefaultLimit;
+}
+
+std::vector<std::string> logged_filters(const std::string& task, const Json& results) {
+  std::vector<std::string> names;
+  const auto add = [&](std::string name) {
+    if (std::ranges::count(names, name) == 0) names.push_back(std::move(name));
+  };
+  const Json& config = get_or_null(get_or_null(results, "configs"), task);
+  for (const Json& filter : get_or_null(config, "filter_list"))
+    add(get_string(filter, "name").value_or("none"));
+  if (const auto known = eval::find_task(task); known && config.is_null()) {
+    for (const eval::Metric& metric : (*known)->scoring.metrics) add(metric.filter.name);
+  }
+  return names;
+}
+
+}  // namespace muster::host
