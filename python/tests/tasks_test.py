@@ -323,6 +323,32 @@ def test_a_task_with_two_kinds_of_requests_that_reads_the_models_name(child, tmp
     assert [sample["values"] for sample in task["samples"]] == [[2], [-5]]
 
 
+def write_sums_task(folder, name, **settings):
+    rows = [{"question": f"What is {number} + 1?", "answer": str(number + 1)} for number in range(6)]
+    (folder / "sums.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+    task = {
+        "task": name,
+        "dataset_path": "json",
+        "dataset_kwargs": {"data_files": {"test": str(folder / "sums.jsonl")}},
+        "test_split": "test",
+        "output_type": "generate_until",
+        "doc_to_text": "question",
+        "doc_to_target": "answer",
+        "metric_list": [{"metric": "exact_match"}],
+    }
+    (folder / f"{name}.yaml").write_text(json.dumps(task | settings))
+
+
+def test_a_note_counts_the_prompts_that_have_their_own_answer(child, tmp_path):
+    write_sums_task(tmp_path, "leaks", num_fewshot=3)
+    write_sums_task(tmp_path, "sound", num_fewshot=3, fewshot_split="test")
+    (leaks, sound), items = child.build(tasks=["leaks", "sound"], include_path=str(tmp_path))
+    count = sum(prompts(item)[0][0].count(item["doc"]["question"]) > 1 for item in items)
+    assert count > 0
+    assert f"in {count} of 6 prompts a few-shot example is the question itself" in leaks["note"]
+    assert sound["note"] == ""
+
+
 def test_the_bundled_tasks_have_the_prompts_and_metrics_of_the_built_in_ones(child):
     request = {"tasks": ["tinyMMLU", "tinyHellaswag"], "bundle": str(BIN / "benchmark-rows.jsonl"), "stock_only": True}
     tasks, items = child.build(**request)

@@ -12,6 +12,7 @@ from lm_eval.evaluator_utils import get_sample_size
 
 from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.items import pool_task_name
+from lm_eval_muster.own_examples import noting_own_examples
 from muster import lm_eval_adapter
 from muster.option_tables import TOKEN_LIMITS
 from muster.tasks import code_eval, guards, process, tiny
@@ -94,7 +95,8 @@ class Selection:
         with self.failures_of(name):
             limit = get_sample_size(task, self._request.limit or None)
             try:
-                task.build_all_requests(limit=limit, chat_template=template, **self._request.prompt_arguments)
+                with noting_own_examples(task, self.notes[name]):
+                    task.build_all_requests(limit=limit, chat_template=template, **self._request.prompt_arguments)
             except (AssertionError, ValueError):
                 _check_examples(name, task)
                 raise

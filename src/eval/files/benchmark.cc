@@ -145,6 +145,36 @@ Result<Task> as_task(const std::string& name, Output type, size_t examples, bool
   return task;
 }
 
+// Also notes the prompts that have their own question among the examples of a fewshot_file. The
+// sampler of such a file reads only the examples that it has chosen, right after their document.
+Status add_file_items(const Documents& documents, const std::vector<Document>& pool,
+                      bool has_example_file, const Prompting& prompting, TaskData& data) {
+  std::optional<Document> asked;  // Until an example reveals it.
+  size_t revealed = 0;
+  const auto read_document = [&](size_t index) {
+    Result<Document> document = documents.at(index);
+    if (document && has_example_file) asked = *document;
+    return document;
+  };
+  const auto read_example = [&](size_t index) -> Result<Document> {
+    const Document& example = pool[index];
+    if (asked && example.context == asked->context && example.choices == asked->choices &&
+        example.messages == asked->messages) {
+      ++revealed;
+      asked.reset();
+    }
+    return example;
+  };
+  MUSTER_TRY(data.items, assemble_items({documents.size, read_document},
+                                        {pool.size(), read_example}, prompting));
+  if (revealed == 0) return {};
+  data.note += (data.note.empty() ? "in " : "; in ") + std::to_string(revealed) + " of " +
+               std::to_string(documents.size) +
+               " prompts a few-shot example is the question itself, with its answer; remove those "
+               "rows from the fewshot_file";
+  return {};
+}
+
 Result<Prompting> prompting_for(const Task& task, const TaskOptions& options) {
   Prompting prompting{.output = task.scoring.output,
                       .description = task.description,
@@ -265,7 +295,7 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                 .documents = std::ssize(file.documents),
                 .note = file.dropped,
                 .scoring = task.scoring};
-  MUSTER_TRY(data.items, assemble_items(documents, view_of(pool), prompting));
+  MUSTER_TRY_STATUS(add_file_items(documents, pool, examples != nullptr, prompting, data));
   if (file.type == Output::kGenerate && !file.lacks_targets) set_accepted_answers(data);
   for (size_t i = 0; i < std::min(file.columns.size(), documents.size); ++i)
     data.items.edit()[i].columns = file.columns[i];

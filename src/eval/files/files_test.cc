@@ -406,6 +406,18 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
   }
 }
 
+TEST(BenchmarkFile, NotesPromptsWhoseExamplesHaveTheirOwnQuestion) {
+  constexpr const char* kQuestions = "context,target\na,1\nb,2\nc,3";
+  const FileDocuments examples = documents_of("context,target\nx,0\nb,2\nb,2").value();
+  const auto note = [&](int shots, const FileDocuments* from) {
+    const char* task_file = from != nullptr ? R"({"fewshot_sampler": "first_n"})" : "{}";
+    return task_of(kQuestions, task_file, {.num_fewshot = shots}, from).value().note;
+  };
+  EXPECT_THAT(note(3, &examples), HasSubstr("in 1 of 3 prompts a few-shot example is the"));
+  EXPECT_EQ(note(1, &examples), "");
+  EXPECT_EQ(note(2, nullptr), "");
+}
+
 TEST(BenchmarkFile, BadTaskFilesAreRefused) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"promt": "a"})", "unknown key 'promt'; did you mean 'prompt'?"},
