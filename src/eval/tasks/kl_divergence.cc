@@ -1,6 +1,7 @@
 #include "eval/tasks/kl_divergence.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -35,14 +36,33 @@ size_t piece_length(std::string_view text) {
                                                       : character_start(text, kPieceBytes);
 }
 
+// Whether the text has a character of a script that puts no spaces between words. UTF-8 sorts as
+// its code points do.
+bool has_unspaced_script(std::string_view text) {
+  using Range = std::pair<std::string_view, std::string_view>;  // Without its end.
+  constexpr auto kScripts =
+      std::to_array<Range>({{"\u0E00", "\u10A0"},    // Thai, Lao, Tibetan, Myanmar.
+                            {"\u1780", "\u1800"},    // Khmer.
+                            {"\u3040", "\u3130"},    // Kana and Bopomofo.
+                            {"\u3400", "\uA000"}});  // Han.
+  const auto begins_text = [&](const Range& script) {
+    return text >= script.first && text < script.second;
+  };
+  while (!text.empty() && std::ranges::none_of(kScripts, begins_text)) text.remove_prefix(1);
+  return !text.empty();
+}
+
 // Returns whether the text has any.
 bool add_text_pieces(std::string_view text, std::vector<TextPiece>& pieces) {
   const size_t before = pieces.size();
   text.remove_prefix(std::min(text.size(), text.find_first_not_of(kPieceSpaces)));
   size_t word = text.find_first_of(kPieceSpaces);
-  if (word > kMaxFirstWordBytes) {  // A script without spaces.
-    if (text.size() <= kMaxFirstWordBytes) return false;
+  const size_t end = text.find_last_not_of(kPieceSpaces) + 1;
+  if (std::min(word, text.size()) > kMaxFirstWordBytes) {  // A script without spaces.
     word = character_start(text, kMaxFirstWordBytes / 4);
+  } else if (word >= end) {
+    if (!has_unspaced_script(text)) return false;
+    word = character_start(text, std::min(kMaxFirstWordBytes / 4, end / 2));
   }
   std::string_view context = text.substr(0, word);
   for (text.remove_prefix(word); !text.empty(); text.remove_prefix(context.size())) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/printable.h"
@@ -54,6 +55,20 @@ TEST(DivergenceTask, CutsALongTextIntoPiecesThatFollowEachOther) {
     EXPECT_EQ(joined, text);
     EXPECT_EQ(task_of_texts({text}, 2).value().items.size(), 2U);
   }
+}
+
+TEST(DivergenceTask, AShortSentenceWithoutSpacesCounts) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"今天天气很好。", "今天天"}, {"今天天气很好。\n", "今天天"}, {"はい", "は"}, {"ฉันหิว", "ฉัน"}};
+  for (const auto& [text, context] : cases) {
+    const TaskData task = task_of_texts({text}).value();
+    const Request request = task.items.front().requests.at(0);
+    EXPECT_EQ(request.context, context);
+    EXPECT_EQ(request.context + request.continuation, text);
+    EXPECT_EQ(task.note, "");
+  }
+  for (const char* word : {"語", "Größe", "слово", "안녕"})
+    EXPECT_FALSE(task_of_texts({word})) << word;
 }
 
 TEST(DivergenceTask, RefusesTooFewWordsAndTooManyItems) {
