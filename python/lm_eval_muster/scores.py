@@ -107,6 +107,8 @@ def build_report(tasks: list[Entry], groups: Iterable[Any], with_incomplete_grou
             ordered[one.name] = one
     complete = [group for group in ordered.values() if all(pool_task_name(name) in by_name for name in _leaves(group))]
     listed = list(ordered.values()) if with_incomplete_groups else complete
+    for group in ordered.values():
+        _note_lacking_metrics(group, by_name)
     return {
         "source": f"lm-eval {lm_eval.__version__}",
         "tasks": tasks,
@@ -116,6 +118,16 @@ def build_report(tasks: list[Entry], groups: Iterable[Any], with_incomplete_grou
 
 def _leaves(group: Any) -> list[str]:
     return [task.config.task for task in group.get_all_tasks()]
+
+
+def _note_lacking_metrics(group: Any, tasks: dict[str, Entry]) -> None:
+    """lm-eval only logs a warning, and leaves the task out of the group's score."""
+    wanted = list(dict.fromkeys(metric.metric for metric in group.aggregate_metric_list or ()))
+    note = f"it lacks {', '.join(wanted)[:100]}, which the group {pool_task_name(group.name)} aggregates"
+    for name in _leaves(group) if wanted else ():
+        task = tasks.get(pool_task_name(name))
+        if task and note not in task.get("note", "") and not any(one["metric"] in wanted for one in task["metrics"]):
+            task["note"] = "; ".join(filter(None, [task.get("note"), note]))
 
 
 def _group_scores(group: Any, tasks: dict[str, Entry]) -> Entry:
@@ -141,6 +153,7 @@ def _group_scores(group: Any, tasks: dict[str, Entry]) -> Entry:
         "alias": pool_task_name(group.alias or group.name),
         "version": group.version,
         "children": [pool_task_name(name) for name in group.child_names],
+        "aggregates": bool(group.aggregate_metric_list),
         "weight_by_size": all(metric.weight_by_size for metric in group.aggregate_metric_list or ()),
         "metrics": metrics,
     }

@@ -349,6 +349,16 @@ def test_a_note_counts_the_prompts_that_have_their_own_answer(child, tmp_path):
     assert sound["note"] == ""
 
 
+def test_a_note_names_the_metric_that_a_group_lacks(child, tmp_path):
+    write_sums_task(tmp_path, "sums")
+    group = {"group": "all_sums", "task": ["sums"], "aggregate_metric_list": [{"metric": "acc"}]}
+    (tmp_path / "group.yaml").write_text(json.dumps(group))
+    request = {"tasks": ["all_sums"], "include_path": str(tmp_path)}
+    scores = child.score(child.build(**request)[1], lambda _: [[{"text": "1"}]], **request)
+    assert scores["tasks"][0]["note"] == "it lacks acc, which the group all_sums aggregates"
+    assert [(one["metrics"], one["aggregates"]) for one in scores["groups"]] == [([], True)]
+
+
 def test_the_bundled_tasks_have_the_prompts_and_metrics_of_the_built_in_ones(child):
     request = {"tasks": ["tinyMMLU", "tinyHellaswag"], "bundle": str(BIN / "benchmark-rows.jsonl"), "stock_only": True}
     tasks, items = child.build(**request)

@@ -180,10 +180,11 @@ void add_group_grades(pb::JobResult& result, const roles::ScoredTasks& earlier) 
   for (const pb::GroupResult& group : result.groups()) tree.groups.emplace(group.group(), &group);
   for (pb::GroupResult& group : *result.mutable_groups()) {
     auto& metrics = *group.mutable_metrics();
+    if (metrics.empty()) continue;
     while (!metrics.empty() && metrics.rbegin()->traits().is_of_scorer()) metrics.RemoveLast();
     GroupMembers members;
     tree.add_members(group, members);
-    if (!metrics.empty() && !members.empty()) add_scorer_metrics(members, group);
+    if (!members.empty()) add_scorer_metrics(members, group);
   }
 }
 
@@ -224,6 +225,7 @@ void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
     }
     for (const pb::Metric& base : given.result.metrics())
       add_group_metric(given, base, members, repeats, group);
+    if (given.aggregates && group.metrics().empty()) add_scorer_metrics(members, group);
   }
 }
 

@@ -14,6 +14,7 @@ namespace muster::host {
 // Adds each group that has a task in `result`. As in lm-eval, a pooled metric is the mean over the
 // group's tasks with the pooled standard error; it is omitted if a task lacks it. Metrics over
 // --repeats are always pooled, because a scorer's standard error is that of one round.
+// A group that asks only for metrics that its tasks lack gets their muster_acc, if they have it.
 // A group with an incomplete task is incomplete. `earlier` has further tasks of the groups.
 void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
                        pb::JobResult& result, const roles::ScoredTasks& earlier = {});

@@ -10,6 +10,7 @@
 #include "host/scores/group_results.h"
 #include "host/scores/score_report.h"
 #include "host/tasks/sampled_tasks.h"
+#include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 
 namespace muster::host {
@@ -105,6 +106,30 @@ TEST(JobEvaluation, AnUnweightedGroupHasTheErrorOfAPlainMean) {
   }
   add_group_results({group}, 0, result);
   EXPECT_DOUBLE_EQ(result.groups(0).metrics(0).stderr(), 0.025);
+}
+
+TEST(JobEvaluation, AGroupWhoseTasksLackItsMetricStillPoolsMusterAcc) {
+  pb::JobResult result;
+  std::vector<GroupScores> groups(2);
+  groups[0].aggregates = true;
+  groups[0].result.set_group("wants_acc");
+  groups[1].result.set_group("wants_nothing");
+  for (const int documents : {1, 3}) {
+    pb::TaskResult& task = *result.add_tasks();
+    task.set_task("t" + std::to_string(documents));
+    task.set_items(documents);
+    pb::Metric& metric = *task.add_metrics();
+    metric.set_name("muster_acc,number");
+    metric.set_value(documents == 1 ? 1 : 0);
+    metric.mutable_traits()->set_is_of_scorer(true);
+    for (GroupScores& group : groups) group.result.add_children(task.task());
+  }
+  add_group_results(groups, 0, result);
+  add_group_grades(result);
+  ASSERT_EQ(result.groups(0).metrics_size(), 1);
+  EXPECT_EQ(result.groups(0).metrics(0).value(), 0.25);
+  EXPECT_TRUE(result.groups(1).metrics().empty());
+  EXPECT_TRUE(wire::group_scores(result).empty()) << "its tasks keep their columns";
 }
 
 TEST(JobEvaluation, AnyScorerGetsFinalAnswersAndItsVerdictsGetRepeatsAndGroups) {

@@ -138,7 +138,8 @@ Status read_task_scores(const Json& json, TaskScores& task) {
 }
 
 Result<GroupScores> read_group_scores(const Json& json) {
-  GroupScores group{.weight_by_size = get_or_null(json, "weight_by_size") != false};
+  GroupScores group{.weight_by_size = get_or_null(json, "weight_by_size") != false,
+                    .aggregates = get_or_null(json, "aggregates") == true};
   MUSTER_TRY(*group.result.mutable_group(), get_string(json, "group"));
   MUSTER_TRY_STATUS(read_scored_entry(json, group.result));
   MUSTER_TRY_STATUS(

@@ -39,7 +39,8 @@ struct TaskScores {
 struct GroupScores {
   pb::GroupResult result;  // The name, the children and the metrics.
   bool weight_by_size = true;
-  bool has_values = true;  // If not, each metric is pooled from the group's tasks.
+  bool has_values = true;   // If not, each metric is pooled from the group's tasks.
+  bool aggregates = false;  // It asks for metrics, even if its tasks have none of them.
 };
 
 struct JobScores {

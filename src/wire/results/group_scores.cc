@@ -23,8 +23,10 @@ std::set<std::string> descendants_of(const pb::JobResult& result, const pb::Grou
   return names;
 }
 
+// A group that has only muster_acc cannot stand for its tasks' own metrics.
 bool group_has_score(const pb::JobResult& result, const pb::GroupResult& group) {
-  return !group.metrics().empty() && !has_partial_metrics(result, group);
+  return !group.metrics().empty() && !group.metrics(0).traits().is_of_scorer() &&
+         !has_partial_metrics(result, group);
 }
 
 }  // namespace
