@@ -94,6 +94,12 @@ Status keep_grading(PoolClient& pool, const pb::JobRow& run, const pb::Grading& 
   return send_grading_part(pool, run, call);
 }
 
+Status end_grading_lead(PoolClient& pool, const pb::JobRow& run) {
+  pb::PutGrading call;
+  call.set_ends_lead(true);
+  return send_grading_part(pool, run, call);
+}
+
 Status link_judge_job(PoolClient& pool, const pb::JobRow& run, const std::string& judge_job) {
   pb::PutGrading call;
   call.set_judge_job(judge_job);

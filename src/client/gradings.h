@@ -32,6 +32,9 @@ Result<pb::ItemChunk> graded_answers(PoolClient& pool, const pb::JobRow& run,
 Status keep_grading(PoolClient& pool, const pb::JobRow& run, const pb::Grading& grading,
                     const std::vector<pb::ItemScores>& grades);
 
+// Lets the job's own verdicts lead again. All gradings stay. A server before release 7 refuses it.
+Status end_grading_lead(PoolClient& pool, const pb::JobRow& run);
+
 // Makes the server remove `judge_job` together with the run. It fails like keep_grading().
 Status link_judge_job(PoolClient& pool, const pb::JobRow& run, const std::string& judge_job);
 

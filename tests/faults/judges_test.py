@@ -69,8 +69,13 @@ class Judges(ChatPoolTest):
         self.succeed("compare", "own", "own", "--max_drop", "0.5", "--grading", "default")
 
         for flags in ([], ["--json"]):
-            again = self.succeed(*job, "--name", "plain", *flags)
+            again = self.succeed(*job, *flags)
             self.assertRegex(again.stderr, r"the earlier grading judge:plain:\w+ still leads .*--grading default")
+        named = self.succeed(*job, "--name", "plain", "--json")
+        self.assertIn("no longer leads", named.stderr)
+        printed = json.loads(named.stdout.splitlines()[-1])["results"]["results"]
+        self.assertEqual(self.json_lines("results", "plain")[-1]["results"]["results"], printed)
+        self.assertIn("judge:plain", self.out("results", "plain", "--grading", "judge"))
 
     def test_25_a_judge_gets_only_the_rules_misses(self):
         self.begin()

@@ -72,15 +72,20 @@ bool may_have_gradings(const pb::JobRow& run) {
 
 }  // namespace
 
-std::string note_on_leading_grading(client::PoolClient& pool, const pb::JobRow& run) {
+std::string settle_leading_grading(client::PoolClient& pool, const pb::JobRow& run, bool is_named) {
   if (!runs_are_kept() || !may_have_gradings(run)) return "";
   const auto lists = client::list_gradings(pool, {&run, 1});
   if (!lists) return "";
   const auto leading = std::ranges::find_if(lists->front(), &pb::Grading::leads);
   if (leading == lists->front().end()) return "";
-  return "the earlier grading " + printable(leading->info().scorer()) + " still leads job " +
-         printable(run.job()) + ", so 'muster results', 'jobs' and 'compare' show its score; add " +
-         "--grading " + wire::kDefaultGrading + " to them for this one";
+  const std::string scorer = printable(leading->info().scorer());
+  if (is_named && client::end_grading_lead(pool, run)) {
+    return "the earlier grading " + scorer + " no longer leads job " + printable(run.job()) +
+           "; --grading " + shell_word(scorer) + " still shows it";
+  }
+  return "the earlier grading " + scorer + " still leads job " + printable(run.job()) +
+         ", so 'muster results', 'jobs' and 'compare' show its score; add " + "--grading " +
+         wire::kDefaultGrading + " to them for this one";
 }
 
 std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,

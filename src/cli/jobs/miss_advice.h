@@ -22,7 +22,8 @@ std::vector<std::string> grading_advice(client::PoolClient& pool, const pb::JobR
                                         const JobOutput& output);
 
 // For a command that shows the job's own scores: that other commands show those of a function or a
-// judge. Empty if no such grading leads.
-std::string note_on_leading_grading(client::PoolClient& pool, const pb::JobRow& run);
+// judge. Empty if no such grading leads. If the command has named the run, that grading loses its
+// lead instead, so that the name shows what the command has printed.
+std::string settle_leading_grading(client::PoolClient& pool, const pb::JobRow& run, bool is_named);
 
 }  // namespace muster::cli

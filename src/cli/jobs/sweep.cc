@@ -358,7 +358,8 @@ Status Sweep::grade_locally(SweepJob& job) {
   if (grading.is_automatic()) {
     const bool is_run_command =
         output_.grading_leads && output_.kept_grading == wire::kDefaultGrading;
-    if (const std::string note = is_run_command ? note_on_leading_grading(pool_, job.row) : "";
+    if (const std::string note =
+            is_run_command ? settle_leading_grading(pool_, job.row, !job.run_name.empty()) : "";
         !note.empty())
       view_.say("muster: " + note);
     return {};

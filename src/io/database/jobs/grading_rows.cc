@@ -169,7 +169,13 @@ Result<std::string> write_grading_part(soci::session& sql, const wire::JobViewer
                                        int64_t now_ms) {
   if (!wire::may_change(author, run))
     return fail(Code::kPermission, "job " + run.job() + " is another user's");
-  GradingWriter writer(sql, run, key_of(author.name), part.digest());
+  const std::string owner = key_of(author.name);
+  if (part.ends_lead()) {
+    sql << "UPDATE gradings SET leads = 0" << of_graded_run(run.run()) << " AND owner = :owner",
+        soci::use(run.job()), soci::use(owner);
+    return std::string();
+  }
+  GradingWriter writer(sql, run, owner, part.digest());
   if (!part.has_judge_job() && run.state() != pb::JOB_STATE_DONE)
     return fail(Code::kUnsupported, "job " + run.job() + " is not done");
   MUSTER_TRY_STATUS(part.has_judge_job() ? writer.link_judge_job(part.judge_job())
