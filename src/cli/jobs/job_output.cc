@@ -92,7 +92,7 @@ Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::Job
   MUSTER_TRY(const auto files,
              ResultFiles::begin(expanded(output.output_path), names.result_name()));
   if (const std::string note =
-          hidden_folder_note(expanded(output.output_path), names.result_name());
+          link_hidden_folder(expanded(output.output_path), names.result_name());
       !note.empty())
     pool.on_news(note);
   Path results;

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdio>
 #include <ctime>
+#include <string_view>
 
 #include "base/printable.h"
 #include "cli/output/shell_word.h"
@@ -36,6 +37,14 @@ std::string model_folder(const std::string& model) {
   return name;
 }
 
+// "./x" gets the name of "x". Other dots are replaced, because "../x" is another model.
+std::string visible_folder_name(std::string name) {
+  constexpr std::string_view kHere = ".__";
+  if (name.starts_with(kHere) && name != kHere) name.erase(0, kHere.size());
+  for (size_t i = 0; i < name.size() && name[i] == '.'; ++i) name[i] = '_';
+  return name;
+}
+
 Result<Path> create_output_folder(Path folder) {
   if (folder.empty()) folder = ".";
   std::error_code error;
@@ -49,8 +58,13 @@ bool names_results_file(const Path& output_path) { return output_path.extension(
 
 }  // namespace
 
-std::string hidden_folder_note(const Path& output_path, const std::string& model) {
-  if (names_results_file(output_path) || !model_folder(model).starts_with('.')) return "";
+std::string link_hidden_folder(const Path& output_path, const std::string& model) {
+  const std::string hidden = model_folder(model);
+  if (names_results_file(output_path) || !hidden.starts_with('.')) return "";
+  const Path link = output_path / visible_folder_name(hidden);
+  std::error_code error;
+  std::filesystem::create_directory_symlink(hidden, link, error);
+  if (std::filesystem::read_symlink(link, error) == hidden) return "";
   return "the files go to a hidden folder, because lm-eval's layout keeps the path's leading dot; "
          "list it with: ls -A " +
          shell_word(output_path.string());

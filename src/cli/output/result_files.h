@@ -35,8 +35,9 @@ class ResultFiles {
   std::string stem_, time_;
 };
 
-// Empty unless the name of the model's folder begins with a dot, as it does for "./x".
-std::string hidden_folder_note(const Path& output_path, const std::string& model);
+// lm-eval's layout hides the folder of a model such as "./x", and scripts read that path. This adds
+// a visible symbolic link beside it, DIR/x. Returns a note if that is needed and impossible.
+std::string link_hidden_folder(const Path& output_path, const std::string& model);
 
 // Writes summary_TIME.csv and summary_TIME.json into DIR, and returns the path of the first.
 // `plot` goes to summary_TIME.svg, unless it is empty.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/hex.h"
+#include "eval/gguf_name.h"
 
 namespace muster::wire {
 namespace {
@@ -93,7 +94,17 @@ std::string checkpoint_path(const std::string& path) {
 std::string model_label(const pb::ModelPin& model) {
   const std::string revision = model.path().empty() ? revision_suffix(model.revision()) : "";
   if (model.has_served()) return model.name() + revision + " (served)";
-  return public_model_name(model) + revision + weights_suffix(model.options());
+  // A GGUF file is named as a command takes it.
+  pb::ModelOptions options = model.options();
+  std::string file;
+  if (options.subfolder().empty() && !options.gguf_file().empty()) {
+    const char* separator = !model.path().empty()                    ? "/"
+                            : eval::is_gguf_tag(options.gguf_file()) ? ""
+                                                                     : ":";
+    file = separator + options.gguf_file();
+    options.clear_gguf_file();
+  }
+  return public_model_name(model) + file + revision + weights_suffix(options);
 }
 
 }  // namespace muster::wire

@@ -15,6 +15,7 @@ namespace muster::wire {
 //
 //   EleutherAI/pythia-14m@step1000
 //   ./exp-a/checkpoint-500
+//   ./q/model-Q4_K_M.gguf
 //   .../runs/checkpoint-500 (peft=./lora)
 std::string model_label(const pb::ModelPin& model);
 

@@ -47,6 +47,16 @@ TEST(ModelLabel, AHubModelShowsItsPinnedNameAndItsRevision) {
   }
 }
 
+TEST(ModelLabel, AGgufFileIsNamedAsItIsTyped) {
+  pb::ModelPin model;
+  model.set_name("lab/m-GGUF");
+  model.mutable_options()->set_gguf_file("m-Q8_0.gguf");
+  EXPECT_EQ(model_label(model), "lab/m-GGUF:m-Q8_0.gguf");
+  model.set_path("/home/ada/q");
+  model.set_typed_name("./q");
+  EXPECT_EQ(model_label(model), "./q/m-Q8_0.gguf");
+}
+
 TEST(ModelLabel, OptionsThatSelectOtherWeightsAreShownWithoutTheirPaths) {
   pb::ModelPin model;
   model.set_name("lab/m");

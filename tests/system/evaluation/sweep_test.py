@@ -89,15 +89,17 @@ class Sweep(HubPoolTest, PagesTest):
         self.assertEqual(series["points"][1]["value"], float(last["tinyHellaswag"]))
         self.assertNotIn(self.folder, json.dumps(series))
 
-    def test_a_sweep_links_to_its_plot_and_mentions_hidden_folders(self):
+    def test_a_sweep_links_to_its_plot_and_to_hidden_folders(self):
         self.server = self.start("server", "--website_url", "https://pool.example")
         self.server.wait_for("serving on")
         self.start("worker", "--threads", "1", env=self.env)
         self.server.wait_for("worker .* joined")
         self.start("coordinator", env=self.env).wait_for("connected to")
         models = ["./" + os.path.relpath(self.checkpoint(f"a/checkpoint-{step}")) for step in (1, 2)]
-        done = self.muster("run", "--llm_name", *models, *JOB, "--redundancy", "1", "-o", self.path("out"))
-        self.assertEqual(done.stderr.count("hidden folder"), 1, done.stderr)
+        done = self.muster("run", "--llm_name", *models, *JOB, "--redundancy", "1", "-so", self.path("out"))
+        self.assertNotIn("hidden folder", done.stderr)
+        hidden = [self.path("out/" + model.replace("/", "__")) for model in models]
+        self.assertEqual(sorted(map(os.path.realpath, glob.glob(self.path("out/*/")))), hidden)
         path, series = re.search(r"https://pool.example(/models/dir/\w+)\?sweep=(\w+)#steps", done.stderr).groups()
         self.open_website()
         self.assertEqual([one["id"] for one in self.tell(f"{path}/sweeps")["items"]], [series])
