@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/world/history.h"
 #include "sim/world/process.h"
 #include "sim/world/stand_in_tasks.h"
 #include "wire/bounds.h"
@@ -53,6 +54,8 @@ void Simulation::build() {
     node.engine.failing = planned.always_crashes;
     node.disk.latency = planned.disk_latency;
     node.clock_drift_ppm = planned.clock_drift_ppm;
+    node.line.bytes_per_second = planned.bytes_per_second;
+    node.line.delay = planned.delay;
     if (planned.agreed > 0 || planned.trusted) {
       pb::MachineRow& row = world_.node("server").database.machines[node.machine];
       row.set_machine(node.machine);
@@ -78,6 +81,8 @@ void Simulation::build() {
   // Jobs that do not fit into one envelope, either.
   for (const JobPlan& job : plan_.jobs) world_.lines.have_limits |= job.items > 10'000;
   world_.roles_are_checked = plan_.seed % 16 == 3 && !world_.lines.have_limits;
+  for (const NodePlan& node : plan_.nodes) world_.lines.have_limits |= node.bytes_per_second > 0;
+  if (!plan_.old_runs.empty()) build_old_runs();
   for (const JobPlan& job : plan_.jobs) {
     const std::string name = "researcher-" + std::to_string(researchers_.size() + 1);
     researchers_.push_back(std::make_unique<Researcher>(world_, job, name));
@@ -89,6 +94,23 @@ void Simulation::build() {
     researchers_.at(number - 1)->hear(envelope);
   };
   schedule_faults();
+}
+
+void Simulation::build_old_runs() {
+  add_old_runs(world_, plan_);
+  const ServerDisk& database = world_.server().database;
+  ledger_.on_committed(roles::SaveView{database.view});
+  for (const auto& [job, row] : database.rows) ledger_.on_committed(roles::SaveJob{row});
+}
+
+// There is time for an attempt that an intruder spoils, and for an honest one.
+void Simulation::await_copy_of_old_runs() {
+  size_t bytes = 0;
+  for (const OldRunPlan& run : plan_.old_runs) bytes += run.records * run.record_bytes;
+  const Instant limit = world_.now() + seconds(300 + 4 * bytes / kSlowestLink);
+  const pb::View& view = world_.server().database.view;
+  while (world_.now() < limit && (view.members_size() != 2 || !view.joiners().empty()))
+    world_.agenda.run_until(world_.now() + seconds(10));
 }
 
 void Simulation::build_intruder(Node& node, const NodePlan& planned) {
@@ -278,6 +300,7 @@ Simulation::Verdict Simulation::run() {
   for (const NodePlan& planned : plan_.nodes) {  // Two of one key would go on for ever.
     if (!planned.key_of.empty()) world_.kill(world_.node(planned.name));
   }
+  if (!plan_.old_runs.empty()) await_copy_of_old_runs();
   world_.agenda.run_until(world_.now() + seconds(60));
   // One that copies nothing is given up a minute after it came, or after the server did.
   const bool joins = !world_.node("server").database.view.joiners().empty();
@@ -353,7 +376,10 @@ void Simulation::on_let_through(const Node& node, const pb::Envelope& envelope) 
   for (auto& checker : checkers_) checker->on_let_through(node, envelope);
 }
 
-void Simulation::on_note(const Node& node, const roles::Note& note) { trace(node, note.text); }
+void Simulation::on_note(const Node& node, const roles::Note& note) {
+  trace(node, note.text);
+  for (auto& checker : checkers_) checker->on_note(node, note);
+}
 
 void Simulation::on_committed(const Node& node, const roles::Change& change) {
   ledger_.on_committed(change);

@@ -51,6 +51,8 @@ class Simulation final : private Observer {
   void on_database_lost() override;
 
   void build();
+  void build_old_runs();
+  void await_copy_of_old_runs();
   void build_intruder(Node& node, const NodePlan& planned);
   void hear_intruder(const pb::Envelope& envelope);
   void note_objection(const Node& node, const pb::Envelope& envelope);

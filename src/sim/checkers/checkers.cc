@@ -44,6 +44,7 @@ std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger,
   AllCheckers all{world, ledger, plan, found, {}};
   add_checkers_of_jobs(all);
   add_checkers_of_stores(all);
+  add_checkers_of_links(all);
   add_checkers_of_leases(all);
   add_checkers_of_items(all);
   add_checkers_of_failures(all);

@@ -93,7 +93,7 @@ class SameRequestSameJob final : public Checker {
   using Checker::Checker;
   void at_end() override {
     const size_t rows = world_.node("server").database.rows.size();
-    if (rows > plan_.jobs.size()) {
+    if (rows > plan_.jobs.size() + plan_.old_runs.size()) {
       wrong("there are " + std::to_string(rows) + " jobs of " + std::to_string(plan_.jobs.size()) +
             " requests");
     }

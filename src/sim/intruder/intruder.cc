@@ -52,6 +52,7 @@ Intruder::Intruder(World& world, Node& node, const Overheard& overheard, std::ve
       babbler_(voice_, rng.fork("scribbler")),
       words_(voice_, leases_),
       silence_(voice_, leases_),
+      copy_(voice_),
       habits_(all_habits()) {}
 
 void Intruder::begin() {
@@ -94,7 +95,7 @@ bool Intruder::hears(const pb::Envelope& envelope) {
 
 bool Intruder::may_say(pb::Envelope& envelope) {
   return !silence_.keeps_back(envelope) && !silence_.spoils_acknowledgement(envelope) &&
-         !silence_.spoils_feed(envelope);
+         !silence_.spoils_feed(envelope) && !copy_.replaces(envelope);
 }
 
 }  // namespace muster::sim

@@ -5,6 +5,7 @@
 
 #include "sim/intruder/intruder_answers.h"
 #include "sim/intruder/intruder_babbler.h"
+#include "sim/intruder/intruder_copies.h"
 #include "sim/intruder/intruder_feeds.h"
 #include "sim/intruder/intruder_forger.h"
 #include "sim/intruder/intruder_silence.h"
@@ -55,6 +56,7 @@ class Intruder final : public Insider {
   Babbler babbler_;
   EndlessWords words_;
   Silence silence_;
+  EndlessCopy copy_;
   std::vector<Habit> habits_;
   bool resting_ = false;
 };

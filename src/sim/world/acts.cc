@@ -44,6 +44,8 @@ const std::vector<ActDraw>& all_acts() {
       {Act::kLoadsForEver, "loads for ever"},
       {Act::kUnableForEver, "unable for ever"},
       {Act::kSaysCoordinator, "says coordinator"},
+      {Act::kDragsCopy, "drags copy"},
+      {Act::kPadsCopy, "pads copy"},
   };
   return acts;
 }
@@ -65,7 +67,8 @@ bool is_of_store(Act act) {
   return act == Act::kInventsVoters || act == Act::kInventsSeals || act == Act::kCopiesNothing ||
          act == Act::kAcknowledgesNothing || act == Act::kFeedsNothing || act == Act::kNeverAtEnd ||
          act == Act::kFeedsNonsense || act == Act::kRefuses || act == Act::kDrips ||
-         act == Act::kTrickles || act == Act::kWithholds;
+         act == Act::kTrickles || act == Act::kWithholds || act == Act::kDragsCopy ||
+         act == Act::kPadsCopy;
 }
 
 bool is_of_worker(Act act) {

@@ -51,6 +51,9 @@ enum class Act {
   kUnableForEver,
   // Of another office.
   kSaysCoordinator,  // That it is one, in its Hello.
+  // These need a copy that takes time, so they come last and are drawn with old runs.
+  kDragsCopy,  // A joiner that reports progress and asks for the same records for ever.
+  kPadsCopy,   // A member that reports progress and feeds a joiner the same records for ever.
 };
 
 struct ActDraw {

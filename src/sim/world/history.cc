@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/digest.h"
+#include "wire/records/record.h"
 
 namespace muster::sim {
 namespace {
@@ -49,7 +50,48 @@ void end(pb::JobRow& row, int64_t at_ms) {
   }
 }
 
+// A batch of settled items. Nobody can decrypt it, and storage nodes do not try.
+roles::StoredRecord old_record(const pb::JobRow& row, const Node& coordinator, size_t item,
+                               size_t bytes) {
+  pb::Record record;
+  record.set_job(row.job());
+  record.set_run(row.run());
+  record.set_epoch(row.epoch());
+  record.mutable_settled()->set_item(static_cast<uint32_t>(item));
+  record.mutable_batch()->assign(bytes, 'b');
+  const pb::SignedRecord signed_record = wire::sign_record(record, *coordinator.keys);
+  return {wire::record_digest(signed_record), wire::run_key(record), coordinator.machine,
+          signed_record.SerializeAsString()};
+}
+
 }  // namespace
+
+void add_old_runs(World& world, const Plan& plan) {
+  ServerDisk& database = world.server().database;
+  const Node& coordinator = world.node("c1");
+  roles::PutRecords put;
+  for (const OldRunPlan& run : plan.old_runs) {
+    const std::string number = std::to_string(100'000 + database.rows.size());
+    pb::JobRow row = accepted("old-" + number, 1);
+    row.set_job(kOldJobPrefix + number);
+    end(row, 2);
+    row.mutable_assignments(0)->set_coordinator(coordinator.machine);
+    for (size_t item = 0; item < run.records; ++item)
+      put.records.push_back(old_record(row, coordinator, item, run.record_bytes));
+    database.rows[row.job()] = row;
+  }
+  for (const NodePlan& planned : plan.nodes) {
+    if (!planned.has_old_runs) continue;
+    Node& node = world.node(planned.name);
+    node.records.enter({database.pool.pool()});
+    node.records.put(put);
+    database.view.set_number(database.view.number() + 1);
+    pb::Member& member = *database.view.add_members();
+    member.set_machine(node.machine);
+    member.set_store_id(node.records.store_id());
+    member.set_since(database.view.number());
+  }
+}
 
 void add_jobs_that_are_over(ServerDisk& database, int count, int64_t now_ms) {
   for (int i = 0; i < count; ++i) {

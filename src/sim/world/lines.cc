@@ -16,6 +16,7 @@ namespace {
 constexpr Duration kUnanswered = seconds(12);  // The pings of io/mesh/mesh_client.cc.
 constexpr Duration kFirstRetry = milliseconds(200);
 constexpr Duration kSlowestRetry = seconds(5);
+constexpr Duration kVouchEvery = seconds(1);  // As in io/mesh/node_line.h.
 constexpr Duration kLatest = seconds(20);
 constexpr size_t kLongestEnvelope = 4u << 20;
 constexpr size_t kMostOnItsWay = 64u << 20;
@@ -268,11 +269,23 @@ void Lines::arrive_at_server(Node& from, Travelling envelope) {
   envelope->mutable_from()->set_machine(from.machine);  // The transport vouches for it.
   const wire::Verdict verdict = wire::judge(*envelope, said_flag(from));
   if (verdict.passes && from.insider) world_.observer().on_let_through(from, *envelope);
+  if (verdict.passes && envelope->to().role() != pb::ROLE_SERVER) vouch(from);
   if (verdict.passes) return relay(std::move(envelope));
   if (verdict.why.empty()) return;
   world_.in_process(
       server, server.life,
       [this, said = roles::Misspoken{from.machine, verdict.why}](Process&) { tell_server(said); });
+}
+
+// Relayed traffic is a sign of life. That matters only where heartbeats wait behind it.
+void Lines::vouch(Node& from) {
+  Line& line = from.line;
+  if (line.bytes_per_second == 0 || world_.now() - line.vouched < kVouchEvery) return;
+  line.vouched = world_.now();
+  auto beat = std::make_shared<pb::Envelope>(wire::envelope_to_server());
+  beat->mutable_from()->set_machine(from.machine);
+  beat->mutable_heartbeat();
+  receive(world_.server(), std::move(beat));
 }
 
 // To the server's role, or on to another node while the server runs.
@@ -305,7 +318,8 @@ pb::Envelope Lines::taken(const Travelling& envelope) {
 
 Duration Lines::delay(const Node* node) {
   const Duration jitter = weather.jitter + (node == nullptr ? Duration() : node->line.jitter);
-  return weather.least_delay + (jitter == Duration() ? Duration() : uniform(jitter));
+  const Duration least = weather.least_delay + (node == nullptr ? Duration() : node->line.delay);
+  return least + (jitter == Duration() ? Duration() : uniform(jitter));
 }
 
 Duration Lines::uniform(Duration below) {

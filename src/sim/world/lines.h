@@ -56,7 +56,9 @@ struct Line {
   uint64_t dead_session = 0;  // Nothing passes on this one, and nobody sees it close.
   Instant hello_arrives{};    // The last one that the node sent.
   Instant answered{};         // When the node last said something and its other end was there.
+  Instant vouched{};          // When relayed traffic last counted as a heartbeat.
   bool cut_up = false, cut_down = false;  // Nothing passes to the server, from the server.
+  Duration delay{};                       // More than the weather's, each way, for good.
   Duration jitter{};                      // More than the weather's, each way.
   uint64_t bytes_per_second = 0;          // Each way; 0: no limit.
   Lane up, down;
@@ -117,6 +119,7 @@ class Lines {
   [[nodiscard]] std::optional<Duration> enter_lane(Node& node, Way way, const Load& load);
   void arrive(Node& node, Way way, const Load& load, uint64_t session, Travelling envelope);
   void arrive_at_server(Node& from, Travelling envelope);
+  void vouch(Node& from);
   void relay(Travelling envelope);
   void receive(Node& node, Travelling envelope);
 

@@ -236,6 +236,7 @@ void draw_weather(Rng& rng, Swarm& swarm, Plan& plan) {
 // One machine more than the others, so that whatever else was drawn stays as it is. Now and then
 // two.
 void draw_intruders(Rng rng, Plan& plan, std::optional<Act> only) {
+  constexpr auto kActsOfAnyPool = static_cast<uint64_t>(Act::kDragsCopy);
   if (!only && !one_in(rng, 3)) return;
   const int count = !only && one_in(rng, 5) ? 2 : 1;
   for (int i = 1; i <= count; ++i) {
@@ -246,7 +247,7 @@ void draw_intruders(Rng rng, Plan& plan, std::optional<Act> only) {
     node.joins = kStart + (one_in(rng, 2) ? Duration() : between(rng, {}, seconds(20)));
     const uint64_t acts = only ? 0 : 1 + rng.below(one_in(rng, 3) ? 6 : 2);
     for (uint64_t n = 0; n < acts; ++n) {
-      const Act act = all_acts()[rng.below(all_acts().size())].act;
+      const Act act = all_acts()[rng.below(kActsOfAnyPool)].act;
       const bool known = std::find(node.acts.begin(), node.acts.end(), act) != node.acts.end();
       if (!known) node.acts.push_back(act);
     }
@@ -621,6 +622,61 @@ static void trust_some(Rng& rng, Plan& plan) {
   }
 }
 
+// Each link has a round trip of up to 200 ms. A worker's rate is drawn from so many powers of two
+// above the slowest link. Coordinators have at least 1 MiB/s, because all feeds share their link.
+static void draw_links(Rng& rng, Plan& plan, uint64_t doublings) {
+  for (NodePlan& node : plan.nodes) {
+    if (node.name == "server") continue;
+    const uint64_t least = node.flag == pb::ROLE_FLAG_COORDINATOR ? 1 << 20 : kSlowestLink;
+    node.bytes_per_second = (least + rng.below(least)) << rng.below(doublings);
+    node.delay = between(rng, {}, milliseconds(100));
+  }
+}
+
+static void spread_out(Rng& rng, Plan& plan) {
+  if (plan.jobs.front().items <= 1000) draw_links(rng, plan, 9);
+}
+
+// Two workers hold the records of earlier runs, and one of them loses its disk. The links are slow,
+// so that a copy of a megabyte lasts as long as a real one.
+static void age_pool(Rng& rng, Plan& plan) {
+  if (plan.jobs.front().items > 1000 || !plan.old_runs.empty()) return;
+  draw_links(rng, plan, 2);
+  plan.retain = seconds(100'000);
+  plan.old_runs.resize(1 + rng.below(40));
+  const size_t bytes_of_run = ((256 << 10) + rng.below(2 << 20)) / plan.old_runs.size();
+  for (OldRunPlan& run : plan.old_runs) {
+    run.record_bytes = std::array<size_t, 4>{2'000, 8'000, 24'000, 60'000}[rng.below(4)];
+    run.records = 1 + bytes_of_run / run.record_bytes;
+  }
+  for (NodePlan& node : plan.nodes) {
+    // An "older" node only says that it is, and its copies have other deadlines.
+    if (node.version == "older") node.version = "test";
+    node.has_old_runs = node.name == "w1" || node.name == "w2";
+    if (node.has_old_runs) node.joins = kStart + between(rng, {}, seconds(5));
+  }
+  Fault wipe{.at = kStart + between(rng, seconds(16), seconds(40)), .kind = FaultKind::kWipe};
+  wipe.until = wipe.at + between(rng, {}, seconds(20));
+  wipe.node = "w1";
+  plan.faults.push_back(wipe);
+  in_order(plan.faults);
+}
+
+// A storage node prolongs that copy for ever, as the joiner or as the only source.
+template <Act kAct>
+static void prolong_copy(Rng& rng, Plan& plan) {
+  age_pool(rng, plan);
+  if (plan.old_runs.empty() || plan.nodes.back().name == "i-copier") return;
+  NodePlan intruder = one_more(rng, "i-copier", plan);
+  intruder.flag = pb::ROLE_FLAG_STORAGE;
+  intruder.acts = {kAct};
+  intruder.has_old_runs = kAct == Act::kPadsCopy;
+  for (NodePlan& node : plan.nodes) {
+    if (intruder.has_old_runs && node.name == "w2") node.has_old_runs = false;
+  }
+  plan.nodes.push_back(intruder);
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -651,6 +707,10 @@ constexpr NatureDraw kNatures[] = {
     {"open job", 8, open_jobs},
     {"lopsided", 8, make_lopsided},
     {"trusted alone", 6, trust_some},
+    {"slow links", 2, spread_out},
+    {"old runs", 8, age_pool},
+    {"dragged copy", 60, prolong_copy<Act::kDragsCopy>},
+    {"padded copy", 60, prolong_copy<Act::kPadsCopy>},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -713,6 +773,11 @@ std::string describe(const Plan& plan) {
             (node.memory_texts == 0 ? "" : ", memory for " + std::to_string(node.memory_texts)) +
             (node.healthy ? ", healthy" : "") + (node.trusted ? ", trusted" : "") +
             (node.loses_trust ? " until " + seconds_text(*node.loses_trust) : "");
+    if (node.bytes_per_second > 0) {
+      text += ", " + std::to_string(node.bytes_per_second >> 10) + " KiB/s after " +
+              std::to_string(node.delay / milliseconds(1)) + " ms";
+    }
+    if (node.has_old_runs) text += ", has " + std::to_string(plan.old_runs.size()) + " old runs";
     for (const Act act : node.acts) text += std::string(", ") + to_string(act);
     if (node.careful) text += ", carefully";
     text += '\n';

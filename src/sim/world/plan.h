@@ -29,6 +29,14 @@ struct NodePlan {
   bool reloads = false;                      // Its engine, after a crash or a stop.
   uint32_t max_texts = 1, memory_texts = 0;  // As in EngineTraits.
   std::string key_of;                        // Another node whose key file was copied to it.
+  uint64_t bytes_per_second = 0;             // Of its link, each way; 0: no limit.
+  Duration delay{};                          // Of its link, each way.
+  bool has_old_runs = false;                 // It is a member of the view from the start.
+};
+
+// A run that ended before the pool starts, and whose records are retained.
+struct OldRunPlan {
+  size_t records = 0, record_bytes = 0;
 };
 
 struct JobPlan {
@@ -91,6 +99,9 @@ struct Fault {
   bool for_good = false;  // It does not pass: not even when all else is healed.
 };
 
+// The rate of the slowest link with which a storage node must work.
+constexpr uint64_t kSlowestLink = 16 << 10;
+
 // How much more than a model's noise an honest machine may measure.
 constexpr double kMaxHonestClaim = 1.3;
 
@@ -100,6 +111,7 @@ struct Plan {
   std::vector<NodePlan> nodes;  // The server and the coordinators too.
   std::vector<JobPlan> jobs;
   std::vector<Fault> faults;
+  std::vector<OldRunPlan> old_runs;
   bool some_items_crash = false;           // Every honest engine: jobs that have one fail.
   bool some_items_are_impossible = false;  // Every engine refuses them.
   bool no_excuse = false;                  // The one liar there is outvoted: no job may fail.
