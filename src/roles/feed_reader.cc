@@ -1,23 +1,63 @@
 #include "roles/feed_reader.h"
 
+#include <algorithm>
+
+#include "base/probe.h"
+#include "roles/feed_batch.h"
 #include "wire/envelope.h"
 
 namespace muster::roles {
 
-void FeedReader::advance(Instant now, const pb::Feed& feed) {
-  feed.next() > cursor_ ? question_.hurry() : question_.put_off(now + kPause);
+void FeedReader::advance(Instant now, const pb::Feed& feed, LinkWindow& window,
+                         Duration max_queue) {
+  const size_t bytes = record_bytes(feed);
+  const bool is_news = is_too_small(feed) ? has_probed_ || next_bytes_ == 0 : feed.next() > cursor_;
+  // It answers a probe from before the open request.
+  if (is_too_small(feed) && !has_probed_ && feed.next_bytes() <= in_flight_) return;
   cursor_ = feed.next();
   caught_up_ |= feed.at_end();
+  next_bytes_ = std::min<size_t>(feed.next_bytes(), kMaxBytes);
+  window.note_delivered(bytes);
+  if (feed.continues() && bytes > 0 && bytes < in_flight_) {
+    in_flight_ -= bytes;
+    return wait(now + kRepeatEvery);
+  }
+  if (in_flight_ > 0) window.adapt(now, asked_, max_queue);
+  ask_again(is_news ? now : now + kPause);
+}
+
+void FeedReader::skip(Instant now, const pb::Feed& feed, LinkWindow& window) {
+  if (in_flight_ == 0 || feed.from() <= cursor_ || feed.view() < since_ || feed.continues()) return;
+  window.halve();
+  ask_again(now + kPause);
+}
+
+void FeedReader::ask_again(Instant at) {
+  in_flight_ = 0;
+  has_probed_ = false;
+  question_.put_off(at);
+}
+
+void FeedReader::wait(Instant until) {
+  if (in_flight_ > 0) question_.put_off(until);
 }
 
 pb::Subscribe* FeedReader::ask(Instant now, const std::string& store, const RunKey& run,
-                               Effects& effects) {
+                               size_t bytes, const LinkWindow& window, Effects& effects) {
   if (!question_.begin(now, effects)) return nullptr;
+  has_probed_ = in_flight_ > 0;
+  if (has_probed_) {
+    MUSTER_PROBE("a reader asks whether its request was lost");
+  } else {
+    in_flight_ = std::max(bytes, next_bytes_);
+    asked_ = window.mark(now);
+  }
   effects.send.push_back({envelope_to(address(pb::ROLE_STORAGE, store))});
   pb::Subscribe* question = effects.send.back().envelope.mutable_subscribe();
   question->set_job(run.job);
   question->set_run(run.run);
   question->set_cursor(cursor_);
+  question->set_max_bytes(static_cast<uint32_t>(has_probed_ ? kProbeBytes : in_flight_));
   return question;
 }
 

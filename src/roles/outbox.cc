@@ -1,6 +1,7 @@
 #include "roles/outbox.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "wire/envelope.h"
@@ -71,9 +72,12 @@ void Outbox::set_view(const pb::View& view) {
       view.number() == view_.number() && view.SerializeAsString() == view_.SerializeAsString();
   if (same) return;
   view_ = view;
-  targets_.clear();
+  const auto before = std::exchange(targets_, {});
   for (const auto& member : view.members()) targets_[member.machine()];
   for (const auto& joiner : view.joiners()) targets_[joiner.machine()];
+  for (auto& [machine, target] : targets_) {
+    if (before.contains(machine)) target.window = before.at(machine).window;
+  }
   for (auto& [digest, waiting] : waiting_) waiting.acknowledged.clear();
 }
 
@@ -82,6 +86,7 @@ std::vector<uint64_t> Outbox::acknowledge(Instant now, const std::string& machin
   std::vector<uint64_t> tags;
   auto target = targets_.find(machine);
   if (target == targets_.end() || done.view() != view_.number()) return tags;
+  std::optional<LinkWindow::Mark> latest;
   for (const std::string& bytes : done.digests()) {
     const auto digest = Digest::from_bytes(bytes);
     auto found = digest ? waiting_.find(*digest) : waiting_.end();
@@ -89,6 +94,11 @@ std::vector<uint64_t> Outbox::acknowledge(Instant now, const std::string& machin
     Waiting& waiting = found->second;
     if (!waiting.acknowledged.insert(machine).second) continue;
     target->second.heard = now;
+    if (const auto sent = target->second.sent.find(waiting.order);
+        sent != target->second.sent.end()) {
+      target->second.window.note_delivered(waiting.bytes);
+      latest = sent->second.first;
+    }
     forget_sent(target->second, waiting);
     if (waiting.acknowledged.size() < targets_.size()) continue;
     tags.insert(tags.end(), waiting.tags.begin(), waiting.tags.end());
@@ -96,6 +106,7 @@ std::vector<uint64_t> Outbox::acknowledge(Instant now, const std::string& machin
     order_.erase(waiting.order);
     waiting_.erase(found);
   }
+  if (latest) target->second.window.adapt(now, *latest);
   return tags;
 }
 
@@ -106,7 +117,7 @@ void Outbox::on_answer(Instant now, const std::string& machine) {
 void Outbox::on_resumed(Instant now) {
   for (auto& [machine, target] : targets_) {
     target.heard = now;
-    for (auto& [order, sent] : target.sent) sent.first = now;
+    for (auto& [order, sent] : target.sent) sent.first.at = now;
   }
 }
 
@@ -114,37 +125,66 @@ std::vector<std::string> Outbox::silent(Instant now) const {
   std::vector<std::string> silent;
   for (const auto& [machine, target] : targets_) {
     if (target.sent.empty()) continue;
-    const Instant oldest = target.sent.begin()->second.first;
-    if (now - target.heard >= kPatience || now - oldest >= kLongest) silent.push_back(machine);
+    const Sent& oldest = target.sent.begin()->second;
+    const size_t passed =
+        std::min<uint64_t>(oldest.ahead, target.window.delivered() - oldest.first.delivered);
+    const bool is_late = now - oldest.first.at >= kLongest + time_earned(passed, 1);
+    if (now - target.heard >= kPatience || is_late) silent.push_back(machine);
   }
   return silent;
+}
+
+std::optional<Backlog> Outbox::backlog(Instant now) const {
+  std::optional<Backlog> longest;
+  for (const auto& [machine, target] : targets_) {
+    const auto& since = target.full_since;
+    if (!since || target.sent.empty() || (longest && now - since->at <= longest->lasted)) continue;
+    longest = Backlog{machine, now - since->at, target.window.delivered() - since->delivered};
+  }
+  return longest;
 }
 
 // What was sent long ago is sent again; what was not sent yet follows while there is room.
 void Outbox::send_to(const std::string& machine, Target& target, Instant now, Effects& effects) {
   Puts puts(machine, view_.number(), effects);
   if (target.sent.empty()) target.heard = now;
+  // Not while the first may still be on the link, but in time for a repeat to count.
+  const auto repeat_at = [&] {
+    return now + std::clamp<Duration>(2 * target.window.time_for(target.bytes), kRepeatEvery,
+                                      kPatience - LinkWindow::kMaxDelay);
+  };
   if (!target.sent.empty() && target.due <= now) {
     for (auto& [order, sent] : target.sent) {
       if (sent.due > now) continue;
       const Waiting& waiting = waiting_.at(order_.at(order));
       puts.add(waiting.record, waiting.bytes);
-      sent.due = now + kRepeatEvery;
+      sent.due = repeat_at();
     }
     target.due = std::min_element(target.sent.begin(), target.sent.end(), [](auto& a, auto& b) {
                    return a.second.due < b.second.due;
                  })->second.due;
   }
-  for (auto next = order_.lower_bound(target.next); next != order_.end(); ++next) {
+  const uint64_t first_new = target.next;
+  auto next = order_.lower_bound(target.next);
+  for (; next != order_.end(); ++next) {
     Waiting& waiting = waiting_.at(next->second);
-    if (target.bytes > 0 && target.bytes + waiting.bytes > kWindowBytes) break;
+    if (target.bytes > 0 && target.bytes + waiting.bytes > target.window.bytes()) break;
     target.next = next->first + 1;
     if (waiting.acknowledged.contains(machine)) continue;
     puts.add(waiting.record, waiting.bytes);
     if (!waiting.sent) waiting.sent = now;
-    if (target.sent.empty()) target.due = now + kRepeatEvery;
-    target.sent[next->first] = {now, now + kRepeatEvery};
+    if (target.sent.empty()) target.due = Instant::max();
+    target.sent[next->first] = {.first = target.window.mark(now), .ahead = target.bytes};
     target.bytes += waiting.bytes;
+  }
+  for (auto sent = target.sent.lower_bound(first_new); sent != target.sent.end(); ++sent) {
+    sent->second.due = repeat_at();
+    target.due = std::min(target.due, sent->second.due);
+  }
+  if (next == order_.end()) {
+    target.full_since.reset();
+  } else if (!target.full_since) {
+    target.full_since = target.window.mark(now);
   }
   puts.flush();
 }

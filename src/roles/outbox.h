@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "roles/link_window.h"
 #include "roles/role.h"
 
 namespace muster::roles {
@@ -15,14 +16,16 @@ namespace muster::roles {
 // of one view has said, under that view's number, that it is on disk. Until then it is repeated;
 // when the view changes, to all of the new one.
 //
-// Each store has a window: kWindowBytes at most are on their way to it, in the order in which the
-// records came; what it acknowledges makes room for the next. So a store that is slow, or silent,
-// costs itself time and nobody else, and no line gets more at once than it carries in a moment.
+// Each store has a LinkWindow: kWindowBytes at most are on their way to it, in the order in which
+// the records came; what it acknowledges makes room for the next. So a store that is slow, or
+// silent, costs itself time and nobody else, and no line gets more at once than it carries in a
+// moment.
 class Outbox {
  public:
   static constexpr size_t kWindowBytes = 256u << 10;
   // A store that has acknowledged nothing of what it was sent for so long does not do its duty; nor
-  // does one that has owed the same record for kLongest, whatever else it says.
+  // does one that has owed the same record for kLongest, whatever else it says, and for the time
+  // that the bytes ahead of that record have earned.
   static constexpr Duration kPatience = seconds(8), kLongest = seconds(10);
 
   // Puts a record in; `tag` comes back when it is acknowledged.
@@ -47,6 +50,8 @@ class Outbox {
   // Stores that have been silent for kPatience while something was on its way to them, or have had
   // it on its way for kLongest.
   [[nodiscard]] std::vector<std::string> silent(Instant now) const;
+  // Of the store for which records have waited longest for room in the window.
+  [[nodiscard]] std::optional<Backlog> backlog(Instant now) const;
   [[nodiscard]] size_t size() const { return waiting_.size(); }
   [[nodiscard]] const pb::View& view() const { return view_; }
 
@@ -62,7 +67,9 @@ class Outbox {
     std::optional<Instant> sent;  // First, to any store.
   };
   struct Sent {
-    Instant first{}, due{};  // When it was sent; when to send it again.
+    LinkWindow::Mark first;  // When it was sent.
+    Instant due{};           // When to send it again.
+    size_t ahead = 0;        // The bytes that were in flight before it.
   };
   struct Target {
     std::map<uint64_t, Sent> sent;  // By order. Not acknowledged yet.
@@ -70,6 +77,8 @@ class Outbox {
     uint64_t next = 0;              // What comes before this order was sent.
     Instant due{};                  // No later than that of any of them.
     Instant heard{};  // The last sign of life, or when something was sent after nothing had been.
+    LinkWindow window{kWindowBytes};
+    std::optional<LinkWindow::Mark> full_since;
   };
   void send_to(const std::string& machine, Target& target, Instant now, Effects& effects);
   void forget_sent(Target& target, const Waiting& waiting);

@@ -121,18 +121,18 @@ size_t bytes_sent(Outbox& outbox, Instant now, const std::string& to) {
 TEST(Outbox, KeepsAWindow) {
   Outbox outbox;
   outbox.set_view(view(1, {"a"}));
-  const size_t each = Outbox::kWindowBytes / 4;
+  const size_t each = LinkWindow::kMinBytes / 4;
   std::vector<pb::SignedRecord> records;
   for (int i = 0; i < 10; ++i) {
     records.push_back(record(std::string(each - 8, static_cast<char>('a' + i))));
     outbox.add(records.back(), static_cast<uint64_t>(i));
   }
-  EXPECT_LE(bytes_sent(outbox, kStart, "a"), Outbox::kWindowBytes);
+  EXPECT_LE(bytes_sent(outbox, kStart, "a"), LinkWindow::kMinBytes);
   EXPECT_EQ(bytes_sent(outbox, kStart, "a"), 0u) << "nothing more while nothing is acknowledged";
   EXPECT_EQ(outbox.acknowledge(kStart, "a", done(1, records[0])), Tags{0});
   EXPECT_EQ(bytes_sent(outbox, kStart, "a"), records[4].ByteSizeLong()) << "the next in order";
   // Only what was sent is repeated.
-  EXPECT_LE(bytes_sent(outbox, kStart + kRepeatEvery, "a"), Outbox::kWindowBytes);
+  EXPECT_LE(bytes_sent(outbox, kStart + kRepeatEvery, "a"), LinkWindow::kMinBytes);
 }
 
 TEST(Outbox, ARecordLargerThanTheWindowGoesAlone) {
@@ -192,9 +192,41 @@ TEST(Outbox, NoticesWhoOwesTheSameForLong) {
   EXPECT_EQ(outbox.silent(now), Names{}) << "it was this process that stood still";
 }
 
+TEST(Outbox, AStoreOnTheSlowestLinkGetsEachRecordOnceAndIsNotSilent) {
+  Outbox outbox;
+  outbox.set_view(view(1, {"a"}));
+  constexpr size_t kRecords = 100;
+  for (size_t i = 0; i < kRecords; ++i)
+    outbox.add(record(std::string(8000, 'r') + std::to_string(i)), i);
+  std::multimap<Instant, pb::SignedRecord> on_link;
+  Instant free_at = kStart;
+  size_t sent = 0;
+  for (Instant now = kStart; outbox.size() > 0; now += milliseconds(100)) {
+    for (; !on_link.empty() && on_link.begin()->first <= now; on_link.erase(on_link.begin()))
+      outbox.acknowledge(now, "a", done(1, on_link.begin()->second));
+    Effects effects;
+    outbox.send_due(now, effects);
+    for (const Send& send : effects.send) {
+      const auto bytes = static_cast<double>(send.envelope.ByteSizeLong());
+      free_at = std::max(free_at, now) + from_seconds(bytes / kFloorBytesPerSecond);
+      for (const auto& one : send.envelope.put().records()) on_link.emplace(free_at, one);
+      sent += static_cast<size_t>(send.envelope.put().records_size());
+    }
+    ASSERT_EQ(outbox.silent(now), Names{});
+    if (now == kStart + seconds(20)) {
+      EXPECT_EQ(outbox.backlog(now).value().lasted, seconds(20));
+    }
+  }
+  EXPECT_EQ(sent, kRecords);
+}
+
 TEST(Outbox, KeepsAPutSmall) {
   Outbox outbox;
   outbox.set_view(view(1, {"a"}));
+  const auto first = record(std::string(Outbox::kWindowBytes, 'z'));  // It opens the window.
+  outbox.add(first, 1);
+  targets(outbox, kStart);
+  outbox.acknowledge(kStart, "a", done(1, first));
   for (int i = 0; i < 10; ++i)
     outbox.add(record(std::string(kMaxPutBytes / 3, static_cast<char>('a' + i))), 1);
   Effects effects;

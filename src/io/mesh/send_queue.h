@@ -13,8 +13,9 @@
 namespace muster::io {
 
 // What waits to be written to one line, by who says it: senders take turns, so that nobody waits
-// behind what another has heaped up; of each, control goes before bulk. What the owner of this end
-// says itself (the sender "") goes before all, so that a heartbeat waits for nobody.
+// behind what another has heaped up; of each, control goes before bulk, and bulk gets three turns
+// for each of a copy between storage nodes. What the owner of this end says itself (the sender "")
+// goes before all, so that a heartbeat waits for nobody.
 //
 // Bounded by the memory that it takes, which can be many times what is written: others may keep
 // kShare bytes here each and kOthers together, the owner kMaxBytes with them. Queues with one Total
@@ -38,10 +39,14 @@ class SendQueue {
   Pushed push(pb::Envelope envelope, const std::string& sender = "") {
     if (envelope.ByteSizeLong() > wire::kMaxEnvelopeBytes) return Pushed::kTooLarge;
     const size_t bytes = envelope.SpaceUsedLong();
-    if (!has_room(sender, bytes)) return Pushed::kFull;
+    const bool is_copy = envelope.has_feed() && envelope.to().role() == pb::ROLE_STORAGE;
+    // A peer that asks for ever more copies must leave room for the owner's other messages.
+    if (!has_room(sender, bytes) || (is_copy && sender.empty() && bytes_ + bytes > kShare))
+      return Pushed::kFull;
     Waiting& waiting = by_sender_[sender];
     if (waiting.empty() && !sender.empty()) turns_.push_back(sender);
-    (is_bulk(envelope) ? waiting.bulk : waiting.control).push_back({std::move(envelope), bytes});
+    auto& queue = is_copy ? waiting.copies : is_bulk(envelope) ? waiting.bulk : waiting.control;
+    queue.push_back({std::move(envelope), bytes});
     waiting.bytes += bytes;
     bytes_ += bytes;
     if (!sender.empty()) {
@@ -55,7 +60,7 @@ class SendQueue {
   pb::Envelope pop() {
     const std::string sender = by_sender_.contains("") ? "" : turns_.front();
     Waiting& waiting = by_sender_.at(sender);
-    auto& queue = waiting.control.empty() ? waiting.bulk : waiting.control;
+    auto& queue = waiting.next();
     auto [next, bytes] = std::move(queue.front());
     queue.pop_front();
     waiting.bytes -= bytes;
@@ -80,9 +85,14 @@ class SendQueue {
     size_t bytes;
   };
   struct Waiting {
-    std::deque<Entry> control, bulk;  // kShare together; the owner's, kMaxBytes.
+    std::deque<Entry> control, bulk, copies;  // kShare together; the owner's, kMaxBytes.
     size_t bytes = 0;
-    [[nodiscard]] bool empty() const { return control.empty() && bulk.empty(); }
+    unsigned turn = 0;
+    [[nodiscard]] bool empty() const { return control.empty() && bulk.empty() && copies.empty(); }
+    std::deque<Entry>& next() {
+      if (!control.empty()) return control;
+      return !copies.empty() && (bulk.empty() || ++turn % 4 == 0) ? copies : bulk;
+    }
   };
   static bool is_bulk(const pb::Envelope& envelope) {
     return envelope.has_put() || envelope.has_feed() || envelope.has_grant() ||

@@ -42,6 +42,20 @@ TEST(SendQueue, ControlGoesBeforeBulk) {
   EXPECT_TRUE(queue.empty());
 }
 
+TEST(SendQueue, CopiesGetEveryFourthTurnAndLeaveRoom) {
+  pb::Envelope copy;
+  copy.mutable_to()->set_role(pb::ROLE_STORAGE);
+  copy.mutable_feed()->add_records()->set_body(std::string(1000 << 10, 'x'));
+  SendQueue queue;
+  size_t copies = 0;
+  while (queue.push(copy) == Pushed::kYes) ++copies;
+  EXPECT_EQ(copies, 16u);
+  for (int n = 0; n < 4; ++n) EXPECT_EQ(queue.push(bulk(10)), Pushed::kYes);
+  std::string order;
+  for (int n = 0; n < 6; ++n) order += queue.pop().has_put() ? 'b' : 'c';
+  EXPECT_EQ(order, "bbbcbc");
+}
+
 TEST(SendQueue, SendersTakeTurnsAndTheOwnerGoesFirst) {
   SendQueue queue;
   for (uint64_t n : {1, 2, 3}) queue.push(control(n), "a");

@@ -15,6 +15,7 @@
 #include "io/records/machine_keys.h"
 #include "io/records/record_indexes.h"
 #include "io/records/sqlite.h"
+#include "roles/feed_batch.h"
 #include "wire/records/record.h"
 
 namespace muster::io {
@@ -47,19 +48,6 @@ size_t bytes_of(const roles::RecordWrite& write) {
     for (const auto& record : put->records) bytes += record.bytes.size();
   }
   return bytes;
-}
-
-pb::Feed answer_to(const pb::Subscribe& request) {
-  pb::Feed feed;
-  feed.set_job(request.job());
-  feed.set_run(request.run());
-  feed.set_from(request.cursor());
-  feed.set_next(request.cursor());
-  feed.set_copying(request.copying());
-  feed.set_epoch(request.epoch());
-  feed.set_view(request.view());
-  feed.set_picked(!request.digests().empty());
-  return feed;
 }
 
 // A record is checked against its name before it leaves.
@@ -398,10 +386,10 @@ Result<std::vector<Digest>> RecordStore::digests_of(const roles::ReadDigests& re
 
 Result<pb::Feed> RecordStore::read_picked(const pb::Subscribe& request,
                                           std::vector<Digest>& damaged) {
-  pb::Feed feed = answer_to(request);
+  pb::Feed feed = roles::empty_batch(request);
   size_t bytes = 0;
   for (int i = 0; i < std::min(request.digests_size(), kMostPicked); ++i) {
-    if (bytes >= roles::kMaxPutBytes) break;
+    if (roles::is_full_pick(bytes, feed)) break;
     const auto digest = Digest::from_bytes(request.digests(i));
     if (!digest) continue;  // The asker's mistake, not the disk's.
     MUSTER_TRY(auto find, Statement::prepare(database_,
@@ -421,7 +409,7 @@ Result<pb::Feed> RecordStore::read_picked(const pb::Subscribe& request,
 
 Result<pb::Feed> RecordStore::read_feed(const pb::Subscribe& request,
                                         std::vector<Digest>& damaged) {
-  pb::Feed feed = answer_to(request);
+  pb::Feed feed = roles::empty_batch(request);
   MUSTER_TRY(auto find,
              statements_.prepare(database_,
                                  "SELECT sequence, bytes, digest FROM record WHERE job = ? AND "
@@ -429,13 +417,14 @@ Result<pb::Feed> RecordStore::read_feed(const pb::Subscribe& request,
   find.bind_text(1, request.job());
   find.bind(2, static_cast<int64_t>(request.run()));
   find.bind(3, static_cast<int64_t>(std::min<uint64_t>(request.cursor(), INT64_MAX)));
-  for (size_t bytes = 0; bytes < roles::kMaxPutBytes;) {
+  for (size_t bytes = 0;;) {
     MUSTER_TRY(const bool row, find.step());
     if (!row) {
       feed.set_at_end(true);
       break;
     }
     const std::string record = find.blob(1);
+    if (roles::ends_before(bytes, record.size(), feed)) break;
     bytes += record.size();
     feed.set_next(static_cast<uint64_t>(find.integer(0)));
     if (const auto name = Digest::from_bytes(find.blob(2))) {

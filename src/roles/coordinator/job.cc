@@ -494,6 +494,8 @@ void Job::report(Instant now, Effects& effects) {
   if (!reason.text.empty()) said.set_cause(to_string(reason.cause));
   const auto unused = has_items ? released(situation(), now) : std::vector<std::string>();
   if (phase_ == Phase::kRunning) *said.mutable_activity() = work_log_.activity(now, unused);
+  if (std::string slow = journal_.slow_link(now); !slow.empty())
+    said.mutable_activity()->set_limit(std::move(slow));
   if (phase_ == Phase::kEvaluating)
     said.mutable_activity()->set_items_done(items_done(situation(), redundancy()));
   if (phase_ != Phase::kFlushing) said.mutable_activity()->set_phase(shown_phase());

@@ -228,6 +228,7 @@ pb::PoolStatus pool_status(const Situation& pool, const pb::GetStatus& asked, in
                            const wire::JobViewer& viewer) {
   pb::PoolStatus out;
   *out.mutable_view() = pool.view.view();
+  if (const pb::CopyProgress* copy = pool.view.copy_progress()) *out.mutable_copy() = *copy;
   if (asked.after().empty()) list_jobs(pool, viewer, out);
   Room room(out.ByteSizeLong());
   const WhyIdle why(pool, viewer), why_in_public(pool);

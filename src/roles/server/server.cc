@@ -192,6 +192,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
       return lender_.on_holding(now, from, envelope.holding(), effects);
     case pb::Envelope::kCaughtUp:
       return view_.on_caught_up(now, from, envelope.caught_up(), effects);
+    case pb::Envelope::kCopyProgress:
+      return view_.on_copy_progress(now, from, envelope.copy_progress());
     case pb::Envelope::kStoreState:
       return on_store_state(now, from, envelope.store_state(), effects);
     case pb::Envelope::kPinned:

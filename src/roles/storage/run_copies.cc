@@ -1,33 +1,123 @@
 #include "roles/storage/run_copies.h"
 
 #include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "base/probe.h"
 
 namespace muster::roles::storage {
+namespace {
 
-std::vector<RunCopies::Copy>& RunCopies::active() {
-  retire_finished();
+constexpr int kMaxDamaged = 5;  // Batches in a row, before a copy goes on without what is damaged.
+
+}  // namespace
+
+RunCopies::RunCopies(uint64_t since, std::deque<Run> runs)
+    : since_(since), waiting_(std::move(runs)) {
+  put_live_first();
+}
+
+void RunCopies::put_live_first() {
+  std::stable_partition(waiting_.begin(), waiting_.end(),
+                        [](const Run& run) { return run.is_live; });
+}
+
+bool RunCopies::lacks_live_runs() const {
+  return (!waiting_.empty() && waiting_.front().is_live) ||
+         std::ranges::any_of(active_, [](const Copy& copy) { return copy.run.is_live; });
+}
+
+void RunCopies::activate() {
   while (active_.size() < kMaxActive && !waiting_.empty()) {
+    if (!waiting_.front().is_live && lacks_live_runs()) return;
     active_.push_back({.run = std::move(waiting_.front()), .feed = FeedReader(since_)});
     waiting_.pop_front();
   }
-  return active_;
 }
 
-void RunCopies::retire_finished() {
-  for (const Copy& copy : active_) {
-    if (copy.feed.caught_up()) done_.push_back(copy.run);
+// Many runs are small, so a run's first request is, too. Four requests keep the link busy.
+size_t RunCopies::request_bytes(const FeedReader& feed) const {
+  if (sends_whole_batches_) return kMaxPutBytes;
+  const size_t shares = feed.next_bytes() == 0 ? kMaxActive : std::min<size_t>(4, active_.size());
+  return std::max({window_.bytes() / shares, feed.next_bytes(), FeedReader::kProbeBytes});
+}
+
+// An older source answers a probe with the whole batch again.
+Duration RunCopies::probe_wait() const { return sends_whole_batches_ ? kSilence : kRepeatEvery; }
+
+void RunCopies::ask_due(Instant now, const std::string& source, uint64_t view, Effects& effects) {
+  activate();
+  size_t in_flight = 0;
+  for (const Copy& copy : active_) in_flight += copy.feed.in_flight();
+  bool is_full = false;
+  for (Copy& copy : active_) {
+    const size_t bytes = request_bytes(copy.feed);
+    const bool is_new = copy.feed.in_flight() == 0;
+    is_full |= is_new && in_flight > 0 && in_flight + bytes > window_.bytes();
+    if (is_new && is_full) continue;
+    pb::Subscribe* request = copy.feed.ask(now, source, copy.run.key, bytes, window_, effects);
+    if (request == nullptr) continue;
+    request->set_copying(true);
+    request->set_view(view);
+    copy.feed.wait(now + probe_wait());
+    if (is_new) in_flight += bytes;
   }
-  std::erase_if(active_, [](const Copy& copy) { return copy.feed.caught_up(); });
 }
 
-void RunCopies::keep_only(const std::function<bool(const RunKey&)>& is_kept) {
-  std::erase_if(waiting_, std::not_fn(is_kept));
-  std::erase_if(done_, std::not_fn(is_kept));
-  std::erase_if(active_, [&](const Copy& copy) { return !is_kept(copy.run); });
+std::vector<RunCopies::Copy>::iterator RunCopies::find(const pb::Feed& feed) {
+  return std::ranges::find_if(active_, [&](const Copy& copy) { return is_of(copy.run.key, feed); });
+}
+
+bool RunCopies::expects(Instant now, const pb::Feed& feed) {
+  const auto copy = find(feed);
+  if (copy == active_.end() || !feed.copying()) return false;
+  if (copy->feed.is_next(feed)) return true;
+  copy->feed.skip(now, feed, window_);
+  return false;
+}
+
+size_t RunCopies::take(Instant now, const pb::Feed& feed, const std::vector<StoredRecord>& good,
+                       bool is_damaged, bool has_job) {
+  const auto copy = find(feed);
+  size_t new_bytes = 0;
+  for (const StoredRecord& record : good) {
+    uint64_t name = 0;
+    std::memcpy(&name, record.digest.bytes.data(), sizeof name);
+    if (copy->received.insert(name).second) new_bytes += record.bytes.size();
+  }
+  if (new_bytes > 0) {
+    sends_whole_batches_ = feed.max_bytes() == 0;
+    for (Copy& other : active_) other.feed.wait(now + probe_wait());
+  }
+  // Asked for again: a copy with holes is no copy. But what its source never had right is not to be
+  // had from it.
+  if (is_damaged && ++copy->damaged < kMaxDamaged) {
+    MUSTER_PROBE("a store is offered altered records as a copy");
+    copy->feed.ask_again(now + kRepeatEvery);
+    return new_bytes;
+  }
+  if (!FeedReader::is_too_small(feed)) copy->damaged = 0;
+  const bool yields = has_job && !lacks_live_runs();
+  copy->feed.advance(now, feed, window_, yields ? kMaxQueueBesideJob : kMaxQueue);
+  if (!copy->feed.caught_up()) return new_bytes;
+  done_.push_back(std::move(copy->run));
+  active_.erase(copy);
+  return new_bytes;
+}
+
+void RunCopies::keep_only(const Test& is_kept, const Test& is_live) {
+  const auto is_gone = [&](const Run& run) { return !is_kept(run.key); };
+  std::erase_if(waiting_, is_gone);
+  std::erase_if(done_, is_gone);
+  std::erase_if(active_, [&](const Copy& copy) { return is_gone(copy.run); });
+  for (Run& run : waiting_) run.is_live = run.is_live && is_live(run.key);
+  for (Run& run : done_) run.is_live = run.is_live && is_live(run.key);
+  for (Copy& copy : active_) copy.run.is_live = copy.run.is_live && is_live(copy.run.key);
+  put_live_first();
 }
 
 void RunCopies::abandon() {
-  retire_finished();
   active_.clear();
   waiting_.clear();
 }
@@ -37,12 +127,7 @@ void RunCopies::restart() {
   waiting_.insert(waiting_.begin(), done_.begin(), done_.end());
   active_.clear();
   done_.clear();
-}
-
-size_t RunCopies::unfinished() const {
-  const auto reading = std::count_if(active_.begin(), active_.end(),
-                                     [](const Copy& copy) { return !copy.feed.caught_up(); });
-  return waiting_.size() + static_cast<size_t>(reading);
+  put_live_first();
 }
 
 }  // namespace muster::roles::storage

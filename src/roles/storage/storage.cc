@@ -8,7 +8,8 @@
 #include "base/check.h"
 #include "base/overloaded.h"
 #include "base/probe.h"
-#include "roles/batch_worth.h"
+#include "roles/feed_batch.h"
+#include "roles/link_window.h"
 #include "wire/envelope.h"
 #include "wire/short_id.h"
 
@@ -17,7 +18,7 @@ namespace {
 
 constexpr Duration kScrubEvery = seconds(5);  // A batch of at most kMaxPutBytes.
 constexpr Duration kSourcePatience = seconds(20);
-constexpr int kMostDamaged = 5;  // Batches in a row, before a copy goes on without what is damaged.
+constexpr Duration kReportCopyEvery = seconds(1);
 
 using Place = std::pair<std::string_view, uint32_t>;  // In the order of RunKey.
 Place place_of(const pb::LiveJob& job) { return {job.job(), job.run()}; }
@@ -130,7 +131,8 @@ void Storage::take_in(Effects& effects) {
   sort(kept_);
   readers_.keep_only([this](const RunKey& run) { return is_live(run); });
   for (auto& [source, copies] : copies_) {
-    copies.keep_only([this](const RunKey& run) { return is_kept(run); });
+    copies.keep_only([this](const RunKey& run) { return is_kept(run); },
+                     [this](const RunKey& run) { return is_live(run); });
   }
   one_answers_.keep_only([this](const RunKey& run) { return is_kept(run); });
   const bool same_view = state.view().number() == view_.number() && state.pool() == pool_;
@@ -382,8 +384,10 @@ void Storage::on_subscribe(const pb::Address& from, const pb::Subscribe& request
     refusals_.note(from.machine(), "it requested records with an invalid digest or cursor");
   if (is_stranger) refusals_.note(from.machine(), "it requested records but is not a storage node");
   if (!well_formed || !may_read(from, request)) return;
+  // Outside the view it may be another store of a member's machine, which has nothing.
   const bool is_early =
-      request.digests().empty() && request.copying() && request.view() > view_.number();
+      (request.digests().empty() && request.copying() && request.view() > view_.number()) ||
+      (from.role() == pb::ROLE_STORAGE && place_ == Place::kOutside);
   if (is_early || !readers_.begin_read(from)) return;  // It asks again.
   if (!request.digests().empty()) return effects.run.push_back(ReadRecords{from, request});
   readers_.forget(from, request);
@@ -403,18 +407,31 @@ void Storage::on_read(Instant now, const RecordsRead& read, Effects& effects) {
     return;
   }
   const bool wanted = feed.copying() ? is_kept(run_key(feed)) : is_live(run_key(feed));
-  if (!wanted) return;                              // Over, while it was read.
-  if (feed.records().empty() && !feed.copying()) {  // Nothing yet: answered by the next write.
-    pb::Subscribe request;
-    request.set_job(feed.job());
-    request.set_run(feed.run());
+  if (!wanted) return;  // Over, while it was read.
+  if (feed.records().empty() && !feed.copying() && feed.next_bytes() == 0) {
+    // Nothing yet: answered by the next write. No batch is in flight, so a probe may get more.
+    const size_t bytes = std::max<size_t>(feed.max_bytes(), LinkWindow::kMinBytes);
+    pb::Subscribe request = request_after(feed, feed.max_bytes() == 0 ? 0 : bytes);
     request.set_cursor(feed.from());
-    request.set_epoch(feed.epoch());
-    request.set_view(feed.view());
     return readers_.wait(read.reader, request);
   }
-  pb::Envelope answer = envelope_to(read.reader);
+  send_batch(read.reader, feed, effects);
+}
+
+// Reads the next batch at once if the request has room for it.
+void Storage::send_batch(const pb::Address& reader, const pb::Feed& feed, Effects& effects) {
+  const size_t allowed = std::min<size_t>(feed.max_bytes(), FeedReader::kMaxBytes);
+  size_t bytes = 0;
+  for (const pb::SignedRecord& record : feed.records()) bytes += record.ByteSizeLong();
+  const bool continues = bytes > 0 && feed.next_bytes() > 0 &&
+                         bytes + feed.next_bytes() <= allowed && readers_.begin_read(reader);
+  if (continues) effects.run.push_back(ReadRecords{reader, request_after(feed, allowed - bytes)});
+  const bool is_to_joiner = reader.role() == pb::ROLE_STORAGE && !view_.joiners().empty() &&
+                            view_.joiners(0).machine() == reader.machine();
+  if (is_to_joiner) sent_copy_.note(feed);
+  pb::Envelope answer = envelope_to(reader);
   *answer.mutable_feed() = feed;
+  answer.mutable_feed()->set_continues(continues);
   effects.send.push_back({std::move(answer)});
 }
 
@@ -472,35 +489,34 @@ void Storage::start_copies() {
     auto source = sources.find(entry.first);
     return source == sources.end() || source->second != entry.second.since();
   });
+  const uint64_t joined = view_.joiners().empty() ? 0 : view_.joiners(0).since();
+  if (joined != sent_copy_.since()) {
+    sent_copy_ = SentCopy(joined);
+    received_bytes_ = reported_bytes_ = 0;
+    live_copied_before_.reset();
+    report_at_.reset();
+  }
   for (const auto& [source, since] : sources) copy_from(source, since);
 }
 
 void Storage::copy_from(const std::string& source, uint64_t since) {
   if (copies_.contains(source)) return;
-  std::deque<RunKey> runs;
-  for (const auto& job : kept_) runs.push_back(run_key(job));
+  std::deque<RunCopies::Run> runs;
+  for (const auto& job : kept_) runs.push_back({run_key(job), is_live(run_key(job))});
   copies_.try_emplace(source, since, std::move(runs));
 }
 
 void Storage::on_copied_batch(Instant now, const std::string& source, const pb::Feed& feed,
                               Effects& effects) {
   const auto copies = copies_.find(source);
-  if (copies == copies_.end()) return;
-  for (RunCopies::Copy& copy : copies->second.active()) {
-    if (!is_of(copy.run, feed) || !feed.copying() || !copy.feed.is_next(feed)) continue;
-    Instant& heard = source_heard_.try_emplace(source, now).first->second;
-    heard = feed.at_end() ? now : std::min(now, heard + batch_worth(feed));
-    Judged judged = judge(feed.records(), nullptr, source);
-    if (!judged.good.empty()) write(std::move(judged.good), true, effects);
-    // Asked for again: a copy with holes is no copy. But what its source never had right is not to
-    // be had from it.
-    if (judged.damaged && ++copy.damaged < kMostDamaged) {
-      MUSTER_PROBE("a store is offered altered records as a copy");
-      continue;
-    }
-    copy.damaged = 0;
-    copy.feed.advance(now, feed);
-  }
+  if (copies == copies_.end() || !copies->second.expects(now, feed)) return;
+  Judged judged = judge(feed.records(), nullptr, source);
+  const size_t bytes = copies->second.take(now, feed, judged.good, judged.damaged, !live_.empty());
+  if (!judged.good.empty()) write(std::move(judged.good), true, effects);
+  received_bytes_ += bytes;
+  Instant& heard = source_heard_.try_emplace(source, now).first->second;
+  const Duration earned = time_earned(bytes, copies_.size() + live_.size());
+  heard = feed.at_end() ? now : std::min(now, heard + earned);
 }
 
 // Asks for the next batch of every copy, and says CaughtUp once all are whole and on disk.
@@ -515,19 +531,51 @@ void Storage::advance_copies(Instant now, Effects& effects) {
       heard = now;
       continue;
     }
-    for (RunCopies::Copy& copy : copies.active()) {
-      if (auto* question = copy.feed.ask(now, source, copy.run, effects)) {
-        question->set_copying(true);
-        question->set_view(view_.number());
-      }
-    }
+    copies.ask_due(now, source, view_.number(), effects);
   }
+  if (place_ == Place::kJoining ? !whole : sent_copy_.bytes() > reported_bytes_)
+    report_copy(now, effects);
   if (place_ != Place::kJoining) return;
   if (!whole) return watch_sources(now, effects);
   if (!caught_up_.begin(now, effects)) return;
   pb::Envelope say = envelope_to_server();
   say.mutable_caught_up()->set_view(view_.number());
   effects.send.push_back({std::move(say)});
+}
+
+// A copy that takes less than kReportCopyEvery is never reported.
+void Storage::report_copy(Instant now, Effects& effects) {
+  const auto lacks_live = [](const auto& entry) { return entry.second.lacks_live_runs(); };
+  if (std::ranges::any_of(copies_, lacks_live)) {
+    live_copied_before_.reset();
+  } else if (!live_copied_before_) {
+    live_copied_before_ = next_write_;
+  }
+  if (!report_at_) report_at_ = now + kReportCopyEvery;
+  if (now < *report_at_) return effects.wake_by(*report_at_);
+  report_at_ = now + kReportCopyEvery;
+  effects.wake_by(*report_at_);
+  pb::Envelope report = envelope_to_server();
+  *report.mutable_copy_progress() = copy_progress();
+  reported_bytes_ = report.copy_progress().bytes();
+  effects.send.push_back({std::move(report)});
+}
+
+pb::CopyProgress Storage::copy_progress() const {
+  pb::CopyProgress progress;
+  progress.set_view(view_.number());
+  progress.set_bytes(place_ == Place::kJoining ? received_bytes_ : sent_copy_.bytes());
+  if (place_ != Place::kJoining) return progress;
+  size_t runs = 0, unfinished = 0;
+  for (const auto& [source, copies] : copies_) {
+    runs = std::max(runs, copies.finished() + copies.unfinished());
+    unfinished = std::max(unfinished, copies.unfinished());
+  }
+  progress.set_runs(static_cast<uint32_t>(runs));
+  progress.set_copied_runs(static_cast<uint32_t>(runs - unfinished));
+  progress.set_has_live_runs(live_copied_before_ &&
+                             (writes_.empty() || writes_.begin()->first >= *live_copied_before_));
+  return progress;
 }
 
 // What a joiner brought along and does not feed any more, comparing may bring.
@@ -542,6 +590,8 @@ void Storage::forget_silent_sources(Instant now) {
 void Storage::watch_sources(Instant now, Effects& effects) {
   if (complain_at_ > now) return effects.wake_by(complain_at_);
   for (const auto& [source, heard] : source_heard_) {
+    const auto copies = copies_.find(source);
+    if (copies == copies_.end() || copies->second.unfinished() == 0) continue;
     if (now - heard < kSourcePatience) {
       effects.wake_by(heard + kSourcePatience);
       continue;

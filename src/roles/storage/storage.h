@@ -16,6 +16,7 @@
 #include "roles/storage/readers.h"
 #include "roles/storage/retention.h"
 #include "roles/storage/run_copies.h"
+#include "roles/storage/sent_copy.h"
 #include "roles/storage/storage_state.h"
 #include "wire/records/keys.h"
 #include "wire/records/record.h"
@@ -73,21 +74,24 @@ class Storage final : public Role {
   void refuse(const pb::Address& to, const StorageState::Seal* seal, const pb::Put& put,
               Effects& effects) const;
   void on_subscribe(const pb::Address& from, const pb::Subscribe& request, Effects& effects);
-  void on_copied_batch(Instant now, const std::string& source, const pb::Feed& feed,
-                       Effects& effects);
   void on_stored(Instant now, const Stored& stored, Effects& effects);
   void on_read(Instant now, const RecordsRead& read, Effects& effects);
+  void send_batch(const pb::Address& reader, const pb::Feed& feed, Effects& effects);
   void drop_damaged(Instant now, const std::vector<Digest>& damaged, Effects& effects);
   void scrub(Instant now, Effects& effects);
   void drop_what_is_over(Effects& effects);
   void watch_disk(Instant now, Effects& effects);
+  void on_write_failed(Instant now, const std::string& why, Effects& effects);
+  WriteId write(std::vector<StoredRecord> records, bool copied, Effects& effects);
   void start_copies();
   void copy_from(const std::string& source, uint64_t since);
-  void on_write_failed(Instant now, const std::string& why, Effects& effects);
+  void on_copied_batch(Instant now, const std::string& source, const pb::Feed& feed,
+                       Effects& effects);
   void advance_copies(Instant now, Effects& effects);
+  void report_copy(Instant now, Effects& effects);
+  [[nodiscard]] pb::CopyProgress copy_progress() const;
   void watch_sources(Instant now, Effects& effects);
   void forget_silent_sources(Instant now);
-  WriteId write(std::vector<StoredRecord> records, bool copied, Effects& effects);
 
   // storage_comparing.cc
   void compare(Instant now, Effects& effects);
@@ -157,6 +161,11 @@ class Storage final : public Role {
   // Of copies: when each source last let it copy something, or was first asked to.
   std::map<std::string, Instant> source_heard_;
   Instant complain_at_{};
+  // For pb::CopyProgress, since the view's joiner came.
+  SentCopy sent_copy_;
+  uint64_t received_bytes_ = 0, reported_bytes_ = 0;
+  std::optional<WriteId> live_copied_before_;  // Earlier writes have all records of live runs.
+  std::optional<Instant> report_at_;
   size_t copied_writes_ = 0;  // Of `writes_`, those with `copied`.
   Repeat caught_up_;          // What a joiner says once it has copied everything.
   pb::Subscribe scrub_;       // The batch that is looked at next.

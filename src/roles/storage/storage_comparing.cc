@@ -11,9 +11,10 @@
 namespace muster::roles::storage {
 namespace {
 
-constexpr Duration kCompareEvery = seconds(10);  // One run with one member.
-constexpr Duration kCompareAgain = seconds(1);   // After something was missing.
-constexpr size_t kMostMissing = 4096;            // Digests in one message: 128 kB.
+constexpr Duration kCompareEvery = seconds(10);            // One run with one member.
+constexpr Duration kCompareAgain = seconds(1);             // After something was missing.
+constexpr size_t kMostMissing = 4096;                      // Digests in one message: 128 kB.
+constexpr size_t kRepairBytes = 2 * kFloorBytesPerSecond;  // Of one reply, and of its request.
 
 template <typename Message>
 ReadDigests digests_for(const Message& what, const pb::Envelope& about) {
@@ -26,6 +27,9 @@ ReadDigests digests_for(const Message& what, const pb::Envelope& about) {
 // many are kept: coordinators wait for what a store lacks of those.
 void Storage::compare(Instant now, Effects& effects) {
   if (place_ == Place::kOutside || !health_.can_be_written() || kept_.empty()) return;
+  // It would fetch what is on its way as a copy.
+  const auto is_copying = [](const auto& entry) { return entry.second.unfinished() > 0; };
+  if (place_ == Place::kJoining && std::ranges::any_of(copies_, is_copying)) return;
   std::vector<std::string> others;
   for (const auto& member : view_.members()) {
     if (member.machine() != machine_) others.push_back(member.machine());
@@ -97,7 +101,11 @@ void Storage::pick(const std::string& source, const RunKey& run, std::set<Digest
   request->set_job(run.job);
   request->set_run(run.run);
   request->set_copying(true);
-  for (const Digest& digest : lacking) request->add_digests(std::string(digest.view()));
+  request->set_max_bytes(kRepairBytes);
+  for (const Digest& digest : lacking) {
+    request->add_digests(std::string(digest.view()));
+    if (static_cast<size_t>(request->digests_size()) * digest.bytes.size() >= kRepairBytes) break;
+  }
   picked_[source] = std::move(lacking);
   effects.send.push_back({std::move(ask)});
 }
@@ -113,7 +121,7 @@ void Storage::on_picked(Instant now, const std::string& source, const pb::Feed& 
       good, [&](const StoredRecord& record) { return asked.mapped().erase(record.digest) == 0; });
   if (good.empty()) return;
   MUSTER_PROBE("a store gets what it lacked");
-  if (feed.ByteSizeLong() >= kMaxPutBytes)
+  if (feed.ByteSizeLong() >= kRepairBytes)
     pick(source, good.front().run, std::move(asked.mapped()), effects);
   write(std::move(good), true, effects);
   compare_at_ = std::min(compare_at_, now + kCompareAgain);  // There may be more.

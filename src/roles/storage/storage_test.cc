@@ -154,6 +154,67 @@ TEST_F(StorageTest, CopiesManyRunsAFewAtATimeAndEachOnce) {
   EXPECT_EQ(asked.size(), size_t{kRetained} + 1);
 }
 
+TEST_F(StorageTest, CopiesLiveRunsFirstAndSaysWhenItHasThem) {
+  const auto reported = [&] {
+    now += seconds(1);
+    for (const Send& send : storage.step(now, Tick{}).send) {
+      if (send.envelope.has_copy_progress()) return send.envelope.copy_progress();
+    }
+    return pb::CopyProgress();
+  };
+  for (const Send& send : join(7, "", 5).send) {
+    if (send.envelope.has_subscribe()) {
+      EXPECT_EQ(send.envelope.subscribe().job(), "job");
+    }
+  }
+  EXPECT_EQ(reported().runs(), 6u);
+  pb::Feed all;
+  all.set_view(7);
+  all.set_next(1);
+  all.set_at_end(true);
+  *all.add_records() = seal(1);
+  const Effects written = copied(all);
+  EXPECT_TRUE(says(written, pb::Envelope::kSubscribe));
+  EXPECT_FALSE(reported().has_live_runs()) << "they are not on disk yet";
+  settle(written);
+  const pb::CopyProgress progress = reported();
+  EXPECT_TRUE(progress.has_live_runs());
+  EXPECT_EQ(progress.copied_runs(), 1u);
+  EXPECT_EQ(progress.bytes(), seal(1).ByteSizeLong());
+}
+
+TEST(SentCopy, CountsTheSameRecordsTwiceAtMost) {
+  pb::Feed feed;
+  feed.set_next(1);
+  feed.add_records()->set_body(std::string(100, 'r'));
+  SentCopy sent;
+  for (const uint64_t bytes : {100u, 200u, 200u}) {
+    sent.note(feed);
+    EXPECT_EQ(sent.bytes(), bytes);
+  }
+}
+
+TEST_F(StorageTest, SendsAsManyBatchesAsTheRequestHasRoomFor) {
+  settle(be_member(8, true));
+  pb::Feed read;
+  read.set_job("job");
+  read.set_run(1);
+  read.set_copying(true);
+  read.set_next(4);
+  *read.add_records() = seal(1);
+  read.set_next_bytes(1000);
+  const auto room = static_cast<uint32_t>(seal(1).ByteSizeLong() + 1000);
+  const pb::Address reader = address(pb::ROLE_STORAGE, "other");
+  read.set_max_bytes(room - 1);
+  EXPECT_TRUE(storage.step(now, RecordsRead{reader, read, {}}).run.empty());
+  read.set_max_bytes(room);
+  const Effects effects = storage.step(now, RecordsRead{reader, read, {}});
+  ASSERT_EQ(effects.run.size(), 1u);
+  EXPECT_EQ(std::get<ReadRecords>(effects.run[0]).request.cursor(), 4u);
+  EXPECT_EQ(std::get<ReadRecords>(effects.run[0]).request.max_bytes(), 1000u);
+  EXPECT_TRUE(effects.send.at(0).envelope.feed().continues());
+}
+
 TEST_F(StorageTest, ACopyOfAnEarlierStayIsNone) {
   (void)join(7);
   (void)join(9);  // It was out of the view in between.

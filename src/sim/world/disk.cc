@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/overloaded.h"
+#include "roles/feed_batch.h"
 #include "roles/kept_items.h"
 #include "roles/revised_row.h"
 #include "roles/server/state/job_row.h"
@@ -97,15 +98,11 @@ std::vector<Digest> RecordDisk::digests_of(const wire::RunKey& run) const {
 
 roles::RecordsRead RecordDisk::read_picked(const roles::ReadRecords& read) const {
   const pb::Subscribe& request = read.request;
-  pb::Feed feed;
+  pb::Feed feed = roles::empty_batch(request);
   std::vector<Digest> damaged;
-  feed.set_job(request.job());
-  feed.set_run(request.run());
-  feed.set_copying(true);
-  feed.set_picked(true);
   size_t bytes = 0;
   for (const std::string& name : request.digests()) {
-    if (bytes >= roles::kMaxPutBytes) break;
+    if (roles::is_full_pick(bytes, feed)) break;
     const auto named = Digest::from_bytes(name);
     if (!named) continue;
     const Digest digest = *named;
@@ -124,22 +121,16 @@ roles::RecordsRead RecordDisk::read_picked(const roles::ReadRecords& read) const
 roles::RecordsRead RecordDisk::read(const roles::ReadRecords& read) const {
   const pb::Subscribe& request = read.request;
   if (!request.digests().empty()) return read_picked(read);
-  pb::Feed feed;
+  pb::Feed feed = roles::empty_batch(request);
   std::vector<Digest> damaged;
-  feed.set_job(request.job());
-  feed.set_run(request.run());
-  feed.set_from(request.cursor());
-  feed.set_copying(request.copying());
-  feed.set_epoch(request.epoch());
-  feed.set_view(request.view());
   feed.set_at_end(true);
   uint64_t next = std::max<uint64_t>(request.cursor(), records_.size());
   size_t bytes = 0;
   for (size_t i = request.cursor(); i < records_.size(); ++i) {
     const roles::StoredRecord& record = records_[i];
     if (!wire::is_of(record.run, request)) continue;
-    if (bytes >= roles::kMaxPutBytes) {
-      next = i;
+    if (roles::ends_before(bytes, record.bytes.size(), feed)) {
+      next = bytes == 0 ? request.cursor() : i;
       feed.set_at_end(false);
       break;
     }

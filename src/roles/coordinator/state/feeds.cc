@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/probe.h"
-#include "roles/batch_worth.h"
+#include "roles/feed_batch.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -25,6 +25,7 @@ uint64_t short_name(const Digest& digest) {
 
 void Feeds::set_view(Instant now, const pb::View& view, int live_runs) {
   withheld_after_ = kWithheld + kComparedWithin * live_runs * std::max(1, view.members_size() - 1);
+  transfers_ = static_cast<size_t>(live_runs) + static_cast<size_t>(view.joiners_size());
   std::map<std::string, Reader> readers;
   for (const auto& member : view.members()) {
     Reader& reader = readers_[member.machine()];
@@ -61,20 +62,25 @@ void Feeds::excuse_incomplete(Instant now) {
 
 bool Feeds::take_batch(Instant now, const std::string& member, const pb::Feed& feed) {
   const auto found = readers_.find(member);
-  if (found == readers_.end() || !found->second.feed.is_next(feed)) return false;
+  if (found == readers_.end()) return false;
   Reader& reader = found->second;
+  if (!reader.feed.is_next(feed)) {
+    reader.feed.skip(now, feed, reader.window);
+    return false;
+  }
   reader.records += static_cast<size_t>(feed.records_size());
   const size_t explained = 2 * reader.fed.size() + reader.strangers + feed.records_size();
   if (reader.records > kMostUnexplained + explained) {
     on_nonsense(member, "the same records repeatedly");
   }
-  if (!feed.at_end() && feed.next() <= feed.from()) {
+  if (!feed.at_end() && feed.next() <= feed.from() && !FeedReader::is_too_small(feed)) {
     on_nonsense(member, "no records but reports that it has more");
   }
-  reader.heard = feed.at_end() ? now : std::min(now, reader.heard + batch_worth(feed));
-  reader.behind_since =
-      feed.at_end() ? std::nullopt : std::optional(reader.behind_since.value_or(now));
-  reader.feed.advance(now, feed);
+  const Duration earned = time_earned(record_bytes(feed), transfers_);
+  reader.heard = feed.at_end() ? now : std::min(now, reader.heard + earned);
+  if (!reader.behind_since) reader.behind_since = reader.window.mark(now);
+  if (feed.at_end()) reader.behind_since.reset();
+  reader.feed.advance(now, feed, reader.window);
   return true;
 }
 
@@ -136,7 +142,8 @@ bool Feeds::all_have(const Digest& record) const {
 
 void Feeds::send_due(Instant now, const pb::JobKey& key, uint64_t view, Effects& effects) {
   for (auto& [member, reader] : readers_) {
-    pb::Subscribe* question = reader.feed.ask(now, member, run_key(key), effects);
+    pb::Subscribe* question =
+        reader.feed.ask(now, member, run_key(key), reader.window.bytes(), reader.window, effects);
     if (question == nullptr) continue;
     // One that has had nothing new for a while is asked whether it is there.
     question->set_copying(!reader.feed.caught_up() || now - reader.heard >= kPatience / 2);
@@ -154,9 +161,19 @@ std::optional<Instant> Feeds::behind_since() const {
   std::optional<Instant> latest;
   for (const auto& [member, reader] : readers_) {
     if (!reader.behind_since) return std::nullopt;
-    latest = std::max(latest, reader.behind_since);
+    latest = std::max(latest, std::optional(reader.behind_since->at));
   }
   return latest;
+}
+
+std::optional<Backlog> Feeds::backlog(Instant now) const {
+  const std::optional<Instant> since = behind_since();
+  for (const auto& [member, reader] : readers_) {
+    if (!since || reader.behind_since->at != *since) continue;
+    return Backlog{member, now - *since,
+                   reader.window.delivered() - reader.behind_since->delivered};
+  }
+  return std::nullopt;
 }
 
 bool Feeds::is_cut_off(Instant now) const {

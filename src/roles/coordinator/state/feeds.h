@@ -72,6 +72,8 @@ class Feeds {
   [[nodiscard]] bool is_cut_off(Instant now) const;
   // Since when every member has had more records than it has fed. None: one was read to its end.
   [[nodiscard]] std::optional<Instant> behind_since() const;
+  // While that is so: the backlog of the member that was at its end last.
+  [[nodiscard]] std::optional<Backlog> backlog(Instant now) const;
   // All members were named for their silence.
   [[nodiscard]] bool all_named() const { return all_named_; }
   // Whoever is to be named at once: it fed nonsense, and was not named for it yet.
@@ -90,7 +92,8 @@ class Feeds {
     size_t strangers = 0;    // Of them, as many as a run may have.
     std::set<uint64_t> fed;  // Genuine ones, each once.
     std::string wrong;       // Why it is blamed; empty: it is not.
-    std::optional<Instant> behind_since;
+    std::optional<LinkWindow::Mark> behind_since;
+    LinkWindow window{FeedReader::kMaxBytes};
   };
   struct Incomplete {
     Instant since{};
@@ -104,6 +107,7 @@ class Feeds {
 
   bool all_named_ = false, asking_ = false, has_news_ = false;
   size_t most_strangers_ = 0;
+  size_t transfers_ = 1;  // That may share a member's link: live runs and copies.
   std::map<std::string, Reader> readers_;
   std::set<Digest> known_;
   std::map<Digest, Incomplete> incomplete_;  // What some member has not fed yet.

@@ -97,6 +97,8 @@ class Journal {
   // They are all silent: what machines answer now cannot be seen.
   [[nodiscard]] bool is_cut_off(Instant now) const { return feeds_.is_cut_off(now); }
   [[nodiscard]] std::optional<Instant> behind_since() const { return feeds_.behind_since(); }
+  // Names the storage node whose link holds up the run, in a sentence; empty: none does.
+  [[nodiscard]] std::string slow_link(Instant now) const;
   [[nodiscard]] bool all_named() const { return feeds_.all_named(); }
   [[nodiscard]] bool all_read() const { return !feeds_.empty() && feeds_.all_caught_up(); }
 

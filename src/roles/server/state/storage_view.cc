@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/probe.h"
 #include "wire/authority.h"
+#include "wire/runs/storage_words.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
@@ -80,6 +81,7 @@ bool StorageView::is_there(Instant now, const pb::Member& member) const {
 
 pb::View StorageView::still_there(Instant now, std::string& lost) const {
   pb::View next;
+  if (view_.has_loss()) *next.mutable_loss() = view_.loss();
   for (const auto& member : view_.members()) {
     is_there(now, member) ? void(*next.add_members() = member) : void(lost = member.machine());
   }
@@ -147,7 +149,15 @@ bool StorageView::awaits_members(Instant now, const pb::View& next, Effects& eff
   const bool is_last = next.members().empty() &&
                        std::any_of(members.begin(), members.end(),
                                    [&](const auto& member) { return may_return(now, member); });
-  if (is_last) {
+  if (is_last && !next.joiners().empty() && pool_.jobs.live().empty() && pool_.kept.size() > 0) {
+    // The joiner lacks finished runs, and no job is waiting.
+    for (const auto& [machine, since] : gone_since_) {
+      if (since + kCopyWait <= now) continue;
+      effects.wake_by(since + kCopyWait);
+      return true;
+    }
+  }
+  if (is_last && !has_live_runs_on_joiner(next)) {
     return last_copy_.is_awaited(
         now, [&] { return may_be_replaced(now); }, effects);
   }
@@ -242,6 +252,7 @@ std::string StorageView::keep(Instant now, Effects& effects) {
   if (!lost.empty()) {
     effects.warn("storage node " + short_id(lost) + " is down and no longer stores answers",
                  {.machine = lost});
+    note_loss(now, next, effects);
     write(std::move(next), effects);
     return "";
   }
@@ -308,11 +319,12 @@ void StorageView::add_joiner(const std::string& machine, pb::View next, Effects&
   write(std::move(next), effects);
 }
 
-// A member that was given up, is back with its store and has records of a live run. Empty if there
-// is none.
+// A member that was given up, is back with its store and has records that are missed. Empty if
+// there is none.
 std::string StorageView::returned_member(Instant now) const {
   const auto is_live = [this](const std::string& job) { return pool_.jobs.live().contains(job); };
-  if (std::none_of(lost_jobs_.begin(), lost_jobs_.end(), is_live)) return "";
+  const bool misses_finished = view_.loss().finished_runs() > 0 && pool_.kept.size() > 0;
+  if (!misses_finished && std::none_of(lost_jobs_.begin(), lost_jobs_.end(), is_live)) return "";
   for (const auto& [member, last_view] : given_up_) {
     const std::string& machine = member.machine();
     const Nodes::Node* node = pool_.nodes.find(machine);
@@ -324,6 +336,33 @@ std::string StorageView::returned_member(Instant now) const {
   return "";
 }
 
+std::set<std::string> StorageView::jobs_with_records() const {
+  std::set<std::string> jobs;
+  for (const std::string& job : pool_.jobs.live()) {
+    if (!pool_.jobs.at(job).row.frozen_digest().empty()) jobs.insert(job);
+  }
+  return jobs;
+}
+
+bool StorageView::has_live_runs_on_joiner(const pb::View& next) const {
+  const pb::CopyProgress* progress = copy_progress();
+  return !next.joiners().empty() && progress != nullptr && progress->has_live_runs();
+}
+
+// `next` lacks a store of view_.
+void StorageView::note_loss(Instant now, pb::View& next, Effects& effects) {
+  if (!next.members().empty()) return;
+  const size_t live = has_live_runs_on_joiner(next) ? 0 : jobs_with_records().size();
+  const size_t finished = view_.members().empty() && live == 0 ? 0 : pool_.kept.size();
+  if (live + finished == 0) return;
+  MUSTER_PROBE("the last copy of some records leaves the view");
+  pb::RecordLoss& loss = *next.mutable_loss();
+  loss.set_at_ms(pool_.start.unix_ms(now));
+  loss.set_live_runs(static_cast<uint32_t>(live));
+  loss.set_finished_runs(static_cast<uint32_t>(finished));
+  effects.warn(loss_words(loss));
+}
+
 // `next` is about to replace view_.
 void StorageView::track_lost_records(Instant now, const pb::View& next) {
   for (const pb::Member& member : view_.members()) {
@@ -333,10 +372,8 @@ void StorageView::track_lost_records(Instant now, const pb::View& next) {
   }
   if (next.members().empty() && !view_.members().empty()) {
     given_up_ = std::exchange(dropped_, {});
-    lost_jobs_.clear();
-    for (const std::string& job : pool_.jobs.live()) {
-      if (!pool_.jobs.at(job).row.frozen_digest().empty()) lost_jobs_.insert(job);
-    }
+    lost_jobs_ = jobs_with_records();
+    earlier_loss_ = view_.loss();
   }
   for (const pb::Member& member : next.members()) {
     if (!lists(view_.members(), member.machine())) note_new_member(member);
@@ -358,6 +395,32 @@ void StorageView::note_new_member(const pb::Member& member) {
   recovered_ = lost_jobs_;
 }
 
+// A node that is away has not shown that it cannot.
+bool StorageView::reports_copies(const pb::Member& store) const {
+  constexpr uint32_t kFirstRelease = 7;
+  const Nodes::Node* node = pool_.nodes.find(store.machine());
+  return node == nullptr || node->hello.release() >= kFirstRelease;
+}
+
+const pb::CopyProgress* StorageView::copy_progress() const {
+  return copy_ && copy_->progress() ? &*copy_->progress() : nullptr;
+}
+
+bool StorageView::is_handing_over(Instant now, const std::string& machine) const {
+  return view_.members_size() == 1 && view_.members(0).machine() == machine && copy_ &&
+         copy_->is_flowing(now);
+}
+
+void StorageView::on_copy_progress(Instant now, const std::string& machine,
+                                   const pb::CopyProgress& progress) {
+  if (!copy_ || progress.view() != view_.number() || !contains(machine)) return;
+  const size_t transfers = 1 + pool_.jobs.live().size();
+  if (!is_joining(machine)) return copy_->on_sent(now, machine, progress.bytes(), transfers);
+  copy_->on_received(now, progress, transfers);
+  if (!copy_->is_flowing(now)) return;
+  for (auto& [member, joiners] : not_served_) joiners.erase(machine);
+}
+
 void StorageView::watch_joiner(Instant now, Effects& effects) {
   if (view_.joiners().empty()) return;
   const auto& members = view_.members();
@@ -365,11 +428,15 @@ void StorageView::watch_joiner(Instant now, Effects& effects) {
       members.empty() || std::any_of(members.begin(), members.end(),
                                      [&](const auto& member) { return is_there(now, member); });
   // Without a time it joined before this process began.
-  if (!joining_since_ || !can_copy) joining_since_ = now;
+  if (!copy_) copy_.emplace(now);
+  if (!can_copy) copy_->excuse(now);
   const std::string& machine = view_.joiners(0).machine();
   const int doublings = std::min(pool_.standings.store(machine).lapses(), 6);
   const Duration for_runs = kCopyWaitOfRun * static_cast<int64_t>(pool_.kept.size());
-  const Instant due = *joining_since_ + kCopyWait * (1 << doublings) + for_runs;
+  const bool members_report = std::ranges::all_of(
+      members, [this](const pb::Member& member) { return reports_copies(member); });
+  const Instant kept_up = copy_->kept_up_until(reports_copies(view_.joiners(0)), members_report);
+  const Instant due = kept_up + kCopyWait * (1 << doublings) + for_runs;
   if (now < due) return effects.wake_by(due);
   pool_.standings.mutable_store(machine).note_lapse(
       now, "has not copied the other storage nodes' records", effects);
@@ -411,6 +478,13 @@ void StorageView::on_caught_up(Instant now, const std::string& machine,
   not_served_.clear();
   pb::View next;
   *next.mutable_members() = view_.members();
+  // The member that left last had everything.
+  const bool makes_good = std::ranges::any_of(given_up_, [&](const FormerMember& former) {
+    return former.last_view == given_up_.back().last_view && former.member.machine() == machine &&
+           former.member.store_id() == view_.joiners(0).store_id();
+  });
+  const pb::RecordLoss& loss = makes_good ? earlier_loss_ : view_.loss();
+  if (loss.live_runs() + loss.finished_runs() > 0) *next.mutable_loss() = loss;
   for (const auto& joiner : view_.joiners()) {
     *(joiner.machine() == machine ? next.add_members() : next.add_joiners()) = joiner;
   }
@@ -437,7 +511,11 @@ StorageView::Written StorageView::settle(Instant now, const Stored& stored, Effe
   }
   const auto& joiners = settled->row->joiners();
   const bool same_joiner = !joiners.empty() && is_joining(joiners[0].machine());
-  if (!same_joiner) joining_since_ = joiners.empty() ? std::nullopt : std::optional(now);
+  if (!same_joiner) copy_ = joiners.empty() ? std::nullopt : std::optional(CopyWatch(now));
+  for (const pb::Member& joiner : view_.joiners()) {
+    if (same_joiner || pool_.standings.has_lapsed(now, joiner.machine())) continue;
+    for (auto& [member, accusers] : not_served_) accusers.erase(joiner.machine());
+  }
   track_lost_records(now, *settled->row);
   view_ = std::move(*settled->row);
   std::erase_if(gone_since_, [this](const auto& entry) { return !contains(entry.first); });
@@ -451,7 +529,7 @@ void StorageView::check() const {
   for (const auto& joiner : view_.joiners()) MUSTER_CHECK(machines.insert(joiner.machine()).second);
   for (const auto& [machine, since] : gone_since_) MUSTER_CHECK(machines.contains(machine));
   MUSTER_CHECK(pending_.size() <= 1);
-  MUSTER_CHECK(!view_.joiners().empty() || !joining_since_);
+  MUSTER_CHECK(!view_.joiners().empty() || !copy_);
   MUSTER_CHECK(retiring_.empty() || short_since_);
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "roles/server/state/copy_watch.h"
 #include "roles/server/state/job_table.h"
 #include "roles/server/state/kept_runs.h"
 #include "roles/server/state/last_copy.h"
@@ -32,9 +33,9 @@ namespace muster::roles::server {
 //
 // A member that is leaving makes room once so many as are wanted besides it hold a copy.
 //
-// If the last members were given up and one returns with its store while a run of that time is
-// still live, it joins even a full view. Once it is a member, another member makes room, and those
-// runs are read again.
+// When the last member leaves, the view says which records may be lost. If a member that was given
+// up returns with its store while such runs are live or retained, it joins even a full view. Once
+// it is a member, another member makes room, and the live runs are read again.
 //
 // Looks at the parts of the pool, which outlive it, and notes in the standings who lapses.
 //
@@ -43,8 +44,8 @@ namespace muster::roles::server {
 // written at a time.
 class StorageView {
  public:
-  // What a joiner has to copy all there is, longer each time it was in vain; more for each run
-  // whose records are kept: it checks some hundred signatures of each.
+  // How far a joiner's copy may fall behind (CopyWatch), further each time it was in vain. Each
+  // retained run adds to it, because a run costs a round trip however small it is.
   static constexpr Duration kCopyWait = seconds(60), kCopyWaitOfRun = milliseconds(250);
   static constexpr Duration kSearchEvery = seconds(1);
   static constexpr Duration kIdleWait = seconds(5);  // For an idle machine, before one that works.
@@ -74,6 +75,11 @@ class StorageView {
   // Nothing is gained by its staying: it is not listed, or nobody is there who could take its
   // place. That somebody is holds for kSearchEvery: it means to look at every machine there is.
   [[nodiscard]] bool may_leave(Instant now, const std::string& machine);
+  // The joiner's latest report; null: there is none.
+  [[nodiscard]] const pb::CopyProgress* copy_progress() const;
+  // Whether it is the only member, and a joiner is getting its records fast enough. Its link may
+  // then be too full for a coordinator's deadlines, and the records would be lost with it.
+  [[nodiscard]] bool is_handing_over(Instant now, const std::string& machine) const;
   // The machine that gets no more leases, to become a store then; empty: none.
   [[nodiscard]] const std::string& retiring() const { return retiring_; }
 
@@ -92,8 +98,10 @@ class StorageView {
   // The joiner holds what the members of this view had.
   void on_caught_up(Instant now, const std::string& machine, const pb::CaughtUp& caught_up,
                     Effects& effects);
+  void on_copy_progress(Instant now, const std::string& machine, const pb::CopyProgress& progress);
   // The joiner says that it can copy nothing from the member. One's word may be as wrong as the
-  // member: when a second one says the same, it is the member.
+  // member: when a second one says the same, it is the member. A joiner takes its word back by
+  // keeping up again, or by leaving before its deadline.
   void on_silent_source(Instant now, const std::string& joiner, const std::string& member,
                         Effects& effects);
 
@@ -130,6 +138,10 @@ class StorageView {
   [[nodiscard]] std::string returned_member(Instant now) const;
   void track_lost_records(Instant now, const pb::View& next);
   void note_new_member(const pb::Member& member);
+  [[nodiscard]] bool reports_copies(const pb::Member& store) const;
+  [[nodiscard]] bool has_live_runs_on_joiner(const pb::View& next) const;
+  [[nodiscard]] std::set<std::string> jobs_with_records() const;
+  void note_loss(Instant now, pb::View& next, Effects& effects);
   void add_joiner(const std::string& machine, pb::View next, Effects& effects);
   bool may_change(Instant now, Effects& effects);
   std::string retire_one(Instant now, Effects& effects);
@@ -149,7 +161,7 @@ class StorageView {
   std::map<std::string, Instant> back_since_;  // Of those listed, for has_just_come().
   std::optional<Instant> short_since_;         // Of a store, and no machine is idle.
   std::string retiring_;
-  std::optional<Instant> joining_since_;  // The joiner of view_.
+  std::optional<CopyWatch> copy_;  // Of the joiner of view_.
   // Joiners that a member let copy nothing, since one last could.
   std::map<std::string, std::set<std::string>> not_served_;
   struct FormerMember {
@@ -161,7 +173,8 @@ class StorageView {
   // The same when the last member left, and the jobs whose records only they have.
   std::vector<FormerMember> given_up_;
   std::set<std::string> lost_jobs_, recovered_;
-  std::string recovered_from_;  // The member that brought them back. The others copy from it.
+  pb::RecordLoss earlier_loss_;  // The view's, before they were given up.
+  std::string recovered_from_;   // The member that brought them back. The others copy from it.
 };
 
 }  // namespace muster::roles::server

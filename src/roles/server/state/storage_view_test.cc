@@ -20,6 +20,7 @@ class StorageViewTest : public testing::Test {
     pb::Hello hello;
     hello.set_role_flag(flag);
     hello.set_store_id(store);
+    hello.set_release(machine.starts_with("new") ? 7 : 6);
     hello.set_short_lived(machine.starts_with("short"));
     nodes_.join(now_, machine, hello);
     view_.note_back(now_, machine);
@@ -288,6 +289,132 @@ TEST_F(StorageViewTest, AJoinerHasLongerToCopyTheRecordsOfManyRuns) {
   now_ += milliseconds(1);
   step();
   EXPECT_EQ(text(), "7: b");
+}
+
+// The only member holds a finished run, and a joiner copies it.
+class LongCopy : public StorageViewTest {
+ protected:
+  void begin(const std::string& member, const std::string& joiner) {
+    member_ = member;
+    joiner_ = joiner;
+    join(member);
+    step();
+    copied(member);
+    pb::LiveJob over;
+    over.set_job("over");
+    kept_.add({1000, over});
+    join(joiner);
+    step();
+  }
+  void run_job() {
+    pb::JobRow run;
+    run.set_job("j");
+    run.set_run(1);
+    run.set_state(pb::JOB_STATE_RUNNING);
+    run.set_frozen_digest("requests");
+    jobs_.restore(run);
+  }
+  // Each side reports so many KiB a second. Returns for how long the joiner stayed, up to `time`.
+  Duration copy(Duration time, uint64_t received, uint64_t sent, bool has_live_runs = false) {
+    const Instant from = now_;
+    while (now_ - from < time && view_.contains(joiner_)) {
+      now_ += seconds(2);
+      pb::CopyProgress progress;
+      progress.set_view(view_.view().number());
+      progress.set_bytes(sent_ += 2 * sent << 10);
+      if (sent > 0) view_.on_copy_progress(now_, member_, progress);
+      progress.set_bytes(received_ += 2 * received << 10);
+      progress.set_has_live_runs(has_live_runs);
+      if (received > 0) view_.on_copy_progress(now_, joiner_, progress);
+      step();
+    }
+    return now_ - from;
+  }
+
+  std::string member_, joiner_;
+  uint64_t received_ = 0, sent_ = 0;
+};
+
+TEST_F(LongCopy, GoesOnAboveTheFloorAndSavesNoTime) {
+  begin("new a", "new b");
+  EXPECT_EQ(copy(seconds(5000), 16, 16), seconds(5000));
+  copy(seconds(10), 10'000, 10'000);
+  EXPECT_TRUE(view_.is_handing_over(now_, "new a"));
+  copy(kSilence, 0, 0);
+  EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
+  EXPECT_LT(copy(seconds(5000), 0, 0), StorageView::kCopyWait);
+  EXPECT_EQ(text(), "4: new a");
+}
+
+TEST_F(LongCopy, EndsIfTheMemberDoesNotConfirmIt) {
+  begin("new a", "new b");
+  EXPECT_LT(copy(seconds(5000), 1000, 1), seconds(70));
+}
+
+TEST_F(LongCopy, EndsIfTheJoinerDoesNotConfirmIt) {
+  begin("new a", "new b");
+  EXPECT_LT(copy(seconds(5000), 1, 1000), seconds(70));
+}
+
+TEST_F(LongCopy, FromAnOlderMemberLastsAnHourAtMost) {
+  begin("a", "new b");
+  EXPECT_EQ(copy(seconds(5000), 16, 0), CopyWatch::kMaxUnconfirmed + seconds(62));
+}
+
+TEST_F(LongCopy, ToAnOlderJoinerLastsAnHourAtMost) {
+  begin("new a", "b");
+  EXPECT_EQ(copy(seconds(5000), 0, 16), CopyWatch::kMaxUnconfirmed + seconds(62));
+}
+
+TEST_F(LongCopy, ASourceThatDiesIsALossUntilItReturns) {
+  begin("new a", "new b");
+  leave("new a");
+  now_ += StorageView::kCopyWait - milliseconds(1);
+  step();
+  EXPECT_EQ(text(), "3: new a + new b") << "no job is waiting";
+  now_ += milliseconds(1);
+  step();
+  for (const char* machine : {"new b", "new c"}) {
+    if (!nodes_.contains(machine)) join(machine);
+    step();
+    copied(machine);
+  }
+  EXPECT_EQ(text(), "7: new b new c");
+  EXPECT_EQ(view_.view().loss().finished_runs(), 1u);
+  join("new a");
+  step();
+  copied("new a");
+  EXPECT_EQ(text(), "9: new b new c new a");
+  EXPECT_FALSE(view_.view().has_loss());
+}
+
+TEST_F(LongCopy, AJobDoesNotWaitForASourceWhoseAnswersTheJoinerHas) {
+  begin("new a", "new b");
+  run_job();
+  copy(seconds(100), 16, 16, /*has_live_runs=*/true);
+  leave("new a");
+  now_ += kSilence;
+  step();
+  EXPECT_EQ(text(), "4: + new b");
+  EXPECT_EQ(view_.view().loss().live_runs(), 0u);
+  leave("new b");
+  now_ += kSilence;
+  step();
+  EXPECT_EQ(view_.view().loss().live_runs(), 1u);
+}
+
+TEST_F(LongCopy, AJoinerWhoseLinkStopsIsNoWitnessAgainstTheSource) {
+  begin("new a", "new b");
+  join("new c");
+  view_.on_silent_source(now_, "new b", "new a", effects_);
+  leave("new b");
+  now_ += kSilence;
+  step();
+  step();
+  view_.on_silent_source(now_, "new c", "new a", effects_);
+  step();
+  EXPECT_EQ(text(), "5: new a + new c");
+  EXPECT_FALSE(view_.view().has_loss());
 }
 
 TEST_F(StorageViewTest, AMemberThatTwoJoinersBlameLeaves) {
