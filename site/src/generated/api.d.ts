@@ -1699,6 +1699,8 @@ export interface components {
              * @description Machines that are still copying records from the members.
              */
             joining: number;
+            /** @description A sentence for a copy in progress, and one for records that were lost in the last day. */
+            notices?: string[];
         };
         /** @description Items settled per second over the last 10 minutes. */
         Rates: {

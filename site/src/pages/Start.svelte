@@ -10,6 +10,7 @@
   import SettledCard from '../parts/items/SettledCard.svelte';
   import Shown from '../parts/display/Shown.svelte';
   import Shape from '../parts/display/Shape.svelte';
+  import StorageNotices from '../parts/operator/StorageNotices.svelte';
   import ScoresIn from '../parts/scores/ScoresIn.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
   import { is_behind, lacks_machine, with_job_event, with_machine_event, with_rate } from '../lib/events.ts';
@@ -132,7 +133,8 @@
               {#if data.machines.quarantined > 0}
                 <p class="row small-text"><Shape of="quarantined" /><a href="/machines?state=quarantined">{counted(data.machines.quarantined, 'machine')} quarantined</a><span class="second">excluded from jobs</span></p>
               {/if}
-              {#if data.storage.copies < data.storage.copies_wanted}
+              <StorageNotices notices={data.storage.notices} />
+              {#if data.storage.copies + data.storage.joining < data.storage.copies_wanted}
                 <p class="row small-text"><Shape of="waiting" />Job records have {data.storage.copies} of {data.storage.copies_wanted} copies. Add another worker.</p>
               {/if}
               {#if here === 1}

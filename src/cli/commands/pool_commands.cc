@@ -28,6 +28,7 @@
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 #include "wire/role_flag.h"
+#include "wire/runs/storage_words.h"
 #include "wire/runs/troubles.h"
 #include "wire/runs/waiting_words.h"
 
@@ -43,6 +44,10 @@ struct QuestionOptions {
   std::vector<std::string> jobs;
 };
 
+std::vector<std::string> storage_notices_of(const pb::PoolStatus& status) {
+  return wire::storage_notices(status.view(), status.copy(), int64_t{1000} * std::time(nullptr));
+}
+
 Json status_json(const pb::PoolStatus& status) {
   Json machines = Json::array(), jobs = Json::array();
   for (const auto& machine : status.machines()) machines.push_back(machine_json(machine));
@@ -51,6 +56,7 @@ Json status_json(const pb::PoolStatus& status) {
           {"view", status.view().number()},
           {"copies", status.view().members_size()},
           {"copies_wanted", status.copies_wanted()},
+          {"storage_notices", storage_notices_of(status)},
           {"machines", std::move(machines)},
           {"jobs", std::move(jobs)},
           {"left_out", status.left_out()}};
@@ -90,8 +96,11 @@ Status show_pool_status(const QuestionOptions& options) {
     std::printf("%s\n", status_json(status).dump(-1, ' ', true).c_str());
     return {};
   }
-  std::printf("muster %s, storage copies %d of %u\n\n", printable(status.version()).c_str(),
+  std::printf("muster %s, storage copies %d of %u\n", printable(status.version()).c_str(),
               status.view().members_size(), status.copies_wanted());
+  for (const std::string& notice : storage_notices_of(status))
+    std::printf("%s\n", printable(notice).c_str());
+  std::printf("\n");
   const std::string troubles = take_troubles(status);
   Table table({{"Machine"},
                {"Role"},

@@ -11,6 +11,7 @@
 #include "wire/full_disk.h"
 #include "wire/most_asked.h"
 #include "wire/pool_role.h"
+#include "wire/runs/storage_words.h"
 #include "wire/runs/troubles.h"
 #include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
@@ -186,7 +187,10 @@ void add_storage(Json& health, const PoolNow& now) {
   health["storage"] = {{"view", now.view.number()},
                        {"copies", copies},
                        {"copies_wanted", wanted},
-                       {"joining", now.view.joiners_size()}};
+                       {"joining", now.view.joiners_size()},
+                       {"notices", wire::storage_notices(now.view, now.copy, now.at_ms)}};
+  if (wire::is_recent_loss(now.view, now.at_ms) && now.view.loss().live_runs() > 0)
+    need(health, "copies", "answers were lost with a storage node", "/operator/health");
   for (const auto& member : now.view.members()) {
     const auto machine = now.machines.find(member.machine());
     const bool is_here =

@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "web/json/job_json.h"
 #include "wire/role_flag.h"
+#include "wire/runs/storage_words.h"
 #include "wire/visibility.h"
 
 namespace muster::web {
@@ -76,7 +77,8 @@ Json storage_json(const PoolNow& now) {
   return {{"view", now.view.number()},
           {"copies", now.view.members_size()},
           {"copies_wanted", now.copies_wanted},
-          {"joining", now.view.joiners_size()}};
+          {"joining", now.view.joiners_size()},
+          {"notices", wire::storage_notices(now.view, now.copy, now.at_ms)}};
 }
 
 Json versions_json(const PoolNow& now) {

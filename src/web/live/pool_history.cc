@@ -55,6 +55,7 @@ PoolHistory::Changes PoolHistory::note(int64_t now_ms, const pb::PoolStatus& sta
   now_.pool = status.pool();
   now_.version = status.version();
   now_.view = status.view();
+  now_.copy = status.copy();
   now_.copies_wanted = status.copies_wanted();
   now_.disk_used = status.disk_used();
   now_.outage = status.outage();

@@ -45,6 +45,7 @@ struct PoolNow {
   std::string silence;  // Why the pool's server has not been heard since; empty: it is.
   std::string pool, version;
   pb::View view;
+  pb::CopyProgress copy;
   uint32_t copies_wanted = 0;
   uint32_t disk_used = 0;  // Percent, of the server's; 0: not known.
   pb::Outage outage;       // As in pb::PoolStatus.

@@ -31,7 +31,7 @@ inline std::string loss_words(const pb::RecordLoss& loss) {
 
 // `copy` is empty before the joiner's first report, and for a joiner before release 7.
 inline std::string copy_words(const pb::Member& joiner, const pb::CopyProgress& copy) {
-  const std::string words = "storage node " + short_id(joiner.machine()) + " is copying records";
+  std::string words = "storage node " + short_id(joiner.machine()) + " is copying records";
   if (copy.runs() == 0) return words;
   return words + ": " + std::to_string(copy.copied_runs()) + " of " + std::to_string(copy.runs()) +
          " runs, " + format_bytes(copy.bytes()) + " so far";

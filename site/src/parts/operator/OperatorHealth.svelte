@@ -6,6 +6,7 @@
   import Shape from '../display/Shape.svelte';
   import Shown from '../display/Shown.svelte';
   import When from '../display/When.svelte';
+  import StorageNotices from './StorageNotices.svelte';
   let { health }: { health: Resource<Schemas['Health']> } = $props();
 </script>
 
@@ -25,7 +26,8 @@
     </section>
     <div class="columns">
       <section class="card stack tight"><h2>Storage and email</h2>
-        <p>Job records have {data.storage.copies} of {data.storage.copies_wanted} copies.{data.storage.joining > 0 ? ` They are being copied to ${counted(data.storage.joining, 'machine')}.` : ''}</p>
+        <p>Job records have {data.storage.copies} of {data.storage.copies_wanted} copies.</p>
+        <StorageNotices notices={data.storage.notices} />
         <p>{#if data.oldest_due_ms === null}No emails are queued.{:else}The oldest queued email was created <When ms={data.oldest_due_ms} />.{/if}</p>
       </section>
       <section class="card stack tight"><h2>Versions</h2>{#each data.versions as one (one.version)}<p>{one.version}: {counted(one.machines, 'machine')}</p>{/each}</section>
