@@ -59,7 +59,7 @@ class RealSlurm(journeys.Journeys):
         self.engine.scores.open()
         run = self.run_on_slurm(2, *flags)
         self.table_of(run, votes=1)
-        self.assertEqual(run.count("attached to it"), 1)
+        self.assertEqual(run.count("resumes where it was interrupted"), 1)
 
     def test_a_disk_that_fills_up_ends_the_run_which_then_resumes(self):
         self.state.mkdir()
