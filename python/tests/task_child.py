@@ -103,6 +103,9 @@ def _serve():
 
     nltk.download = lambda *_: False
     template._renderer()
+    if os.fork() == 0:  # A process that fills the index's cache reports no dependencies, and neither would its forks.
+        os._exit(not catalog.stock_index())
+    os.wait()
     # These depend only on the installation, and would take most of a short step's time. Each fork has its own copy.
     index, problem = catalog.stock_index(), lm_eval_adapter.problem()
     catalog.stock_index, lm_eval_adapter.problem = lambda: index, lambda: problem
