@@ -212,6 +212,11 @@ bool names_benchmark_file(const std::string& word) {
          std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
 }
 
+Result<files::Settings> read_file_settings(const std::string& path, const Json& overrides) {
+  MUSTER_TRY(const Path task_file, find_task_file(expanded(path)));
+  return read_benchmark_settings(task_file, overrides);
+}
+
 Result<files::Table> read_file_table(const std::string& path, const files::Settings& settings) {
   return read_any_table(expanded(path), settings);
 }

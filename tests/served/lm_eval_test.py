@@ -28,7 +28,8 @@ class LmEval(ServedTest):
 
     def test_log_likelihoods_are_refused_with_a_generative_variant(self) -> None:
         server = self.serve()
-        self.assertIn("run mmlu_generative instead", self.run_on(server.url, "--tasks", "tinyMMLU", code=78).stderr)
+        advice = "mmlu_generative generates text, but asks the whole benchmark and not the questions of tinyMMLU"
+        self.assertIn(advice, self.run_on(server.url, "--tasks", "tinyMMLU", code=78).stderr)
         self.assertEqual(server.paths, [])
 
     def test_a_judge_gets_gated_texts_only_with_a_flag(self) -> None:

@@ -153,8 +153,7 @@ class Selection:
         if settings.get("doc_to_image") or settings.get("doc_to_audio"):
             raise TaskError(Code.UNSUPPORTED, f"task {name} has images or audio, and muster evaluates only text")
         if request.sends_messages and task.kinds != ["generate_until"]:
-            variant = _generative_variant([*request.tasks, name], name, self._catalog.names())
-            advice = f"run {variant} instead" if variant else "run a task that generates text, such as gsm8k"
+            advice = _advice_on_generating([*request.tasks, name], name, self._catalog.names())
             raise TaskError(Code.UNSUPPORTED, f"task {name} needs log-likelihoods, which a chat API lacks; {advice}")
         if request.template_args.get("enable_thinking") and task.kinds == ["loglikelihood"]:
             message = f"enable_thinking=True works only for tasks that generate text; run {name} without it"
@@ -213,17 +212,21 @@ class Selection:
         return {"training_split": None, "num_fewshot": 0}
 
 
-def _generative_variant(words: list[str], task: str, names: dict[str, list[str]]) -> str | None:
-    """A task or group that asks the questions of `task` in text. `words` are the names that may stand for it."""
+def _advice_on_generating(words: list[str], task: str, names: dict[str, list[str]]) -> str:
+    """Names a task or group that asks the questions of `task` in text. `words` are the names that may stand for it."""
     known = {name for listed in names.values() for name in listed}
     family = task.removeprefix("tiny").lower()
     for word in words:
         parts = word.removeprefix("tiny").lower().split("_")
         for stem in ("_".join(parts[:count]) for count in range(len(parts), 0, -1)):
             for name in (f"{stem}_{suffix}" for suffix in ("generative", "gen", "chat", "cot_zeroshot")):
-                if family.startswith(stem) and name in known:
-                    return name
-    return None
+                if not family.startswith(stem) or name not in known:
+                    continue
+                if stem == word.lower():
+                    return f"run {name} instead"
+                size = f"{name} generates text, but asks the whole benchmark and not the questions of {word}"
+                return f"{size}; for a short run, add --limit N, which applies to each of its tasks"
+    return "run a task that generates text, such as gsm8k"
 
 
 def _check_can_repeat(name: str, own_repeats: int, samples: bool) -> None:

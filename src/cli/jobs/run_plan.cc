@@ -9,6 +9,7 @@
 #include "cli/flags/served_args.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
+#include "cli/jobs/served_advice.h"
 #include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
@@ -147,16 +148,12 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   if (read.prompts.size() == 1) plan.prompt = *read.prompts.begin();
   MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
   MUSTER_TRY_STATUS(client::check_targets_fit(plan.scorer.grading, plan.files));
-  for (const eval::TaskData& file : plan.files) {
+  for (size_t i = 0; i < plan.files.size(); ++i) {
+    const eval::TaskData& file = plan.files[i];
     if (file.scoring.lacks_targets())
       MUSTER_TRY_STATUS(plan.scorer.check_needs_no_targets(file.task));
-    if (plan.served && file.scoring.output != eval::Output::kGenerate) {
-      return fail(Code::kUnsupported,
-                  file.task +
-                      " needs log-likelihoods, which a chat API lacks. To ask for a choice's "
-                      "letter, add --task_type exact_match and a prompt that names your columns, "
-                      "such as --prompt '{question}\\nA. {A}\\nB. {B}\\nAnswer with the letter.'");
-    }
+    if (plan.served && file.scoring.output != eval::Output::kGenerate)
+      return fail(needs_likelihoods(file, files[i], flags.benchmark.settings));
   }
   if (options.chat.apply_chat_template && !plan.served) {
     MUSTER_TRY_STATUS(
