@@ -124,6 +124,8 @@ Result<int> send_with_handle(const HttpRequest& request, CURL* curl,
   curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, 20L);
   curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
   if (request.head != nullptr) {
+    // Otherwise a proxy's refusal would look like the server's.
+    curl_easy_setopt(curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, note_header);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, request.head);
   }
