@@ -37,14 +37,16 @@ Json about_server(const pb::JobRow& row) {
                            {"generated", task.usage().generated_tokens()},
                            {"uncounted_answers", task.usage().uncounted_answers()}};
   }
-  return {{"base_url", served.url()},
-          {"server", served.server()},
-          {"version", served.version()},
-          {"reported_name", served.reported_name()},
-          {"settings",
-           parse_json(served.settings(), served.settings().size()).value_or(Json::object())},
-          {"dropped_settings", std::vector<std::string>(dropped.begin(), dropped.end())},
-          {"tokens", std::move(tokens)}};
+  return {
+      {"base_url", served.url()},
+      {"server", served.server()},
+      {"version", served.version()},
+      {"reported_name", served.reported_name()},
+      {"settings",
+       parse_json(served.settings(), served.settings().size()).value_or(Json::object())},
+      {"dropped_settings", std::vector<std::string>(dropped.begin(), dropped.end())},
+      {"providers", std::vector<std::string>(served.providers().begin(), served.providers().end())},
+      {"tokens", std::move(tokens)}};
 }
 
 Json run_config(const pb::JobRow& row, const TypedNames& names) {

@@ -31,21 +31,27 @@ std::string with_status(const ServerError& error) {
   return error.status == 0 ? error.text : error.text + " (" + std::to_string(error.status) + ")";
 }
 
+std::string advice_on_key(const Endpoint& endpoint) {
+  std::string variables = endpoint.key.empty() ? "" : endpoint.key_variable;
+  for (const SecretHeader& header : endpoint.headers)
+    variables.append(variables.empty() ? "" : " and ").append(header.variable);
+  if (!variables.empty()) return "check the key in " + variables;
+  return endpoint.key_variable.empty() ? "name the variable that has its key with api_key_env="
+                                       : "put the server's key into " + endpoint.key_variable;
+}
+
 // For an error that no other request would escape.
 Error stop_error(const Endpoint& endpoint, const ServerError& error) {
   const std::string what = endpoint.url.authority() + ": " + with_status(error);
   const Remedy remedy = error.status == 403 ? Remedy::kFixKey : remedy_for(error);
-  if (remedy == Remedy::kFixKey) {
-    const std::string advice = !endpoint.key.empty() ? "check the key in " + endpoint.key_variable
-                               : endpoint.key_variable.empty()
-                                   ? "name the variable that has its key with api_key_env="
-                                   : "put the server's key into " + endpoint.key_variable;
-    return {Code::kPermission, what + "; " + advice};
-  }
+  if (remedy == Remedy::kFixKey) return {Code::kPermission, what + "; " + advice_on_key(endpoint)};
+  if (error.status == 407)
+    return {Code::kUnsupported,
+            what + "; a proxy wants a password, so check --proxy or http_proxy"};
   if (remedy == Remedy::kFixAddress)
     return {Code::kNotFound, what + "; check base_url and the model's name"};
   if (remedy == Remedy::kAddCredit) return {Code::kTryLater, what + "; the credit is exhausted"};
-  if (remedy == Remedy::kRefuse) return {Code::kUnsupported, what};
+  if (remedy == Remedy::kRefuse || may_be_invalid_request(error)) return {Code::kUnsupported, what};
   return {remedy == Remedy::kWait ? Code::kTryLater : Code::kUnavailable, what};
 }
 
@@ -132,27 +138,53 @@ class Collector {
     lock.lock();
     DroppedSettings dropped;
     Exchange done = ask(request, dropped, lock);
+    if (done.error && !collected_.stop &&
+        (!has_text_ || ++failures_in_a_row_ >= kMaxFailuresInARow)) {
+      const size_t known = dropped_.size();
+      check_server(request, lock);
+      if (!collected_.stop && dropped_.size() > known) done = ask(request, dropped, lock);
+    }
     if (!done.error) return record(chats_.digests[index], std::move(done.reply), dropped);
-    if (collected_.stop) return;
-    if (!has_text_ || ++failures_in_a_row_ >= kMaxFailuresInARow) check_server(request, lock);
     if (!collected_.stop) collected_.failures[chats_.digests[index]] = with_status(*done.error);
   }
 
+  // Stops the collection if a trivial request fails too. It may find further refused settings.
   void check_server(eval::Request request, Lock& lock) {
-    constexpr uint32_t kProbeTokens = 16;
     failures_in_a_row_ = 0;
     request.context = R"([{"role":"user","content":"Hi"}])";
     request.generation.max_tokens = kProbeTokens;
     DroppedSettings dropped;
-    const Exchange done = ask(request, dropped, lock, /*may_retry=*/false);
+    Exchange done = ask(request, dropped, lock, /*may_retry=*/false);
+    // Ordinary values show whether the server refuses a setting, or only the user's value of it.
+    eval::Request ordinary = request;
+    ordinary.generation = with_ordinary_values(request.generation);
+    if (done.error && !collected_.stop && may_be_invalid_request(*done.error) &&
+        chat_body(endpoint_, context_.dialect, ordinary, {}) !=
+            chat_body(endpoint_, context_.dialect, request, {})) {
+      const size_t known = dropped_.size();
+      ask(ordinary, dropped, lock, /*may_retry=*/false);
+      if (dropped_.size() > known) done = ask(request, dropped, lock, /*may_retry=*/false);
+    }
     if (done.error) stop(stop_error(endpoint_, *done.error));
   }
 
-  // It waits, retries and drops unsupported settings. `dropped` is that of the last attempt.
+  // It waits, retries and drops unsupported settings. `dropped` is that of the last attempt. If the
+  // request fails even so, the settings that it has dropped were not at fault, and return.
   Exchange ask(const eval::Request& request, DroppedSettings& dropped, Lock& lock,
                bool may_retry = true) {
+    DroppedSettings blamed;
+    Exchange done = ask_until_final(request, dropped, blamed, lock, may_retry);
+    for (const std::string& field : blamed) {
+      if (done.error) dropped_.erase(field);
+    }
+    return done;
+  }
+
+  Exchange ask_until_final(const eval::Request& request, DroppedSettings& dropped,
+                           DroppedSettings& blamed, Lock& lock, bool may_retry) {
     uint32_t retries = 0, waits = 0;
     while (true) {
+      dropped_.insert(blamed.begin(), blamed.end());
       dropped = dropped_;
       lock.unlock();
       const Json body = chat_body(endpoint_, context_.dialect, request, dropped);
@@ -160,9 +192,9 @@ class Collector {
       lock.lock();
       if (!done.error) accept(body);
       if (!done.error || collected_.stop) return done;
-      const std::string field = unsupported_field(*done.error, body);
+      const std::string field = unsupported_field(*done.error, body, request.generation);
       if (!field.empty() && !accepted_.contains(field)) {
-        dropped_.insert(field);
+        blamed.insert(field);
         continue;
       }
       const Remedy remedy = remedy_for(*done.error);
@@ -185,7 +217,7 @@ class Collector {
   // for each window of replies.
   bool slow_down(const Exchange& done, milliseconds backoff, Lock& lock) {
     const milliseconds wait = std::max(done.requested_wait.value_or(backoff), milliseconds(10));
-    if (Clock::now() + wait > last_text_at_.load() + endpoint_.timeout) {
+    if (Clock::now() + wait > last_text_at_.load() + endpoint_.timeout()) {
       stop(stop_error(endpoint_, *done.error));
       return false;
     }

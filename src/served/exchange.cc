@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/printable.h"
 #include "io/unix_time.h"
+#include "served/chat/reply_notes.h"
 #include "served/chat/reply_text.h"
 #include "served/server_info.h"
 
@@ -12,7 +12,7 @@ namespace muster::served {
 namespace {
 
 constexpr size_t kMaxErrorBodyBytes = size_t{64} << 10, kMaxErrorTextBytes = 300;
-constexpr size_t kMaxReportedNameBytes = 200;
+constexpr size_t kMaxReportedNameBytes = 200, kMaxReasonBytes = 60;
 constexpr uint32_t kTokensPerTimeout = 100;
 
 class Transfer {
@@ -38,14 +38,17 @@ class Transfer {
                   .requested_wait = requested_wait(head_.value("retry-after-ms"),
                                                    head_.value("retry-after"), io::unix_ms_now())};
     if (done.error) {
-      done.error->text = printable(endpoint.without_key(done.error->text), kMaxErrorTextBytes);
+      done.error->text = endpoint.shown(done.error->text, kMaxErrorTextBytes);
+      done.error->has_retry_after = done.requested_wait.has_value();
       return done;
     }
     done.reply = reader_.reply();
     if (has_stop_) done.reply.ending = pb::ENDING_STOP_STRING;
-    for (std::string* text : {&done.reply.reasoning, &done.reply.content, &done.reply.model})
-      *text = endpoint.without_key(std::move(*text));
-    done.reply.model = printable(done.reply.model, kMaxReportedNameBytes);
+    for (std::string* text : {&done.reply.reasoning, &done.reply.content})
+      *text = endpoint.without_secrets(std::move(*text));
+    done.reply.model = endpoint.shown(done.reply.model, kMaxReportedNameBytes);
+    done.reply.reason = endpoint.shown(done.reply.reason, kMaxReasonBytes);
+    done.reply.provider = endpoint.shown(done.reply.provider, kMaxProviderBytes);
     return done;
   }
 
@@ -78,9 +81,16 @@ class Transfer {
            find_stop(reply, place, generation_.until);
   }
 
+  [[nodiscard]] std::chrono::seconds current_timeout() const {
+    const bool may_think_silently =
+        reader_.text_bytes() == 0 && context_.dialect == Dialect::kOpenAi;
+    return may_think_silently ? context_.endpoint.thinking_timeout(generation_.max_tokens)
+                              : context_.endpoint.timeout();
+  }
+
   [[nodiscard]] bool is_late() const {
     const auto now = Clock::now();
-    const auto timeout = context_.endpoint.timeout;
+    const auto timeout = current_timeout();
     if (reader_.text_bytes() == 0)
       return now > std::max(text_at_, context_.last_text_at()) + timeout;
     return now > text_at_ + timeout ||
@@ -98,14 +108,13 @@ class Transfer {
       const auto json = parse_json(error_body_, error_body_.size());
       return json ? read_server_error(head_.status, *json) : ServerError{head_.status, error_body_};
     }
-    if (reader_.error()) return reader_.error();
-    // Only the token counts follow the ending.
-    if (!status && reader_.reply().ending == pb::ENDING_UNSPECIFIED) {
+    // muster has ended this reply, so it is no cut text even if it repeats itself.
+    if (!status && status.error().code == Code::kInterrupted && reader_.reply().reason.empty()) {
       if (!is_late_) return ServerError{0, status.error().message};
       return ServerError{0, "the reply stalled or was too slow for timeout=" +
-                                std::to_string(context_.endpoint.timeout.count())};
+                                std::to_string(current_timeout().count())};
     }
-    if (status) reader_.finish();
+    status ? reader_.finish() : reader_.break_off(status.error().message);
     return reader_.error();
   }
 

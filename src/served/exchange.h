@@ -34,13 +34,14 @@ struct ExchangeContext {
 
 struct Exchange {
   Reply reply{};
-  std::optional<ServerError> error{};  // Its text is printable, and lacks the key.
+  std::optional<ServerError> error{};  // Its text is printable, and has no secret.
   std::optional<std::chrono::milliseconds> requested_wait{};
 };
 
 // Ends the reply early once its answer has one of the request's stop strings. Such a reply has no
 // token counts. It fails after the endpoint's timeout without new text, and after another timeout
-// for each 100 tokens of the limit.
+// for each 100 tokens of the limit. An unknown server has its thinking_timeout() for the first
+// text.
 Exchange send_chat(const ExchangeContext& context, const Json& body,
                    const eval::Generation& generation);
 

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <optional>
 
+#include "eval/text.h"
 #include "io/unix_time.h"
 
 namespace muster::served {
@@ -63,6 +64,10 @@ void Journal::read_line(std::string_view line, bool is_forced) {
   const auto request = get_string(json, "request").and_then(from_hex).and_then(Digest::from_bytes);
   const auto ending = static_cast<int>(get_int(json, "ending").value_or(0));
   if (!request || !pb::Ending_IsValid(ending)) return;
+  // Release 6 recorded no reason, and took a server's failure for an empty answer.
+  if (!json.contains("reason") && ending != pb::ENDING_LIMIT &&
+      eval::strip(get_string(json, "content").value_or("")).empty())
+    return;
   RecordedReply& recorded = replies_[*request];
   recorded.reply = {.reasoning = get_string(json, "reasoning").value_or(""),
                     .content = get_string(json, "content").value_or(""),
@@ -70,7 +75,9 @@ void Journal::read_line(std::string_view line, bool is_forced) {
                     .has_hidden_reasoning = get_or_null(json, "hidden_reasoning") == true,
                     .prompt_tokens = optional_count(json, "prompt_tokens"),
                     .generated_tokens = optional_count(json, "generated_tokens"),
-                    .model = get_string(json, "model").value_or("")};
+                    .model = get_string(json, "model").value_or(""),
+                    .reason = get_string(json, "reason").value_or(""),
+                    .provider = get_string(json, "provider").value_or("")};
   recorded.at_ms = get_int(json, "at_ms").value_or(began_ms_);
   for (const Json& name : get_or_null(json, "dropped")) {
     if (name.is_string()) recorded.dropped.insert(name.get<std::string>());
@@ -83,7 +90,9 @@ Status Journal::add(const Digest& request, RecordedReply recorded) {
   return append({{"request", request.hex()},
                  {"at_ms", kept.at_ms},
                  {"model", reply.model},
+                 {"provider", reply.provider},
                  {"dropped", kept.dropped},
+                 {"reason", reply.reason},
                  {"ending", static_cast<int>(reply.ending)},
                  {"prompt_tokens", count_or_null(reply.prompt_tokens)},
                  {"generated_tokens", count_or_null(reply.generated_tokens)},

@@ -11,6 +11,7 @@
 #include "host/scores/built_in_scorer.h"
 #include "host/scores/lm_eval_scorer.h"
 #include "host/scores/score_job.h"
+#include "served/chat/reply_notes.h"
 #include "served/chat/reply_text.h"
 #include "wire/results/finished_task.h"
 #include "wire/results/item_marks.h"
@@ -61,7 +62,8 @@ class RunBuilder {
         answers_(answers),
         marker_(thinking_marker(row.request().think_end_token())),
         template_thinks_(template_thinks(answers.journal, row.request().think_end_token())),
-        dropped_(answers.reused.dropped) {}
+        dropped_(answers.reused.dropped),
+        providers_(answers.reused.providers) {}
 
   AnsweredItems answer(const eval::TaskData& task) {
     AnsweredItems out{.result = describe_served_task(task), .items = {}, .first_failure = ""};
@@ -74,6 +76,8 @@ class RunBuilder {
         thoughts_ += !response->has_answer_offset() || response->answer_offset() > 0 ? 1 : 0;
         item.set_marks(wire::item_mark::kSettled);
         item.set_request_digest(std::string(digest.view()));
+        if (response->ending() != pb::ENDING_STOP_STRING)
+          item.set_unusual_ending(ending_of(digest));
         *item.add_responses() = *std::move(response);
         row_.set_settled_items(row_.settled_items() + 1);
       } else if (const auto failure = answers_.collected.failures.find(digest);
@@ -96,6 +100,10 @@ class RunBuilder {
     pb::ServedModel& served = *row_.mutable_model()->mutable_served();
     served.mutable_dropped_settings()->Assign(dropped_.begin(), dropped_.end());
     served.set_reported_name(reported_name_);
+    for (const std::string& provider : providers_) {
+      if (std::cmp_less(served.providers_size(), kMaxProviders))
+        served.add_providers(wire::fit_text(provider, kMaxProviderBytes));
+    }
   }
 
   void finish(eval::TaskData& task, AnsweredItems& answered) const {
@@ -105,6 +113,9 @@ class RunBuilder {
     const wire::TaskAnswers view = wire::view_of_answers(task.items, items);
     const wire::AnswerFindings found = wire::finish_task(row_, task, view, answered.result);
     add_server_notes(task, view, found, answered.result);
+    std::vector<std::string> endings;
+    for (const pb::ItemResult& item : answered.items) endings.push_back(item.unusual_ending());
+    add_served_note(note_on_endings(endings), answered.result);
     if (!row_.request().think_end_token().empty()) return;
     for (pb::ItemResult& item : answered.items) {
       for (pb::Response& response : *item.mutable_responses()) response.clear_answer_offset();
@@ -119,6 +130,7 @@ class RunBuilder {
                         "; muster has not checked these answers",
                     result);
     add_served_note(note_on_dropped(dropped_), result);
+    add_served_note(note_on_providers(providers_), result);
     for (const std::string& warning : answers_.warnings) add_served_note(warning, result);
     if (thoughts_ > 0 && wire::enables_thinking(row_.request()) == false)
       add_served_note("the model thought although enable_thinking is False", result);
@@ -127,6 +139,13 @@ class RunBuilder {
   }
 
  private:
+  [[nodiscard]] std::string ending_of(const Digest& digest) const {
+    const auto recorded = answers_.journal.replies().find(digest);
+    if (recorded != answers_.journal.replies().end()) return unusual_ending(recorded->second.reply);
+    const auto reused = answers_.reused.unusual_endings.find(digest);
+    return reused == answers_.reused.unusual_endings.end() ? "" : reused->second;
+  }
+
   std::optional<pb::Response> response_to(const Digest& digest, const eval::Item& item,
                                           AnsweredItems& out) {
     const auto recorded = answers_.journal.replies().find(digest);
@@ -140,6 +159,7 @@ class RunBuilder {
     if (counted_.insert(digest).second) add_usage(reply, *out.result.mutable_usage());
     dropped_.insert(recorded->second.dropped.begin(), recorded->second.dropped.end());
     if (!reply.model.empty()) reported_name_ = reply.model;
+    if (!reply.provider.empty()) providers_.insert(reply.provider);
     return to_response(reply, item.requests.front().generation, marker_, template_thinks_);
   }
 
@@ -160,7 +180,7 @@ class RunBuilder {
       add_served_note("top_p, top_k and min_p are the server's own unless you set them", result);
     const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
     const Json messages = parse_json(first.context, first.context.size()).value_or(Json::array());
-    if (answers_.dialect == Dialect::kOpenAi && !messages.empty() &&
+    if (!steers_template(answers_.dialect) && !messages.empty() &&
         get_or_null(messages.back(), "role") == "assistant")
       add_served_note("the task begins each answer, and this server may not continue it", result);
   }
@@ -170,6 +190,7 @@ class RunBuilder {
   const std::string marker_;
   const bool template_thinks_;
   DroppedSettings dropped_;
+  std::set<std::string> providers_;
   std::set<Digest> counted_;
   std::string reported_name_;
   int64_t thoughts_ = 0;

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,9 @@ namespace muster::served {
 // Answers of earlier runs, by eval::request_digest(), as to_response() returns them.
 struct ReusedAnswers {
   std::map<Digest, pb::Response> responses;
+  std::map<Digest, std::string> unusual_endings;  // As in pb::ItemResult.
   DroppedSettings dropped;
+  std::set<std::string> providers;
 };
 
 struct ServedAnswers {

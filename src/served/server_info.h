@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -21,14 +22,21 @@ struct ServerInfo {
   std::vector<std::string> warnings;
 };
 
-// kUnavailable: nothing answers. kNotFound: the server would answer with another model. If the
-// endpoint has no model, the error lists the server's. A server that lists none is no error.
-Result<ServerInfo> examine_server(const Endpoint& endpoint);
+// How to wait for a server that is still loading. Without `is_interrupted`, nothing waits.
+struct ServerWait {
+  std::function<bool()> is_interrupted{};
+  std::function<void(const std::string&)> on_note{};
+};
+
+// kUnavailable: nothing answers. kNotFound: the server would answer with another model. kTryLater:
+// it is still loading after the endpoint's timeout. If the endpoint has no model, the error lists
+// the server's. A server that lists none is no error.
+Result<ServerInfo> examine_server(const Endpoint& endpoint, const ServerWait& wait = {});
 
 // What decides the answers, apart from the requests and their settings. Only hash it.
 std::string model_identity(const Endpoint& endpoint, const ServerInfo& info);
 
-// A request to the endpoint's server with its key. It follows no redirect.
+// A request to the endpoint's server with its key and headers. It follows no redirect.
 io::HttpRequest request_to(const Endpoint& endpoint, const std::string& url);
 
 // The address of one of Ollama's own routes, such as "chat".

@@ -41,13 +41,6 @@ class Errors(ServedTest):
                 self.assertIn(words, self.run_on(server.url, args="num_concurrent=4,max_retries=0", code=code).stderr)
                 self.assertEqual(len(server.chats), 2)
 
-    def test_a_server_that_ignores_the_models_name_is_not_asked(self) -> None:
-        for owner in ("llamacpp", "organization_owner"):
-            server = self.serve()
-            server.pages["/v1/models"] = {"data": [{"id": "other.gguf", "owned_by": owner}]}
-            self.assertIn("has no model 'mock'; it has other.gguf", self.run_on(server.url, code=78).stderr)
-            self.assertEqual(server.chats, [])
-
     def test_a_key_is_refused_in_arguments_and_kept_out_of_files(self) -> None:
         server = self.serve(lambda chat: stream(f"{chat.authorization} {sum_of(chat)}"))
         for url, args in [

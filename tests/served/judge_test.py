@@ -65,6 +65,13 @@ class Judge(ServedTest):
         lines = self.score(self.serve(answer).url)
         self.assertEqual([line["cause"] for line in lines], ["right", "not_graded", "not_graded"])
 
+    def test_a_judge_whose_template_takes_no_arguments_is_asked_without_them(self) -> None:
+        refusal = error(400, "chat_template is not supported for Mistral tokenizers.")
+        judge = self.serve(lambda chat: refusal if "chat_template_kwargs" in chat.body else judges(chat))
+        judge.pages["/v1/models"] = {"data": [{"id": "j", "owned_by": "vllm"}]}
+        self.assertEqual([line["correct"] for line in self.score(judge.url)], [True, True, False])
+        self.assertEqual(judge.chats[0].body["chat_template_kwargs"], {"enable_thinking": False})
+
     def test_a_key_among_its_arguments_is_refused_before_the_command_is_recorded(self) -> None:
         judge = self.serve(judges)
         flags = ["--scorer", "judge:j", "--judge_args", f"base_url={judge.url},api_key={KEY}"]

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import ssl
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -15,7 +16,11 @@ Json = dict[str, Any]
 @dataclass(frozen=True)
 class Chat:
     body: Json
-    authorization: str | None
+    headers: Mapping[str, str]  # By name in lower case.
+
+    @property
+    def authorization(self) -> str | None:
+        return self.headers.get("authorization")
 
     @property
     def question(self) -> str:
@@ -56,19 +61,24 @@ def error(status: int, message: str, headers: Mapping[str, str] | None = None, *
 
 
 class MockServer(ThreadingHTTPServer):
-    """`answer` runs on a thread per connection. `pages` has the JSON of the other paths."""
+    """`answer` runs on a thread per connection. `pages` has the JSON of the other paths, or a function for it.
+
+    As a proxy, it refuses each tunnel with 403.
+    """
 
     request_queue_size = 1024
 
-    def __init__(self, answer: Callable[[Chat], Reply]) -> None:
+    def __init__(self, answer: Callable[[Chat], Reply], tls: ssl.SSLContext | None = None) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.answer = answer
-        self.pages: dict[str, Json] = {}
+        self.pages: dict[str, Json | Callable[[], Reply]] = {}
         self.chats: list[Chat] = []
         self.paths: list[str] = []
         self.is_closed = threading.Event()
         self.host = f"127.0.0.1:{self.server_port}"
-        self.url = f"http://{self.host}/v1"
+        self.url = f"{'https' if tls else 'http'}://{self.host}/v1"
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
     def close(self) -> None:
@@ -90,20 +100,25 @@ class _Handler(BaseHTTPRequestHandler):
     server: MockServer
 
     def handle(self) -> None:
-        with contextlib.suppress(ConnectionError):
+        with contextlib.suppress(ConnectionError, ssl.SSLError):
             super().handle()
 
     def do_GET(self) -> None:
         self.server.paths.append(self.path)
         page = self.server.pages.get(self.path)
-        self._send(error(404, "no such page") if page is None else Reply([json.dumps(page)]))
+        if page is None:
+            return self._send(error(404, "no such page"))
+        return self._send(page() if callable(page) else Reply([json.dumps(page)]))
+
+    def do_CONNECT(self) -> None:
+        self._send(error(403, "no tunnel"))
 
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if self.path not in ("/v1/chat/completions", "/api/chat"):
             return self.do_GET()
         self.server.paths.append(self.path)
-        chat = Chat(body, self.headers["Authorization"])
+        chat = Chat(body, {name.lower(): value for name, value in self.headers.items()})
         self.server.chats.append(chat)
         return self._send(self.server.answer(chat))
 

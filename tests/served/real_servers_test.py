@@ -52,6 +52,17 @@ class RealServers(ServedTest):
         with real_servers.ollama(self.folder, context=256) as url:
             self.assertIn("its run is reused", self.check(url, "exceeds the context length"))
 
+    def test_ollama_cuts_a_loop_and_takes_openais_fields(self) -> None:
+        with real_servers.ollama(self.folder, context=256) as url:
+            loop = self.write("loop.jsonl", ["Repeat this number: 1" + "0" * 60])
+            results = self.results(url, *loop, "--gen_kwargs", "max_gen_toks=100", model="smol")
+            self.assertIn("1 of 1 texts broke off in repetition and count as cut", results["notes"])
+
+            capital = self.write("capital.jsonl", ["What is the capital of France?"])
+            args = 'reasoning_effort=none,extra_body={"response_format":{"type":"json_object"}}'
+            self.run_on(url, *capital, *SHORT, *FILES, args=args, model="smol")
+            self.assertEqual(self.samples("out")[0]["filtered_resps"][0][0], "{")
+
     def test_llama_server(self) -> None:
         with real_servers.llama_server(context=256) as url:
             self.assertNotIn("reused", self.check(url, "exceeds the available context size"))

@@ -1,6 +1,8 @@
 """A served model's run: what is sent, how replies are read, and what is kept and reused."""
 
+import functools
 import json
+import shlex
 import signal
 import subprocess
 import sys
@@ -95,31 +97,30 @@ class Runs(ServedTest):
         self.assertEqual(results["results"]["sums"][ACCURACY], 1)
         self.assertIn("not counting 5 answers", results["notes"])
 
-    def test_a_refused_setting_is_dropped_and_noted(self) -> None:
-        def answer(chat: Chat) -> Reply:
-            if "max_tokens" in chat.body:
-                text = "Unsupported parameter: 'max_tokens' is not supported. Use 'max_completion_tokens' instead."
-                return error(400, text, param="max_tokens", code="unsupported_parameter")
-            if "temperature" in chat.body:
-                return error(400, "Unsupported value: 'temperature' does not support 0.", param="temperature")
-            return error(400, 'Unknown name "seed": Cannot find field.') if "seed" in chat.body else adds(chat)
+    def test_choices_are_refused_with_the_flags_that_ask_for_them(self) -> None:
+        def chooses(reply: str, chat: Chat) -> Reply:
+            return stream(reply if "three" in chat.question else "0")
 
-        server = self.serve(answer)
-        results = self.results(server.url, args="num_concurrent=4")
-        self.assertEqual(results["results"]["sums"][ACCURACY], 1)
-        self.assertIn("the server refused seed, temperature", results["notes"])
-        self.assertEqual(len(server.chats), 3 + 6)
-        self.assertEqual(server.chats[-1].body["max_completion_tokens"], 1024)
-
-    def test_choices_are_refused_before_any_request(self) -> None:
-        server = self.serve(lambda chat: stream("B"))
-        (self.folder / "choices.csv").write_text("question,A,B,answer\nLarger?,one,two,B\n")
-        self.assertIn("--task_type exact_match", self.run_on(server.url, "--tasks", "choices.csv", code=78).stderr)
+        lists = '{"question": "Larger?", "choices": ["one", "two"], "answer": 0}\n'
+        lists += '{"question": "Larger?", "choices": ["two", "one", "three"], "answer": 2}\n'
+        labelled = '{"question": "Larger?", "choices": {"text": ["two", "three"], "label": ["A", "B"]}, "answer": "B"}'
+        for name, content, shown, reply in [
+            ("letters.csv", "question,A,B,C,answer\nLarger?,one,two,three,C\n", "B. two\nC. three\n", "C"),
+            ("texts.csv", "question,A,B,answer\nLarger?,two,three,three\n", "- two\n- three\n", "three"),
+            ("lists.jsonl", lists, "0. two\n1. one\n2. three\n", "2"),
+            ("labelled.jsonl", labelled, "A. two\nB. three\n", "B"),
+        ]:
+            with self.subTest(name):
+                server = self.serve(functools.partial(chooses, reply))
+                (self.folder / name).write_text(content)
+                advice = self.run_on(server.url, "--tasks", name, code=78).stderr.split("in text, add ")[1]
+                self.assertEqual(server.paths, [])
+                self.assertIn("1.0000", self.run_on(server.url, "--tasks", name, *shlex.split(advice)).stdout)
+                self.assertIn(shown, server.chats[-1].question)
+        (self.folder / "joined.csv").write_text("question,choices,answer\nLarger?,one|two,B\n")
+        refused = self.run_on(server.url, "--tasks", "joined.csv", "--choice_separator", "|", code=78)
+        self.assertIn("a --prompt that shows each choice", refused.stderr)
         self.assertIn("needs log-likelihoods", self.run_on(server.url, "--tasks", "kl_divergence", code=78).stderr)
-        self.assertEqual(server.paths, [])
-        by_letter = ["--task_type", "exact_match", "--prompt", r"{question}\nA. {A}\nB. {B}\nAnswer with the letter."]
-        results = self.results(server.url, "--tasks", "choices.csv", *by_letter)
-        self.assertEqual(results["results"]["choices"]["muster_acc,letter"], 1)
 
     def test_python(self) -> None:
         script = (

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import ssl
 import subprocess
 import tempfile
 import unittest
@@ -41,8 +42,8 @@ class ServedTest(unittest.TestCase):
         self.environment = environment_in(self.folder)
         write_sums(self.folder / "sums.jsonl", 6)
 
-    def serve(self, answer: Callable[[Chat], Reply] = adds) -> MockServer:
-        server = MockServer(answer)
+    def serve(self, answer: Callable[[Chat], Reply] = adds, tls: ssl.SSLContext | None = None) -> MockServer:
+        server = MockServer(answer, tls)
         self.addCleanup(server.close)
         return server
 

@@ -1,6 +1,7 @@
 #include "cli/flags/served_args.h"
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <cstdlib>
 #include <string_view>
@@ -55,7 +56,7 @@ Result<std::string> served_name(const std::string& key, const std::string& value
 Error key_in_arguments() {
   return {Code::kInvalidArgument,
           "commands are kept and other users can see them, so they must not have a key; put it "
-          "into OPENAI_API_KEY, or name its variable with api_key_env=NAME"};
+          "into OPENAI_API_KEY, or name its variable with api_key_env=NAME or header_env={...}"};
 }
 
 Status read_key_variable(const KeyValue& arg, served::Endpoint& endpoint) {
@@ -68,6 +69,38 @@ Status read_key_variable(const KeyValue& arg, served::Endpoint& endpoint) {
   return {};
 }
 
+bool is_one_ascii_line(const std::string& text) {
+  return std::ranges::all_of(text, [](char one) { return one >= ' ' && one < 0x7f; });
+}
+
+// No error quotes the argument, which may have a value in place of a name.
+Status read_header_variables(const KeyValue& arg, served::Endpoint& endpoint) {
+  constexpr std::string_view kOwnHeaders[] = {"content-type", "content-length", "transfer-encoding",
+                                              "expect"};
+  const auto refuse = [](const std::string& why) {
+    return fail(Code::kInvalidArgument, "header_env " + why);
+  };
+  const auto is_of_name = [](unsigned char one) {
+    return std::isalnum(one) != 0 || one == '-' || one == '_' || one == '.';
+  };
+  const auto names = parse_json(arg.value, kMaxServedSettingsBytes);
+  if (!names || !names->is_object())
+    return refuse(R"(must be a JSON object of up to 1024 bytes, such as {"api-key":"AZURE_KEY"})");
+  for (const auto& entry : names->items()) {
+    const std::string name = lower(entry.key());
+    if (name.empty() || !std::ranges::all_of(name, is_of_name))
+      return refuse("has a header whose name is not made of letters, digits, '-', '_' and '.'");
+    if (std::ranges::count(kOwnHeaders, name) > 0) return refuse("cannot set " + name);
+    const std::string variable = entry.value().is_string() ? entry.value().get<std::string>() : "";
+    const std::string value = value_of_variable(variable);
+    if (value.empty()) return refuse("must give each header the name of an exported variable");
+    if (!is_one_ascii_line(value))
+      return refuse("names " + variable + ", which must be one line of ASCII");
+    endpoint.headers.push_back({name, variable, value});
+  }
+  return {};
+}
+
 Status read_extra_body(const KeyValue& arg, served::Endpoint& endpoint) {
   const auto body = parse_json(arg.value, kMaxServedSettingsBytes);
   if (!body || !body->is_object())
@@ -75,9 +108,12 @@ Status read_extra_body(const KeyValue& arg, served::Endpoint& endpoint) {
   for (const auto& entry : body->items()) {
     if (std::ranges::count(kSecretServedArgs, entry.key()) > 0) return fail(key_in_arguments());
   }
-  for (const char* key : {"model", "messages", "n", "stop", "seed", "temperature", "max_tokens"}) {
-    if (body->contains(key))
-      return fail(Code::kInvalidArgument, std::string("extra_body cannot set ") + key);
+  for (const std::string_view key :
+       {"model", "messages", "n", "stop", "seed", "temperature", "max_tokens"}) {
+    // A server may refuse these two without naming them.
+    const bool is_optional = key == "seed" || key == "temperature";
+    if (body->contains(key) && !(is_optional && get_or_null(*body, key).is_null()))
+      return fail(Code::kInvalidArgument, "extra_body cannot set " + std::string(key));
   }
   endpoint.extra_body = *body;
   return {};
@@ -101,11 +137,13 @@ Result<bool> apply_served_arg(const KeyValue& arg, std::string& url, served::End
     MUSTER_TRY(endpoint.retries, number_within(arg, 0, kMaxRetries));
   } else if (key == "timeout") {
     MUSTER_TRY(const uint32_t seconds, number_within(arg, 1, kMaxTimeoutSeconds));
-    endpoint.timeout = std::chrono::seconds(seconds);
+    endpoint.given_timeout = std::chrono::seconds(seconds);
   } else if (key == "max_length") {
     MUSTER_TRY(endpoint.context_tokens, number_within(arg, 1, INT32_MAX));
   } else if (key == "api_key_env") {
     MUSTER_TRY_STATUS(read_key_variable(arg, endpoint));
+  } else if (key == "header_env") {
+    MUSTER_TRY_STATUS(read_header_variables(arg, endpoint));
   } else if (key == "extra_body") {
     MUSTER_TRY_STATUS(read_extra_body(arg, endpoint));
   } else if (std::ranges::count(kSecretServedArgs, lower(key)) > 0) {
@@ -138,20 +176,29 @@ std::string origin_of_default_key() {
 bool is_open_ai(const served::BaseUrl& url) { return url.of() == kOpenAiUrl; }
 
 Status read_key(served::Endpoint& endpoint, bool may_take_default) {
+  const auto warn_if_unencrypted = [&](const std::string& what, const std::string& variable) {
+    if (!endpoint.url.leaves_machine_unencrypted()) return;
+    print_run_note("warning: the " + what + " in " + variable + " goes to " +
+                   endpoint.url.authority() + " unencrypted; use https, or unset the variable");
+  };
+  for (const served::SecretHeader& header : endpoint.headers)
+    warn_if_unencrypted("header", header.variable);
+  if (std::ranges::count(endpoint.headers, "authorization", &served::SecretHeader::name) > 0) {
+    if (endpoint.key_variable.empty()) return {};
+    return fail(Code::kInvalidArgument,
+                "api_key_env and header_env both set the header Authorization; remove one");
+  }
   const std::string owner = origin_of_default_key();
   if (endpoint.key_variable.empty() &&
       (owner.empty() ? may_take_default : owner == endpoint.url.origin))
     endpoint.key_variable = kKeyVariable;
   if (endpoint.key_variable.empty()) return {};
   endpoint.key = value_of_variable(endpoint.key_variable);
-  if (!std::ranges::all_of(endpoint.key, [](char one) { return one >= ' ' && one < 0x7f; })) {
+  if (!is_one_ascii_line(endpoint.key)) {
     return fail(Code::kInvalidArgument,
                 "the key in " + endpoint.key_variable + " must be one line of ASCII");
   }
-  if (!endpoint.key.empty() && endpoint.url.leaves_machine_unencrypted()) {
-    print_run_note("warning: the key in " + endpoint.key_variable + " goes to " +
-                   endpoint.url.authority() + " unencrypted; use https, or unset the variable");
-  }
+  if (!endpoint.key.empty()) warn_if_unencrypted("key", endpoint.key_variable);
   return {};
 }
 
@@ -247,11 +294,11 @@ Result<ServedArgs> parse_served_args(const std::string& backend,
     if (!is_applied) others.push_back(pair);
   }
   MUSTER_TRY(endpoint.url, served::parse_base_url(url));
-  served::Endpoint secret;
+  served::Endpoint secret = endpoint;
   secret.key =
       value_of_variable(endpoint.key_variable.empty() ? kKeyVariable : endpoint.key_variable);
   for (const std::string& word : words) {
-    if (secret.without_key(word) != word) return fail(key_in_arguments());
+    if (secret.without_secrets(word) != word) return fail(key_in_arguments());
   }
   MUSTER_TRY(args.others, fold_reasoning_effort(std::move(others)));
   return args;

@@ -8,6 +8,7 @@
 
 #include "cli/local/reply_journals.h"
 #include "client/ended_run.h"
+#include "eval/text.h"
 #include "served/collect.h"
 #include "served/served_run.h"
 #include "wire/bounds.h"
@@ -106,13 +107,20 @@ Status reuse_answers_of(client::PoolClient& pool, const pb::JobRow& earlier, con
     for (int64_t i = 0; i < task.items() && !missing.empty(); ++i) {
       MUSTER_TRY(const pb::ItemResult* item, answers.at(static_cast<size_t>(i), 1));
       const auto request = Digest::from_bytes(item->request_digest());
-      if (!request || item->responses().empty() || missing.erase(*request) == 0) continue;
+      // Release 6 has kept a server's failures as empty answers.
+      if (!request || item->responses().empty() || eval::strip(item->responses(0).text()).empty() ||
+          missing.erase(*request) == 0)
+        continue;
       pb::Response& response = reused.responses[*request] = item->responses(0);
+      if (!item->unusual_ending().empty())
+        reused.unusual_endings[*request] = item->unusual_ending();
       if (earlier.request().think_end_token().empty()) response.set_answer_offset(0);
     }
   }
-  const auto& dropped = earlier.model().served().dropped_settings();
-  if (missing.size() < before) reused.dropped.insert(dropped.begin(), dropped.end());
+  if (missing.size() == before) return {};
+  const pb::ServedModel& server = earlier.model().served();
+  reused.dropped.insert(server.dropped_settings().begin(), server.dropped_settings().end());
+  reused.providers.insert(server.providers().begin(), server.providers().end());
   return {};
 }
 
@@ -239,7 +247,9 @@ Result<ServedJobs::Model*> ServedJobs::examine(const served::Endpoint& endpoint)
   const auto [entry, is_new] = models_.try_emplace(endpoint.model);
   Model& model = entry->second;
   if (is_new) {
-    auto info = served::examine_server(endpoint);
+    auto info =
+        served::examine_server(endpoint, {.is_interrupted = InterruptScope::is_interrupted,
+                                          .on_note = [&](const auto& note) { sweep_.say(note); }});
     if (!info) model.stop = info.error();
     if (info) model.info = *std::move(info);
     for (const std::string& warning : model.info.warnings)

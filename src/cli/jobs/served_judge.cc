@@ -1,6 +1,7 @@
 #include "cli/jobs/served_judge.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "cli/flags/judge_args.h"
@@ -11,6 +12,7 @@
 #include "cli/output/progress.h"
 #include "cli/output/run_note.h"
 #include "eval/generation_kwargs.h"
+#include "served/chat/reply_notes.h"
 #include "served/collect.h"
 #include "served/judge_chats.h"
 #include "wire/bounds.h"
@@ -38,6 +40,21 @@ served::Collected collect_verdicts(const served::Endpoint& endpoint, served::Dia
                                .on_note = [&](const std::string& note) { view.say(note); }});
   view.clear();
   return collected;
+}
+
+void print_notes_on_verdicts(const served::ChatList& chats, const served::Journal& journal) {
+  std::vector<std::string> endings(chats.digests.size());
+  std::set<std::string> providers;
+  for (size_t i = 0; i < endings.size(); ++i) {
+    const auto found = journal.replies().find(chats.digests[i]);
+    if (found == journal.replies().end()) continue;
+    endings[i] = served::unusual_ending(found->second.reply);
+    if (!found->second.reply.provider.empty()) providers.insert(found->second.reply.provider);
+  }
+  for (const std::string& note :
+       {served::note_on_endings(endings), served::note_on_providers(providers)}) {
+    if (!note.empty()) print_run_note("the judge: " + note);
+  }
 }
 
 }  // namespace
@@ -70,12 +87,13 @@ Result<std::shared_ptr<ServedJudge>> ServedJudge::prepare(const ScorerFlags& fla
 }
 
 Status ServedJudge::connect() {
-  auto info = served::examine_server(endpoint_);
+  auto info = served::examine_server(
+      endpoint_, {.is_interrupted = InterruptScope::is_interrupted, .on_note = print_run_note});
   if (!info) return fail(info.error().in("the judge"));
   for (const std::string& warning : info->warnings)
     print_run_note("warning: the judge: " + warning);
   // As for a judge that muster runs. Hosted services have no such switch.
-  if (info->dialect != served::Dialect::kOpenAi && endpoint_.template_args.empty())
+  if (served::steers_template(info->dialect) && endpoint_.template_args.empty())
     endpoint_.template_args["enable_thinking"] = false;
   // Only the reply shows whether the model thinks. vLLM refuses a limit that the context cannot
   // hold.
@@ -124,6 +142,7 @@ Result<host::JudgeReplies> ServedJudge::ask(std::vector<Json> chats) {
     if (const std::string note = served::note_on_dropped(recorded.dropped); !note.empty())
       print_run_note("the judge: " + note);
   }
+  print_notes_on_verdicts(list, *journal);
   return host::JudgeReplies{
       .name = endpoint_.model,
       .commit = wire::fit_text(info_.version, 64),

@@ -2,17 +2,30 @@
 
 #include <algorithm>
 #include <cctype>
+#include <optional>
 #include <string_view>
 
 #include "base/digest.h"
 #include "base/lower_case.h"
 #include "eval/generation_settings.h"
+#include "served/chat/ollama_body.h"
 
 namespace muster::served {
 namespace {
 
-// Settings without a value are left to the server. Ollama's own repetition penalty would change
-// even greedy texts, so it and llama-server are told that there is none.
+// The values that every server with the setting accepts, and one of them that is no default.
+struct OrdinaryRange {
+  std::string_view setting;
+  double low, high, example;
+};
+constexpr OrdinaryRange kOrdinaryRanges[] = {{"temperature", 0, 1, 0.7},
+                                             {"top_k", 0, 40, 20},
+                                             {"repetition_penalty", 1, 2, 1.1},
+                                             {"presence_penalty", 0, 1, 0.5},
+                                             {"frequency_penalty", 0, 1, 0.5}};
+
+// Settings without a value are left to the server. The repetition penalty of Ollama and LM Studio
+// would change even greedy texts, so the servers of llama.cpp are told that there is none.
 Json numeric_fields(Dialect dialect, const eval::Request& request) {
   const eval::Generation& generation = request.generation;
   const bool samples = generation.do_sample.value_or(false);
@@ -20,7 +33,9 @@ Json numeric_fields(Dialect dialect, const eval::Request& request) {
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
     if (samples || !setting.is_for_sampling) setting.write(generation, fields);
   }
-  if (dialect == Dialect::kOllama || dialect == Dialect::kLlamaServer) {
+  // For no limit, SGLang and older versions of vLLM take only -1.
+  if (dialect == Dialect::kVllm && get_or_null(fields, "top_k") == 0) fields["top_k"] = -1;
+  if (dialect != Dialect::kOpenAi && dialect != Dialect::kVllm) {
     fields.erase("repetition_penalty");
     fields["repeat_penalty"] = generation.repetition_penalty.value_or(1);
   }
@@ -34,7 +49,8 @@ Json ollama_fields(const Endpoint& endpoint, const eval::Request& request) {
   fields["options"]["num_predict"] = request.generation.max_tokens;
   if (endpoint.context_tokens > 0) fields["options"]["num_ctx"] = endpoint.context_tokens;
   for (const char* key : {"enable_thinking", "reasoning_effort"}) {
-    if (endpoint.template_args.contains(key)) fields["think"] = endpoint.template_args[key];
+    if (endpoint.template_args.contains(key))
+      fields["think"] = ollama_think(endpoint.template_args[key]);
   }
   return fields;
 }
@@ -77,6 +93,22 @@ bool can_be_dropped(const std::string& field) {
                              [&](const auto& setting) { return field == setting.name; });
 }
 
+// The first field of `body` that the text names, because an error may go on to quote the request.
+std::string first_named_setting(std::string_view text, const Json& body) {
+  std::string named;
+  size_t first = std::string::npos;
+  for (const auto& entry : body.items()) {
+    size_t at = find_field_name(text, entry.key());
+    // vLLM refuses this field for Mistral's tokenizer, under the name of another.
+    if (entry.key() == "chat_template_kwargs")
+      at = std::min(at, find_field_name(text, "chat_template"));
+    if (at >= first || !can_be_dropped(entry.key())) continue;
+    first = at;
+    named = entry.key();
+  }
+  return named;
+}
+
 }  // namespace
 
 std::string note_on_dropped(const DroppedSettings& dropped) {
@@ -108,33 +140,41 @@ Json chat_body(const Endpoint& endpoint, Dialect dialect, const eval::Request& r
   body.update(dialect == Dialect::kOllama
                   ? ollama_fields(endpoint, request)
                   : open_ai_fields(endpoint, dialect, request, continues_message));
-  body.merge_patch(endpoint.extra_body);
+  body.merge_patch(dialect == Dialect::kOllama ? to_ollama_fields(endpoint.extra_body)
+                                               : endpoint.extra_body);
   if (dropped.contains("max_tokens")) body["max_completion_tokens"] = request.generation.max_tokens;
   if (dropped.contains("stream")) body.erase("stream_options");
   for (const std::string& field : dropped) body.erase(field);
   return body;
 }
 
-std::string unsupported_field(const ServerError& error, const Json& body) {
-  constexpr std::string_view kSigns[] = {"support",   "unknown",     "unrecognized", "unexpected",
-                                         "forbidden", "not allowed", "not permitted"};
-  const std::string words = lower(error.kind + " " + error.text);
-  const auto is_in_words = [&](std::string_view sign) {
-    return words.find(sign) != std::string::npos;
-  };
-  if ((error.status != 400 && error.status != 422) || std::ranges::none_of(kSigns, is_in_words))
-    return "";
-  // An error may go on to quote the whole request, so only the first name counts.
-  std::string blamed = error.parameter;
-  size_t first = std::string::npos;
-  for (const auto& entry : body.items()) {
-    if (!error.parameter.empty() || !can_be_dropped(entry.key())) continue;
-    if (const size_t at = find_field_name(words, entry.key()); at < first) {
-      first = at;
-      blamed = entry.key();
+eval::Generation with_ordinary_values(eval::Generation generation) {
+  for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
+    const std::optional<double> value = setting.get(generation);
+    for (const OrdinaryRange& range : kOrdinaryRanges) {
+      if (value && range.setting == setting.name && (*value < range.low || *value > range.high))
+        setting.set(range.example, generation);
     }
   }
-  return body.contains(blamed) && can_be_dropped(blamed) ? blamed : "";
+  return generation;
+}
+
+std::string unsupported_field(const ServerError& error, const Json& body,
+                              const eval::Generation& generation) {
+  if (!may_be_invalid_request(error)) return "";
+  const std::string text = lower(error.text);
+  std::string field = first_named_setting(error.parameter.empty() ? text : error.parameter, body);
+  // A server that finds the limit too high might ignore its other name, and then have no limit.
+  if (field == "max_tokens" && generation.max_tokens > kProbeTokens &&
+      find_field_name(text, "max_completion_tokens") == std::string::npos)
+    return "";
+  const eval::Generation ordinary = with_ordinary_values(generation);
+  for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
+    const bool is_sent = generation.do_sample.value_or(false) || !setting.is_for_sampling;
+    if (field == setting.name && is_sent && setting.get(generation) != setting.get(ordinary))
+      return "";
+  }
+  return field;
 }
 
 }  // namespace muster::served

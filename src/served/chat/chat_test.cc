@@ -9,7 +9,9 @@
 #include "eval/thinking.h"
 #include "served/chat/chat_request.h"
 #include "served/chat/endpoint.h"
+#include "served/chat/ollama_body.h"
 #include "served/chat/reply.h"
+#include "served/chat/reply_notes.h"
 #include "served/chat/reply_text.h"
 #include "served/chat/server_error.h"
 #include "wire/pages/item_requests.h"
@@ -24,6 +26,19 @@ ReplyReader read_bytewise(const std::string& body, bool is_ollama = false) {
   for (const char byte : body) reader.add({&byte, 1});
   reader.finish();
   return reader;
+}
+
+std::string event(const Json& content, const Json& reason = Json(), const Json& usage = Json()) {
+  const Json choice{{"delta", Json{{"content", content}}}, {"finish_reason", reason}};
+  return "data: " + Json{{"choices", Json::array({choice})}, {"usage", usage}}.dump() + "\n\n";
+}
+
+// What becomes of the reply's item.
+std::string outcome_of(const ReplyReader& reader) {
+  if (reader.error()) return remedy_for(*reader.error()) == Remedy::kRetry ? "retry" : "failed";
+  const std::string unusual = unusual_ending(reader.reply());
+  return (reader.reply().ending == pb::ENDING_LIMIT ? "cut" : "answer") +
+         (unusual.empty() ? "" : " " + unusual);
 }
 
 TEST(BaseUrl, NamesTheRootOfTheApi) {
@@ -92,7 +107,13 @@ TEST(ReplyReader, AnErrorWithStatus200IsNoAnswer) {
       {begun, Remedy::kRetry},
       {begun + "data: {\"error\":\"crashed\"}\ndata: [DONE]\n", Remedy::kRetry},
       {begun + "data: {\"choices\":[{\"finish_reason\":\"abort\"}]}\n", Remedy::kRetry},
-      {R"({"error":"Context length exceeded"})", Remedy::kRefuse},
+      {R"({"error":"Something happened"})", Remedy::kRetry},
+      {R"({"error":{"code":null,"type":"server_error"}})", Remedy::kRetry},
+      {R"({"error":{"code":"context_length_exceeded"}})", Remedy::kRefuse},
+      {R"({"error":{"type":"invalid_request_error"}})", Remedy::kRefuse},
+      {R"({"error":{"code":"400"}})", Remedy::kRefuse},
+      {R"({"error":{"code":"rate_limit_exceeded"}})", Remedy::kWait},
+      {begun + "data: {\"error\":{\"code\":503}}\n", Remedy::kRetry},
       {R"({"error":{"code":402,"message":"No credit"}})", Remedy::kAddCredit},
       {R"({"choices":[{"message":{},"error":{"code":429}}]})", Remedy::kWait}};
   for (const auto& [body, remedy] : cases) {
@@ -102,6 +123,89 @@ TEST(ReplyReader, AnErrorWithStatus200IsNoAnswer) {
   }
 }
 
+TEST(ReplyReader, TheReasonDecidesWhetherAReplyIsAnAnswer) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {event("4", "stop"), "answer"},
+      {event("4", "STOP"), "answer"},
+      {event("4", "eos_token"), "answer"},
+      {event("", "stop"), "answer"},
+      {event("4", "length"), "cut"},
+      {event("4", "model_context_window_exceeded"), "cut"},
+      {event("4", "repetition"), "cut repetition"},
+      {event("", "network_error"), "retry"},
+      {event("4", "network_error"), "retry"},
+      {event("4", "sensitive"), "failed"},
+      {event("", "content_filter: RECITATION"), "failed"},
+      {event("4", "all_done"), "answer all_done"},
+      {event("\n", "all_done"), "retry"},
+      {event("4") + "data: [DONE]\n", "answer none"},
+      {event("") + "data: [DONE]\n", "retry"},
+      {event("4", "null"), "retry"},
+      {event("", "stop", {{"prompt_tokens", 0}}), "retry"},
+      {event("4", "stop", {{"prompt_tokens", 0}}), "answer"}};
+  for (const auto& [body, outcome] : cases)
+    EXPECT_EQ(outcome_of(read_bytewise(body)), outcome) << body;
+}
+
+TEST(ReplyReader, AReplyThatBreaksOffInRepetitionIsCut) {
+  std::string loop, counting;
+  for (int i = 0; i < 31; ++i) {
+    loop += event(i % 2 == 0 ? "0" : " 0");
+    counting += event(std::to_string(i));
+  }
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {loop, "cut repetition"},
+      {loop + "data: {\"error\":\"prediction aborted\"}\n", "cut repetition"},
+      {loop + event("", "stop"), "answer"},
+      {loop + event("", "content_filter"), "failed"},
+      {loop + event("1"), "retry"},
+      {event("0") + event("0"), "retry"},
+      {counting, "retry"}};
+  for (const auto& [body, outcome] : cases)
+    EXPECT_EQ(outcome_of(read_bytewise(body)), outcome) << body;
+  ReplyReader disconnected(false);
+  disconnected.add(loop + "data: {");
+  disconnected.break_off("reset");
+  EXPECT_EQ(outcome_of(disconnected), "cut repetition");
+  EXPECT_EQ(disconnected.reply().content.size(), 31U + 15U);
+}
+
+TEST(ReplyReader, CountsThinkingThatOnlyTheTotalHas) {
+  eval::Generation generation;
+  generation.max_tokens = 100;
+  const auto stored = [&](int total) {
+    const Json usage{{"prompt_tokens", 10}, {"completion_tokens", 2}, {"total_tokens", total}};
+    return to_response(read_bytewise(event("4", "length", usage)).reply(), generation,
+                       kDefaultThinkEnd, false);
+  };
+  EXPECT_EQ(stored(107).tokens(), 97U);
+  EXPECT_FALSE(stored(107).filled_context());
+  EXPECT_EQ(stored(12).tokens(), 2U);
+  EXPECT_TRUE(stored(12).filled_context());
+}
+
+TEST(ServerError, HasTheProvidersOwnReason) {
+  const Json metadata{{"provider_name", "Acme"}, {"raw", R"({"error":{"message":"No seed"}})"}};
+  const Json error{{"message", "Provider returned error"}, {"metadata", metadata}};
+  EXPECT_EQ(read_server_error(400, Json{{"error", error}}).text,
+            "Provider returned error: Acme: No seed");
+}
+
+TEST(Endpoint, WaitsLongerForSilentThinkingUnlessTheUserHasSetATimeout) {
+  Endpoint endpoint;
+  EXPECT_EQ(endpoint.thinking_timeout(1024).count(), 600);
+  EXPECT_EQ(endpoint.thinking_timeout(100'000).count(), 5000);
+  endpoint.given_timeout = std::chrono::seconds(5);
+  EXPECT_EQ(endpoint.thinking_timeout(100'000).count(), 5);
+}
+
+TEST(Endpoint, HidesAShortHeaderInErrorsButChangesNoAnswer) {
+  Endpoint endpoint;
+  endpoint.headers = {{"a", "A", "42"}, {"b", "B", "Basic 0123456789abcdef"}};
+  EXPECT_EQ(endpoint.shown("42, 420, 0123456789abcdef", 100), "[key], 420, [key]");
+  EXPECT_EQ(endpoint.without_secrets("42, Basic 0123456789abcdef"), "42, [key]");
+}
+
 TEST(ServerError, ReadsEachFormOfRetryAfter) {
   EXPECT_EQ(requested_wait("20.5", "3", 0), milliseconds(20));
   EXPECT_EQ(requested_wait("", "1.5", 0), milliseconds(1500));
@@ -109,19 +213,30 @@ TEST(ServerError, ReadsEachFormOfRetryAfter) {
   for (const char* bad : {"", "-1", "nan", "soon"}) EXPECT_FALSE(requested_wait(bad, bad, 0));
 }
 
-TEST(ChatRequest, DropsOnlyAFieldThatIsNotSupported) {
-  const Json body{
-      {"messages", "m"}, {"temperature", 3}, {"seed", 1}, {"stream", true}, {"stream_options", 1}};
+TEST(ChatRequest, DropsTheSettingThatTheErrorNames) {
+  const Json body{{"messages", "m"},          {"temperature", 0},    {"seed", 1},
+                  {"stream", true},           {"stream_options", 1}, {"max_tokens", 99},
+                  {"chat_template_kwargs", 1}};
+  eval::Generation generation;
+  generation.max_tokens = 99;
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"Extra inputs are not permitted: stream_options; got temperature", "stream_options"},
       {"Unrecognized request argument supplied: seed", "seed"},
-      {"temperature must be at most 2", ""},
+      {"`temperature` is deprecated for this model.", "temperature"},
+      {"chat_template is not supported for Mistral tokenizers.", "chat_template_kwargs"},
+      {"No max_tokens here. Use max_completion_tokens.", "max_tokens"},
+      {"max_tokens must be at most 50", ""},
       {"Unsupported role in messages", ""},
       {"unknown seeds", ""}};
   for (const auto& [text, field] : cases)
-    EXPECT_EQ(unsupported_field({400, text}, body), field) << text;
-  EXPECT_EQ(unsupported_field({500, "unknown seed"}, body), "");
-  EXPECT_EQ(unsupported_field({400, "unknown seed", "", "messages"}, body), "");
+    EXPECT_EQ(unsupported_field({400, text}, body, generation), field) << text;
+  EXPECT_EQ(unsupported_field({500, "unknown seed"}, body, generation), "");
+  EXPECT_EQ(unsupported_field({400, "unknown seed", "", "messages"}, body, generation), "");
+  generation.do_sample = true;
+  generation.temperature = 3;
+  const ServerError error{400, "temperature must be at most 2"};
+  EXPECT_EQ(unsupported_field(error, body, generation), "");
+  EXPECT_EQ(unsupported_field(error, body, with_ordinary_values(generation)), "temperature");
 }
 
 TEST(ChatRequest, NamesEachSettingAsTheServerDoes) {
@@ -142,6 +257,29 @@ TEST(ChatRequest, NamesEachSettingAsTheServerDoes) {
   EXPECT_EQ(other["repetition_penalty"], 1.5);
   EXPECT_EQ(other["chat_template_kwargs"], endpoint.template_args);
   EXPECT_FALSE(other.contains("stream") || other.contains("stream_options"));
+}
+
+TEST(ChatRequest, LmStudioGetsNoPenaltyAndSglangItsOwnTopK) {
+  eval::Request request;
+  request.generation.do_sample = true;
+  request.generation.top_k = 0;
+  EXPECT_EQ(chat_body({}, Dialect::kLmStudio, request, {})["repeat_penalty"], 1);
+  EXPECT_EQ(chat_body({}, Dialect::kVllm, request, {})["top_k"], -1);
+  EXPECT_EQ(chat_body({}, Dialect::kOpenAi, request, {})["top_k"], 0);
+}
+
+TEST(ChatRequest, OllamaGetsOpenAisFieldsInItsOwnForm) {
+  Endpoint endpoint;
+  endpoint.template_args = {{"reasoning_effort", "none"}};
+  endpoint.extra_body = Json::parse(R"({"top_p": 0.5, "options": {"num_gpu": 0}, "logit_bias": {},
+      "response_format": {"type": "json_schema", "json_schema": {"schema": {"type": "string"}}}})");
+  const Json body = chat_body(endpoint, Dialect::kOllama, {}, {});
+  EXPECT_EQ(body["think"], false);
+  EXPECT_EQ(body["format"].dump(), R"({"type":"string"})");
+  EXPECT_EQ(body["options"]["top_p"], 0.5);
+  EXPECT_EQ(body["options"]["num_gpu"], 0);
+  EXPECT_EQ(body["options"]["seed"], 1234);
+  EXPECT_EQ(ignored_by_ollama(endpoint.extra_body), std::vector<std::string>{"logit_bias"});
 }
 
 TEST(ChatRequest, EachSampleHasItsOwnSeedOf31Bits) {
@@ -168,6 +306,10 @@ TEST(ReplyText, IsStoredSoThatViewsFindItsAnswer) {
                                    {{"a\nb", "\n\n4\n5", kEnd}, false, "4\n"},
                                    {{"a", "4 </think> 5", kEnd}, false, "4 </think> 5"},
                                    {{"", "<think>a\nb</think>\n4", kEnd}, false, "4"},
+                                   {{"", "<think>a\nb</think>\n4", kEnd, true}, false, "4"},
+                                   {{"\n\n", "\n\nB\nC", kEnd}, false, "B\n"},
+                                   {{"\n\n", "\n\nB", kCut}, true, "B"},
+                                   {{"\n\n", "\n\n", kEnd}, false, ""},
                                    {{"", "[THINK]a\nb[/THINK]4", kEnd}, false, "4"},
                                    {{"", "a\nb</think>4", kCut}, false, "4"},
                                    {{"", "4", kCut}, false, "4"},

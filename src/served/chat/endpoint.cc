@@ -1,15 +1,47 @@
 #include "served/chat/endpoint.h"
 
 #include <algorithm>
+#include <cctype>
+#include <functional>
+#include <utility>
 
 #include "base/address.h"
 #include "base/lower_case.h"
+#include "base/printable.h"
 
 namespace muster::served {
 namespace {
 
 constexpr size_t kMaxBaseUrlBytes = 400;
 constexpr size_t kMinSecretBytes = 12;
+
+// A short secret is replaced only as a whole word.
+std::string mask_secrets(const Endpoint& endpoint, bool with_short_headers, std::string text) {
+  constexpr std::string_view kMask = "[key]";
+  std::vector<std::string> secrets;
+  if (endpoint.key.size() >= kMinSecretBytes) secrets.push_back(endpoint.key);
+  for (const SecretHeader& header : endpoint.headers) {
+    // A server may quote "Basic TOKEN" without its first word.
+    for (const std::string& part :
+         {header.value, header.value.substr(header.value.rfind(' ') + 1)}) {
+      if (part.size() >= (with_short_headers ? 1 : kMinSecretBytes)) secrets.push_back(part);
+    }
+  }
+  // One secret may contain another.
+  std::ranges::sort(secrets, std::greater(), [](const std::string& one) { return one.size(); });
+  const auto is_in_word = [&](size_t at) {
+    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+  };
+  for (const std::string& secret : secrets) {
+    for (size_t at = text.find(secret); at != std::string::npos; at = text.find(secret, at + 1)) {
+      if (secret.size() < kMinSecretBytes && (is_in_word(at - 1) || is_in_word(at + secret.size())))
+        continue;
+      text.replace(at, secret.size(), kMask);
+      at += kMask.size() - 1;
+    }
+  }
+  return text;
+}
 
 }  // namespace
 
@@ -62,12 +94,19 @@ std::string Endpoint::settings() const {
   return sorted.empty() ? "" : sorted.dump();
 }
 
-std::string Endpoint::without_key(std::string text) const {
-  constexpr std::string_view kMask = "[key]";
-  if (key.size() < kMinSecretBytes) return text;
-  for (size_t at = text.find(key); at != std::string::npos; at = text.find(key, at + kMask.size()))
-    text.replace(at, key.size(), kMask);
-  return text;
+// OpenAI's own client waits 600 s. A longer thought gets the time that a slow service needs for it.
+std::chrono::seconds Endpoint::thinking_timeout(uint32_t max_tokens) const {
+  constexpr uint32_t kMinSeconds = 600, kTokensPerSecond = 20;
+  return given_timeout.value_or(
+      std::chrono::seconds(std::max(kMinSeconds, max_tokens / kTokensPerSecond)));
+}
+
+std::string Endpoint::without_secrets(std::string text) const {
+  return mask_secrets(*this, /*with_short_headers=*/false, std::move(text));
+}
+
+std::string Endpoint::shown(std::string text, size_t max_bytes) const {
+  return printable(mask_secrets(*this, /*with_short_headers=*/true, std::move(text)), max_bytes);
 }
 
 }  // namespace muster::served

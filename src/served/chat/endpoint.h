@@ -2,8 +2,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
@@ -30,6 +32,11 @@ struct BaseUrl {
 // quotes the text, which may have a key.
 Result<BaseUrl> parse_base_url(std::string_view text);
 
+// A further header of each request. Its value is as secret as the key.
+struct SecretHeader {
+  std::string name, variable, value;
+};
+
 // A model on a server, and how to ask it.
 struct Endpoint {
   std::string backend;  // As in --model.
@@ -38,17 +45,27 @@ struct Endpoint {
   std::string revision;  // The user's name for its version. Empty: none.
   std::string key;       // Empty: none is sent.
   std::string key_variable;
+  std::vector<SecretHeader> headers;
   std::string proxy;  // As in io::HttpRequest.
   uint32_t concurrency = 1, retries = 3;
-  std::chrono::seconds timeout{300};  // Without new text.
-  uint32_t context_tokens = 0;        // For Ollama. 0: the server's own.
+  std::optional<std::chrono::seconds> given_timeout;
+  uint32_t context_tokens = 0;  // For Ollama. 0: the server's own.
   // The arguments of the chat template, and further fields of each request. Each is an object.
   Json template_args = Json::object(), extra_body = Json::object();
 
   // The last three members, which can change an answer. Empty if none is set.
   [[nodiscard]] std::string settings() const;
-  // Replaces the key by "[key]". A key so short that ordinary text may contain it is left.
-  [[nodiscard]] std::string without_key(std::string text) const;
+  // How long a reply may give no new text.
+  [[nodiscard]] std::chrono::seconds timeout() const {
+    return given_timeout.value_or(std::chrono::seconds(300));
+  }
+  // The same before the first text of a server that may think in silence, up to `max_tokens`.
+  [[nodiscard]] std::chrono::seconds thinking_timeout(uint32_t max_tokens) const;
+  // Replaces the key and the headers' values by "[key]". One so short that an answer may contain it
+  // is left.
+  [[nodiscard]] std::string without_secrets(std::string text) const;
+  // For a server's text that is no answer: one printable line, without any header's value.
+  [[nodiscard]] std::string shown(std::string text, size_t max_bytes) const;
 };
 
 }  // namespace muster::served

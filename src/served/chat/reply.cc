@@ -3,13 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "eval/text.h"
+#include "served/chat/finish_reason.h"
+
 namespace muster::served {
 namespace {
 
 constexpr std::string_view kReplyBlanks = " \t\r\n";
 constexpr size_t kQuotedReplyBytes = 1000;
-// Asking again would give the same result.
-constexpr int kRefusedStatus = 400;
+// Ollama breaks a stream off after 31 tokens that are equal apart from white space, and its newer
+// versions after 100. Its parsers of thinking may hold some of them back.
+constexpr size_t kMinRepeatedPieces = 24;
 
 std::string_view text_in(const Json& object, std::string_view key) {
   const auto* text = get_or_null(object, key).get_ptr<const std::string*>();
@@ -35,7 +39,7 @@ bool ReplyReader::add(std::string_view bytes) {
     bytes.remove_prefix(piece.size());
     bytes_without_text_ += piece.size();
     if (bytes_without_text_ > kMaxBytesWithoutText) {
-      set_error(kRefusedStatus, "the reply has over 8 MiB without any text");
+      set_error("the reply has over 8 MiB without any text", ServerError::Place::kContent);
       break;
     }
     pending_.append(piece);
@@ -47,11 +51,29 @@ bool ReplyReader::add(std::string_view bytes) {
 void ReplyReader::finish() {
   if (!error_) is_one_object_.value_or(false) ? read_event(pending_) : read_line(pending_);
   pending_.clear();
-  if (!has_choice_) set_error(0, "the reply is no chat completion: " + first_bytes_);
-  if (reply_.ending != pb::ENDING_UNSPECIFIED) return;
-  if (!has_end_marker_ && !is_one_object_.value_or(false))
-    set_error(0, "the reply ended before it was complete");
-  reply_.ending = pb::ENDING_END_TOKEN;
+  if (!has_choice_) set_error("the reply is no chat completion: " + first_bytes_);
+  if (reply_.reason.empty() && (has_end_marker_ || is_one_object_.value_or(false)))
+    read_ending(kNoReason);
+  break_off("the reply ended before it was complete");
+}
+
+// Only the token counts follow the reason, so a reply that has one is complete.
+void ReplyReader::break_off(std::string why) {
+  if (reply_.reason.empty()) set_error(std::move(why));
+  conclude();
+}
+
+void ReplyReader::conclude() {
+  if (error_) {
+    if (equal_pieces_ < kMinRepeatedPieces || remedy_for(*error_) != Remedy::kRetry) return;
+    error_.reset();
+    return read_ending(kRepetitionReason);
+  }
+  if (reply_.content.find_first_not_of(kReplyBlanks) != std::string::npos) return;
+  if (finish_of(reply_.reason) == Finish::kUnknown)
+    set_error("the reply is empty, and ended for an unknown reason (" + reply_.reason + ")");
+  if (text_bytes() == 0 && reply_.prompt_tokens == 0)
+    set_error("the reply is empty, and the server has read no prompt");
 }
 
 void ReplyReader::read_line(std::string_view line) {
@@ -63,7 +85,7 @@ void ReplyReader::read_line(std::string_view line) {
   const std::string_view field = line.substr(0, colon);
   std::string_view value = line.substr(colon + 1);
   value.remove_prefix(std::min(value.size(), value.find_first_not_of(' ')));
-  if (field == "error") return set_error(0, std::string(value));
+  if (field == "error") return set_error(std::string(value));
   if (field != "data" || value.empty()) return;
   has_end_marker_ = value == "[DONE]";
   if (!has_end_marker_) read_event(value);
@@ -72,23 +94,29 @@ void ReplyReader::read_line(std::string_view line) {
 void ReplyReader::read_event(std::string_view text) {
   const auto event = parse_json(text, text.size());
   if (!event)
-    return set_error(0, "the reply is not JSON: " + std::string(text.substr(0, kQuotedReplyBytes)));
+    return set_error("the reply is not JSON: " + std::string(text.substr(0, kQuotedReplyBytes)));
   const Json& choices = get_or_null(*event, "choices");
   const Json& choice = choices.is_array() && !choices.empty() ? choices.front() : *event;
   for (const Json* part : {&*event, &choice}) {
     if (get_or_null(*part, "error").empty() && text_in(*part, "object") != "error") continue;
     error_ = read_server_error(0, *part);
-    if (error_->status == 0 && text_bytes() == 0) error_->status = kRefusedStatus;
+    error_->place =
+        text_bytes() == 0 ? ServerError::Place::kBeforeText : ServerError::Place::kAfterText;
     return;
   }
   if (const std::string_view model = text_in(*event, "model"); !model.empty()) reply_.model = model;
-  const size_t before = text_bytes();
+  if (const std::string_view name = text_in(*event, "provider"); !name.empty())
+    reply_.provider = name;
+  const size_t reasoning_before = reply_.reasoning.size(), content_before = reply_.content.size();
   const Json& delta = get_or_null(choice, "delta");
   read_message(delta.is_object() ? delta : get_or_null(choice, "message"));
-  if (text_bytes() > before) bytes_without_text_ = 0;
+  if (text_bytes() > reasoning_before + content_before) {
+    bytes_without_text_ = 0;
+    count_repeats(reasoning_before, content_before);
+  }
   if (text_bytes() > kMaxReplyTextBytes)
-    return set_error(kRefusedStatus, "the generated text exceeds 879 KiB");
-  read_ending(get_or_null(choice, is_ollama_ ? "done_reason" : "finish_reason"));
+    return set_error("the generated text exceeds 879 KiB", ServerError::Place::kContent);
+  read_ending(text_in(choice, is_ollama_ ? "done_reason" : "finish_reason"));
   if (is_ollama_ && get_or_null(*event, "done") == true) has_end_marker_ = true;
   read_usage(*event);
 }
@@ -114,13 +142,25 @@ void ReplyReader::read_message(const Json& message) {
   }
 }
 
-void ReplyReader::read_ending(const Json& code) {
-  if (!code.is_string() || code == "") return;
-  if (code == "content_filter")
-    return set_error(kRefusedStatus, "the server's content filter ended the reply");
-  if (code == "error" || code == "abort" || code == "insufficient_system_resource")
-    return set_error(0, "the server ended the reply with the reason " + code.dump());
-  const bool is_cut = code == "length" || code == "model_length" || code == "max_tokens";
+void ReplyReader::count_repeats(size_t reasoning_before, size_t content_before) {
+  std::string piece = eval::strip(reply_.reasoning.substr(reasoning_before) +
+                                  reply_.content.substr(content_before));
+  equal_pieces_ = piece == last_piece_ ? equal_pieces_ + 1 : 1;
+  last_piece_ = std::move(piece);
+}
+
+void ReplyReader::read_ending(std::string_view reason) {
+  constexpr std::string_view kQuotedNull = "null";  // Some servers send it with every piece.
+  if (reason.empty() || reason == kQuotedNull) return;
+  const Finish finish = finish_of(reason);
+  reply_.reason = reason;
+  if (finish == Finish::kBlocked) {
+    return set_error("the server's content filter ended the reply (" + reply_.reason + ")",
+                     ServerError::Place::kContent);
+  }
+  if (finish == Finish::kRetry)
+    return set_error("the server ended the reply with the reason " + reply_.reason);
+  const bool is_cut = finish != Finish::kAnswer && finish != Finish::kUnknown;
   reply_.ending = is_cut ? pb::ENDING_LIMIT : pb::ENDING_END_TOKEN;
 }
 
@@ -128,13 +168,19 @@ void ReplyReader::read_usage(const Json& event) {
   const Json& usage = is_ollama_ ? event : get_or_null(event, "usage");
   read_token_count(usage, is_ollama_ ? "prompt_eval_count" : "prompt_tokens", reply_.prompt_tokens);
   read_token_count(usage, is_ollama_ ? "eval_count" : "completion_tokens", reply_.generated_tokens);
-  std::optional<int64_t> hidden;
+  std::optional<int64_t> hidden, total;
   read_token_count(get_or_null(usage, "completion_tokens_details"), "reasoning_tokens", hidden);
   if (hidden > 0) reply_.has_hidden_reasoning = true;
+  // Gemini counts the thinking only in the total.
+  read_token_count(usage, "total_tokens", total);
+  const int64_t prompt = reply_.prompt_tokens.value_or(0);
+  if (prompt == 0 || total.value_or(0) - prompt <= reply_.generated_tokens.value_or(0)) return;
+  if (get_or_null(usage, "completion_tokens").is_number()) reply_.has_hidden_reasoning = true;
+  reply_.generated_tokens = *total - prompt;
 }
 
-void ReplyReader::set_error(int status, std::string text) {
-  if (!error_) error_ = ServerError{.status = status, .text = std::move(text)};
+void ReplyReader::set_error(std::string text, ServerError::Place place) {
+  if (!error_) error_ = ServerError{.text = std::move(text), .place = place};
 }
 
 }  // namespace muster::served

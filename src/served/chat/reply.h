@@ -20,7 +20,9 @@ struct Reply {
   pb::Ending ending = pb::ENDING_UNSPECIFIED;
   bool has_hidden_reasoning = false;  // The server counts tokens of reasoning.
   std::optional<int64_t> prompt_tokens{}, generated_tokens{};
-  std::string model{};  // What the reply calls it.
+  std::string model{};     // What the reply calls it.
+  std::string reason{};    // See finish_reason.h. Empty if muster has ended the reply.
+  std::string provider{};  // To which a router has passed the request.
 };
 
 // Both texts together, which leaves room for the markers of thinking.
@@ -37,8 +39,11 @@ class ReplyReader {
 
   // False: the reply has failed, so the rest does not matter.
   bool add(std::string_view bytes);
-  // Call it at the end of the body. Without an error, the reply then has an ending.
+  // Call it at the end of the body. Without an error, the reply then is an answer or a cut text,
+  // and has an ending and a reason.
   void finish();
+  // Takes the place of finish() if the connection has failed, for the reason `why`.
+  void break_off(std::string why);
 
   [[nodiscard]] const Reply& reply() const { return reply_; }
   [[nodiscard]] size_t text_bytes() const {
@@ -50,15 +55,17 @@ class ReplyReader {
   void read_line(std::string_view line);
   void read_event(std::string_view text);
   void read_message(const Json& message);
-  void read_ending(const Json& code);
+  void count_repeats(size_t reasoning_before, size_t content_before);
+  void read_ending(std::string_view reason);
   void read_usage(const Json& event);
-  void set_error(int status, std::string text);
+  void conclude();
+  void set_error(std::string text, ServerError::Place place = ServerError::Place::kTransfer);
 
   bool is_ollama_;
   std::optional<bool> is_one_object_;  // Known from the first byte that is no white space.
   bool has_choice_ = false, has_end_marker_ = false;
-  std::string pending_, first_bytes_;
-  size_t bytes_without_text_ = 0;
+  std::string pending_, first_bytes_, last_piece_;
+  size_t bytes_without_text_ = 0, equal_pieces_ = 0;
   Reply reply_;
   std::optional<ServerError> error_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eval/thinking.h"
+#include "served/chat/finish_reason.h"
 
 namespace muster::served {
 namespace {
@@ -19,14 +20,25 @@ std::string without_end_markers(std::string text, std::string_view marker) {
   return text;
 }
 
+// Whether a cut text has ended at a limit of the server's own.
+bool ends_before_limit(const Reply& reply, uint32_t max_tokens) {
+  constexpr int64_t kHiddenMarkerTokens = 16;  // A count need not include them.
+  const Finish finish = finish_of(reply.reason);
+  const int64_t tokens = reply.generated_tokens.value_or(0);
+  if (finish == Finish::kRepetition) return false;
+  if (tokens == 0) return finish == Finish::kFullContext;
+  return tokens + (reply.has_hidden_reasoning ? kHiddenMarkerTokens : 0) < max_tokens;
+}
+
 }  // namespace
 
 AnswerPlace find_answer(const Reply& reply, std::string_view marker) {
   const std::string& content = reply.content;
   const bool is_blank = content.find_first_not_of(kAnswerBlanks) == std::string::npos;
   const bool has_reasoning = reply.reasoning.find_first_not_of(kAnswerBlanks) != std::string::npos;
-  if (has_reasoning || reply.has_hidden_reasoning)
-    return {ThinkingForm::kVisible, is_blank ? std::nullopt : std::optional<size_t>(0)};
+  const AnswerPlace separated{ThinkingForm::kVisible,
+                              is_blank ? std::nullopt : std::optional<size_t>(0)};
+  if (has_reasoning) return separated;
   eval::Generation generation;
   eval::prepare_to_split("", marker, generation);
   eval::Response response;
@@ -37,8 +49,13 @@ AnswerPlace find_answer(const Reply& reply, std::string_view marker) {
     const bool has_opening = eval::format_that_opens(content) != nullptr;
     return {has_opening ? ThinkingForm::kVisible : ThinkingForm::kOpenedByTemplate, begin};
   }
+  if (reply.has_hidden_reasoning) return separated;
   // A service that hides the reasoning returns nothing if the limit ends it.
   if (reply.ending == pb::ENDING_LIMIT && content.empty()) return {ThinkingForm::kVisible};
+  // A model that was told not to think writes an empty block, and white space after it.
+  if (!reply.reasoning.empty())
+    return {ThinkingForm::kNone,
+            is_blank ? content.size() : content.find_first_not_of(kAnswerBlanks)};
   const bool is_whole = reply.ending != pb::ENDING_LIMIT && reply.ending != pb::ENDING_UNSPECIFIED;
   return {is_whole ? ThinkingForm::kNone : ThinkingForm::kUnknown, 0};
 }
@@ -72,9 +89,12 @@ pb::Response to_response(const Reply& reply, const eval::Generation& generation,
   pb::Response response;
   response.set_ending(stop ? pb::ENDING_STOP_STRING : reply.ending);
   response.set_tokens(static_cast<uint32_t>(reply.generated_tokens.value_or(0)));
-  response.set_filled_context(response.ending() == pb::ENDING_LIMIT && response.tokens() > 0 &&
-                              response.tokens() < generation.max_tokens);
-  if (place.begin) {
+  response.set_filled_context(response.ending() == pb::ENDING_LIMIT &&
+                              ends_before_limit(reply, generation.max_tokens));
+  if (place.form == ThinkingForm::kNone) {
+    response.set_text(content.substr(*place.begin));
+    response.set_answer_offset(0);
+  } else if (place.begin) {
     const std::string thinking =
         is_separated ? std::string(kThinkOpening) + reply.reasoning + kDefaultThinkEnd : "";
     response.set_text(thinking + content);
