@@ -61,10 +61,12 @@ bool names_results_file(const Path& output_path) { return output_path.extension(
 std::string link_hidden_folder(const Path& output_path, const std::string& model) {
   const std::string hidden = model_folder(model);
   if (names_results_file(output_path) || !hidden.starts_with('.')) return "";
-  const Path link = output_path / visible_folder_name(hidden);
+  // The link is one level down, so that a pattern such as DIR/*/results_* finds no file twice.
+  const Path link = output_path / "local" / visible_folder_name(hidden), target = "../" + hidden;
   std::error_code error;
-  std::filesystem::create_directory_symlink(hidden, link, error);
-  if (std::filesystem::read_symlink(link, error) == hidden) return "";
+  std::filesystem::create_directories(link.parent_path(), error);
+  std::filesystem::create_directory_symlink(target, link, error);
+  if (std::filesystem::read_symlink(link, error) == target) return "";
   return "the files go to a hidden folder, because lm-eval's layout keeps the path's leading dot; "
          "list it with: ls -A " +
          shell_word(output_path.string());

@@ -36,7 +36,7 @@ class ResultFiles {
 };
 
 // lm-eval's layout hides the folder of a model such as "./x", and scripts read that path. This adds
-// a visible symbolic link beside it, DIR/x. Returns a note if that is needed and impossible.
+// a visible symbolic link to it, DIR/local/x. Returns a note if that is needed and impossible.
 std::string link_hidden_folder(const Path& output_path, const std::string& model);
 
 // Writes summary_TIME.csv and summary_TIME.json into DIR, and returns the path of the first.

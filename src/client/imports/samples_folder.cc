@@ -93,12 +93,6 @@ std::vector<Path> folders_with_samples(const Path& folder) {
   std::erase_if(entries, [](const Path& entry) {
     return std::ranges::none_of(entries_of_folder(entry), is_samples_name);
   });
-  // A hidden folder has a visible link beside it.
-  std::set<Path> places;
-  std::erase_if(entries, [&](const Path& entry) {
-    std::error_code error;
-    return !places.insert(std::filesystem::canonical(entry, error)).second;
-  });
   return entries;
 }
 

@@ -99,7 +99,7 @@ class Sweep(HubPoolTest, PagesTest):
         done = self.muster("run", "--llm_name", *models, *JOB, "--redundancy", "1", "-so", self.path("out"))
         self.assertNotIn("hidden folder", done.stderr)
         hidden = [self.path("out/" + model.replace("/", "__")) for model in models]
-        self.assertEqual(sorted(map(os.path.realpath, glob.glob(self.path("out/*/")))), hidden)
+        self.assertEqual(sorted(map(os.path.realpath, glob.glob(self.path("out/local/*/")))), hidden)
         path, series = re.search(r"https://pool.example(/models/dir/\w+)\?sweep=(\w+)#steps", done.stderr).groups()
         self.open_website()
         self.assertEqual([one["id"] for one in self.tell(f"{path}/sweeps")["items"]], [series])
