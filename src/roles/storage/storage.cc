@@ -515,7 +515,8 @@ void Storage::on_copied_batch(Instant now, const std::string& source, const pb::
   if (!judged.good.empty()) write(std::move(judged.good), true, effects);
   received_bytes_ += bytes;
   Instant& heard = source_heard_.try_emplace(source, now).first->second;
-  const Duration earned = time_earned(bytes, copies_.size() + live_.size());
+  // A batch crosses the source's link and then this node's, so its copy counts twice.
+  const Duration earned = time_earned(bytes, 1 + copies_.size() + live_.size());
   heard = feed.at_end() ? now : std::min(now, heard + earned);
 }
 

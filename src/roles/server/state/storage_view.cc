@@ -414,7 +414,8 @@ bool StorageView::is_handing_over(Instant now, const std::string& machine) const
 void StorageView::on_copy_progress(Instant now, const std::string& machine,
                                    const pb::CopyProgress& progress) {
   if (!copy_ || progress.view() != view_.number() || !contains(machine)) return;
-  const size_t transfers = 1 + pool_.jobs.live().size();
+  // A batch crosses the source's link and then the joiner's, so the copy counts twice.
+  const size_t transfers = 2 + pool_.jobs.live().size();
   if (!is_joining(machine)) return copy_->on_sent(now, machine, progress.bytes(), transfers);
   copy_->on_received(now, progress, transfers);
   if (!copy_->is_flowing(now)) return;

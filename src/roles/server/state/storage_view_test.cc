@@ -348,12 +348,12 @@ TEST_F(LongCopy, GoesOnAboveTheFloorAndSavesNoTime) {
 
 TEST_F(LongCopy, EndsIfTheMemberDoesNotConfirmIt) {
   begin("new a", "new b");
-  EXPECT_LT(copy(seconds(5000), 1000, 1), seconds(70));
+  EXPECT_LT(copy(seconds(5000), 1000, 1), seconds(80));
 }
 
 TEST_F(LongCopy, EndsIfTheJoinerDoesNotConfirmIt) {
   begin("new a", "new b");
-  EXPECT_LT(copy(seconds(5000), 1, 1000), seconds(70));
+  EXPECT_LT(copy(seconds(5000), 1, 1000), seconds(80));
 }
 
 TEST_F(LongCopy, FromAnOlderMemberLastsAnHourAtMost) {
