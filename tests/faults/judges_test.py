@@ -86,6 +86,32 @@ class Judges(ChatPoolTest):
         self.assertEqual(verdicts, [(True, "rules"), (True, "judge"), (False, "judge")])
         self.assertNotIn("It is Paris.", str(self.requests()))
         self.assertRegex(self.succeed(*command).stdout, r"(?s)0\.6667.*passed 6 of 6 controls.*overturned 1 of 2")
+        self.assertRegex(self.out(*command), r"(?s)alone score 0\.3333.*accepted 0 of 3 wrong controls")
+
+    def test_25_a_baseline_of_earlier_rules_is_scored_again(self):
+        self.begin()
+        job = ("run", "--llm_name", self.plain, "--tasks", self.write("capitals.csv", CAPITALS), "--name", "own")
+        self.succeed(*job, "--scorer", f"rules+judge:{self.plain}", "--output_path", self.path("out"), "--log_samples")
+        gate = ("compare", self.path("out"), "own", "--max_drop", "0.1")
+        self.assertNotIn("edition", self.succeed(*gate).stderr)
+
+        (results,), (samples,) = (Path(self.path("out")).glob(f"*/{kind}_*") for kind in ("results", "samples"))
+        written, lines = json.loads(results.read_text()), samples.read_text().splitlines()
+        self.assertEqual(written["muster"]["grading"]["capitals"]["rules_score"], 0.25)
+        del written["muster"]["grading"]["capitals"]["rules_edition"]
+        results.write_text(json.dumps(written))
+        self.assertIn("another edition of the rules scored run A", self.succeed(*gate).stderr)
+
+        def answer(document, text):
+            """Changes a text but not its verdict, as if earlier rules had read it otherwise."""
+            changed = [json.loads(line) for line in lines]
+            changed[document] |= {"resps": [[text]], "filtered_resps": [text]}
+            samples.write_text("".join(json.dumps(line) + "\n" for line in changed))
+
+        answer(0, "Paris")
+        self.assertRegex(self.succeed(*gate, code=1).stdout, r"0\.5000.*0\.2500")
+        answer(3, "Nice")
+        self.assertIn("they miss 1 of 4 texts on which the judge gave no verdict", self.succeed(*gate, code=1).stderr)
 
     def test_25_a_judge_sees_what_the_model_saw(self):
         self.begin()
