@@ -1,6 +1,15 @@
 # Compiles the files of a target in batches (a unity build), because most of a file's time goes into headers and
 # templates that its neighbours need too. CMake's own batches hold absolute paths, so checkouts could not share them.
 
+# gcc spends about a tenth of a batch's time on collecting its garbage. A larger heap saves that, gives the same objects,
+# and takes up to 2 GB more per compiler. Packages are built without it, because a container's limit is not visible here.
+cmake_host_system_information(RESULT host QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
+list(JOIN host / mib_per_core)
+math(EXPR mib_per_core "${mib_per_core}")
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND MUSTER_BATCH_SIZE AND MUSTER_TESTS AND mib_per_core GREATER 3500)
+  add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
+
 # muster_batches(RESULT SIZE FILE...): RESULT lists batches of similar size, each as "A,B,C" relative to src/.
 # With MUSTER_BATCH_PER_FOLDER, an edit or a new file affects only the batches of its own folder.
 function(muster_batches result size)
