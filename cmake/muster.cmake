@@ -69,6 +69,14 @@ function(muster_optimize_under_sanitizers target)
   endif()
 endfunction()
 
+# The linker keeps the first copy of each template. If that is a test's unoptimized one, an optimized library calls it too.
+function(muster_link_first target library)
+  if(MUSTER_SANITIZE AND NOT MUSTER_FUZZ)
+    target_link_options(${target} PRIVATE $<TARGET_OBJECTS:${library}>)
+    target_link_libraries(${target} PRIVATE ${library})
+  endif()
+endfunction()
+
 # Lists a program's cases whenever it is linked, and has ctest make tests of them.
 function(muster_unit_suites target prefix excluded)
   set(program "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target}")
@@ -97,7 +105,8 @@ function(muster_library name)
   if(MUSTER_QUICK AND name MATCHES "^(base|engine_(cores|math|kernels|model|tokenizer|generation|scoring))$")
     target_compile_options(muster_${name} PRIVATE $<IF:$<STREQUAL:${name},engine_model>,-O3,-O2>)
   endif()
-  if(name MATCHES "^(base|engine_(math|kernels|model|tokenizer|weights))$")
+  set(computes_much "^(base|engine_(math|kernels|model|tokenizer|weights))$")
+  if(name MATCHES "${computes_much}")
     muster_optimize_under_sanitizers(muster_${name})
   endif()
   if(name MATCHES "^(client|compat|dial|engine_(families|program)|identity.*|io_status|mail|roles_mailer)$")  # Their speed does not matter.
@@ -117,6 +126,10 @@ function(muster_library name)
     # libc comes first, because Debian's Oniguruma has a regcomp() of its own that breaks GoogleTest's patterns.
     # g++ would move a plain -lc to the end.
     target_link_libraries(${name}_test PRIVATE -l:libc.so.6 muster_${name} source_folder GTest::gtest GTest::gmock GTest::gtest_main)
+    muster_link_first(${name}_test muster_base)
+    if(name MATCHES "${computes_much}")
+      muster_link_first(${name}_test muster_${name})
+    endif()
     muster_precompile(${name}_test tests)
     set(prefix "${name}.")
     if(name MATCHES "^roles")

@@ -22,6 +22,9 @@ else()
 endif()
 target_link_libraries(fuzz_main PUBLIC muster_base)
 target_link_libraries(fuzz PRIVATE fuzz_main muster_proto)
+foreach(library base engine_tokenizer engine_weights)
+  muster_link_first(fuzz muster_${library})
+endforeach()
 
 function(muster_fuzz_corpus name)
   file(GLOB archive CONFIGURE_DEPENDS corpus/${name}.tar.xz)  # A new target has none yet.
