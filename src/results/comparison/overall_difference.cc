@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "results/comparison/comparison_words.h"
 #include "wire/results/result_outline.h"
@@ -38,6 +39,16 @@ bool can_be_averaged(const TaskComparison& one) {
          !one.direction_is_unknown;
 }
 
+// Empty unless they have clearly risen, by Bonferroni's correction for this many tests.
+std::string rise_of_bits(const TaskComparison& one, size_t tests) {
+  if (!one.bits || one.bits->result.difference <= 0 ||
+      one.bits->result.p_value * static_cast<double>(tests) >= kSignificance)
+    return "";
+  std::array<char, 32> rise{};
+  std::snprintf(rise.data(), rise.size(), " (%+.3g)", one.bits->result.difference);
+  return one.task + rise.data();
+}
+
 std::string about_mean(const OverallDifference& overall) {
   if (!overall.result) return "no score lies between 0 and 1, so there is no mean";
   const eval::Comparison& result = *overall.result;
@@ -64,6 +75,9 @@ std::string OverallDifference::sentence() const {
   if (worse.empty() && better.empty() && changed.empty() &&
       averaged.size() + not_averaged.size() > 1)
     text += "; no task alone has clearly changed";
+  if (!with_more_bits.empty())
+    text += "; but B needs more bits per byte for the right answers of " +
+            names_in_words(with_more_bits);
   if (result && !not_averaged.empty())
     text += "; the mean leaves out " + names_in_words(not_averaged);
   return text + ".";
@@ -89,7 +103,11 @@ std::optional<OverallDifference> overall_difference(
     return std::nullopt;
   OverallDifference overall;
   std::vector<const eval::PairedValues*> values;
-  for (const TaskComparison* one : outermost_comparisons(a, comparisons)) {
+  const std::vector<const TaskComparison*> named = outermost_comparisons(a, comparisons);
+  for (const TaskComparison* one : named) {
+    if (std::string rise = rise_of_bits(*one, named.size());
+        !rise.empty() && (!one->has_clearly_changed() || one->is_better()))
+      overall.with_more_bits.push_back(std::move(rise));
     if (one->has_clearly_changed()) {
       std::vector<std::string>& known = one->is_better() ? overall.better : overall.worse;
       (one->direction_is_unknown ? overall.changed : known).push_back(one->task);

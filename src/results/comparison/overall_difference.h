@@ -18,6 +18,9 @@ struct OverallDifference {
   std::optional<eval::Comparison> result;  // None if nothing is averaged.
   // Those that have clearly changed. The last list has metrics of unknown direction.
   std::vector<std::string> worse, better, changed;
+  // Those that are not `worse`, but whose bits per byte have clearly risen, as in "piqa (+1.25)".
+  // A ruined model can beat a baseline that is below chance.
+  std::vector<std::string> with_more_bits;
 
   [[nodiscard]] std::string sentence() const;  // Printable, and of bounded length.
   [[nodiscard]] Json json() const;

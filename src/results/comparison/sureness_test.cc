@@ -212,6 +212,15 @@ TEST(OverallDifference, FindsWhatNoSmallTaskShows) {
             "is clearly worse on texts; the mean leaves out texts.");
 }
 
+TEST(OverallDifference, DoesNotPraiseARuinedModelWithoutAWarning) {
+  TableRun a(rows_with(1, 30)), b(rows_with(10, 30, 1, -9));
+  a.add("u", rows_with(8, 30));
+  b.add("u", rows_with(8, 30));
+  EXPECT_THAT(overall_difference(parts_of(a), compare_tables(a, b)).value().sentence(),
+              testing::EndsWith("clearly better on t; but B needs more bits per byte for the right "
+                                "answers of t (+2.89)."));
+}
+
 TEST(OverallDifference, CountsAGroupOnce) {
   TableRun a(rows_with(10, 10)), b(rows_with(0, 10));
   EXPECT_FALSE(overall_difference(parts_of(a), compare_tables(a, b)));

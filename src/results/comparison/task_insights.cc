@@ -68,7 +68,7 @@ void note_chance_level(const TaskQuestions& of_a, TaskComparison& out) {
                               out.result->items};
   if (eval::wilson_interval(score, eval::kCoverage95.z).low > chance) return;
   out.notes.push_back("A is not clearly better than guessing (" + noted_number(chance) +
-                      "), so this accuracy can hardly show a loss.");
+                      "), so even a ruined model may score as well or better.");
 }
 
 Result<TaskComparison> compare_other_metric(const ComparedTask& a, const ComparedTask& b,

@@ -48,7 +48,7 @@ class ChatRunsTest : public PagedRunsStage {
     for (size_t i = 0; i < values.size(); ++i) {
       task.items.push_back(
           {.doc_id = static_cast<int64_t>(i / repeats),
-           .requests = {{"<user>A secret?",
+           .requests = {{"<user>A secret?" + std::string(i / repeats, '?'),
                          "",
                          eval::Kind::kGenerate,
                          {.max_tokens = 64, .think_end = "|"}}},
