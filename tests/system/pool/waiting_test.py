@@ -140,7 +140,8 @@ class Waiting(unittest.TestCase):
         path = Path(pool.path("q.csv"))
         path.write_text("Question,A,B,Answer\n" + "".join(f"Number {n} is,this,that,A\n" for n in range(8)))
         prompts = ("--vary", "prompt=Q: {question}", "--vary", "prompt=Say: {question}")
-        run = pool.begin_run("--llm_name", NEOX, "--tasks", str(path), "--redundancy", "2", "--name", "both", *prompts, env=ada)
+        job = ("--llm_name", NEOX, "--tasks", str(path), "--redundancy", "2", "--name", "both")
+        run = pool.begin_run(*job, *prompts, env=ada)
         run.wait_for("provisional score of q", 2)
 
         shown = pool.muster("results", "both", env=ada)
