@@ -108,6 +108,28 @@ TEST_F(RecordStoreTest, CutsAFeedIntoBatches) {
   EXPECT_GE(batches, 3);
 }
 
+TEST_F(RecordStoreTest, KeepsABatchWithinTheRequestedBytes) {
+  auto store = *RecordStore::open(folder, answers);
+  const auto first = record(std::string(1000, 'a')), second = record(std::string(3000, 'b'));
+  store->write(pb::ROLE_STORAGE, {1, roles::PutRecords{{first, second}}});
+  answers.wait<roles::Stored>();
+  const auto read_up_to = [&](size_t bytes) {
+    pb::Subscribe request;
+    request.set_job("job");
+    request.set_run(1);
+    request.set_max_bytes(static_cast<uint32_t>(bytes));
+    store->read(pb::ROLE_STORAGE, {{}, request});
+    return *answers.wait<roles::RecordsRead>().feed;
+  };
+  const size_t both = first.bytes.size() + second.bytes.size();
+  EXPECT_TRUE(read_up_to(both).at_end());
+  EXPECT_EQ(read_up_to(both - 1).next_bytes(), second.bytes.size());
+  const pb::Feed none = read_up_to(10);
+  EXPECT_EQ(none.records_size(), 0);
+  EXPECT_EQ(none.next(), 0u);
+  EXPECT_EQ(none.next_bytes(), first.bytes.size());
+}
+
 TEST_F(RecordStoreTest, NamesARunsRecordsAndServesThoseThatArePicked) {
   auto store = *RecordStore::open(folder, answers);
   roles::StoredRecord other = record("c");

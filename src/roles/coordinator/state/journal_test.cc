@@ -442,5 +442,26 @@ TEST_F(JournalTest, NothingIsReadWithoutAStore) {
   EXPECT_FALSE(journal.all_read());
 }
 
+TEST_F(JournalTest, NamesTheLinkOfAStoreThatStaysBehind) {
+  set_stores({"s"});
+  pb::Feed feed;
+  feed.set_run(1);
+  feed.set_epoch(3);
+  feed.add_records()->set_body(std::string(20'000, 'r'));
+  for (int second = 0; second <= 10; ++second) {
+    EXPECT_EQ(journal.slow_link(now), "");
+    now += seconds(1);
+    feed.set_from(feed.next());
+    feed.set_next(feed.from() + 1);
+    if (second == 10) break;
+    ASSERT_TRUE(journal.take_batch(now, "s", feed));
+  }
+  EXPECT_EQ(journal.slow_link(now),
+            "the link to storage node s is too slow for this job: it carries less than 32 KiB/s");
+  feed.set_at_end(true);
+  ASSERT_TRUE(journal.take_batch(now, "s", feed));
+  EXPECT_EQ(journal.slow_link(now), "");
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

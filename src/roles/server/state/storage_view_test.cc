@@ -339,11 +339,21 @@ TEST_F(LongCopy, GoesOnAboveTheFloorAndSavesNoTime) {
   begin("new a", "new b");
   EXPECT_EQ(copy(seconds(5000), 16, 16), seconds(5000));
   copy(seconds(10), 10'000, 10'000);
+  EXPECT_EQ(copy(seconds(5000), 0, 0), seconds(62));
+  EXPECT_EQ(text(), "4: new a");
+}
+
+TEST_F(LongCopy, ExcusesTheOnlyMemberWhileItFlowsForAnHourAtMost) {
+  begin("new a", "new b");
+  EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
+  copy(seconds(100), 16, 16);
   EXPECT_TRUE(view_.is_handing_over(now_, "new a"));
   copy(kSilence, 0, 0);
   EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
-  EXPECT_LT(copy(seconds(5000), 0, 0), StorageView::kCopyWait);
-  EXPECT_EQ(text(), "4: new a");
+  copy(seconds(100), 16, 16);
+  EXPECT_TRUE(view_.is_handing_over(now_, "new a"));
+  copy(CopyWatch::kMaxUnconfirmed, 16, 16);
+  EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
 }
 
 TEST_F(LongCopy, EndsIfTheMemberDoesNotConfirmIt) {
