@@ -65,6 +65,8 @@ Error not_got(const HttpRequest& request, CURLcode outcome, CURL* curl) {
   long connected = 0;  // What a proxy answered to CONNECT.
   curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &connected);
   const bool is_refused = connected != 0 && connected / 100 != 2;
+  if (is_refused && request.head != nullptr)
+    request.head->proxy_status = static_cast<int>(connected);
   return {Code::kTryLater,
           without_credentials(request.url) + ": " +
               (is_refused ? "the proxy refused the connection (" + std::to_string(connected) +

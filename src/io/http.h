@@ -20,6 +20,7 @@ namespace muster::io {
 struct HttpHead {
   int status = 0;
   std::map<std::string, std::string> headers;  // By name in lower case.
+  int proxy_status = 0;                        // Of a proxy that has refused the connection.
 
   // The value of a header, whose name is given in lower case; empty if it is absent.
   [[nodiscard]] std::string value(const std::string& name) const {

@@ -43,6 +43,7 @@ std::string advice_on_key(const Endpoint& endpoint) {
 // For an error that no other request would escape.
 Error stop_error(const Endpoint& endpoint, const ServerError& error) {
   const std::string what = endpoint.url.authority() + ": " + with_status(error);
+  if (error.is_from_proxy && error.status == 403) return {Code::kPermission, error.text};
   const Remedy remedy = error.status == 403 ? Remedy::kFixKey : remedy_for(error);
   if (remedy == Remedy::kFixKey) return {Code::kPermission, what + "; " + advice_on_key(endpoint)};
   if (error.status == 407)

@@ -99,6 +99,10 @@ class Transfer {
 
   std::optional<ServerError> error_after(const Result<int>& status) {
     if (has_stop_) return std::nullopt;
+    if (!status && head_.proxy_status != 0) {
+      return ServerError{
+          .status = head_.proxy_status, .text = status.error().message, .is_from_proxy = true};
+    }
     if (head_.status / 100 == 3) {
       const std::string target = head_.value("location");
       return ServerError{head_.status, "it redirects to " + target.substr(0, target.find('?')) +

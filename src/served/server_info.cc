@@ -35,6 +35,9 @@ Result<Listing> fetch_any_listing(const Endpoint& endpoint, const std::string& u
     return text.append(piece).size() <= kMaxListingBytes;
   };
   const Result<int> status = io::HttpSession().send(request);
+  // The first chat reports these refusals, with their own exit codes.
+  if (head.proxy_status == 403 || head.proxy_status == 407)
+    return Listing{head.proxy_status, Json()};
   if (!status && head.status == 0) return fail(status.error());
   return Listing{head.status, parse_json(text, text.size()).value_or(Json())};
 }

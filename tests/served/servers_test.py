@@ -96,7 +96,7 @@ class Connections(ServedTest):
     def test_a_proxys_refusal_is_not_the_servers(self) -> None:
         self.environment = {name: value for name, value in self.environment.items() if "proxy" not in name.lower()}
         self.environment["https_proxy"] = f"http://{self.serve().host}"
-        done = self.run_on("https://model.invalid/v1", code=69)
+        done = self.run_on("https://model.invalid/v1", code=77)
         self.assertIn("the proxy refused the connection (403); check --proxy or https_proxy", done.stderr)
 
 

@@ -27,6 +27,7 @@ struct ServerError {
   std::string parameter{};  // The field of the request that it blames, if any.
   Place place = Place::kTransfer;
   bool has_retry_after = false;
+  bool is_from_proxy = false;  // The server was not reached, and `text` has the advice.
 };
 
 // `body` is a reply or an event in the format of OpenAI, Ollama, vLLM, Google, OpenRouter or
