@@ -41,15 +41,16 @@ double t_quantile_95(double freedom) {
 
 void DivergenceEstimator::add(const TokenLists& baseline, const TokenLists& other) {
   MUSTER_CHECK(baseline.tokens == other.tokens && baseline.lists.size() == other.lists.size());
-  texts_.push_back({.positions = static_cast<double>(baseline.lists.size())});
+  const auto [known, is_new] = text_of_tokens_.try_emplace(baseline.tokens, texts_.size());
+  Text& text = is_new ? texts_.emplace_back() : texts_[known->second];
+  text.positions += static_cast<double>(baseline.lists.size());
   const std::vector<uint32_t> offsets = baseline.noise_offsets();
   for (size_t i = 0; i < offsets.size(); ++i)
-    add_position(baseline.lists[i], other.lists[i], offsets[i]);
+    add_position(baseline.lists[i], other.lists[i], offsets[i], text);
 }
 
 void DivergenceEstimator::add_position(const TokenList& baseline, const TokenList& other,
-                                       uint32_t offset) {
-  Text& text = texts_.back();
+                                       uint32_t offset, Text& text) {
   same_top_tokens_ += baseline.top_token == other.top_token ? 1 : 0;
   for_each_listed(baseline, other, [&](uint32_t id, const ListedToken* p, const ListedToken* q) {
     // A list that lacks the token gives an upper bound on its log-probability.

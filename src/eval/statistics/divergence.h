@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -26,7 +27,8 @@ struct Divergence {
 // sums", JACM 54(6), 2007, here with exponential ranks that both samples share.
 class DivergenceEstimator {
  public:
-  // One text. Both have the same `tokens` and number of lists (checked).
+  // One text. Both have the same `tokens` and number of lists (checked). A repeated text weighs
+  // more in the mean, but is one text for the interval.
   void add(const TokenLists& baseline, const TokenLists& other);
   // After at least one text (checked).
   [[nodiscard]] Divergence result() const;
@@ -38,10 +40,11 @@ class DivergenceEstimator {
     double estimate = 0;  // From the tokens in both lists.
     double bound = 0;     // From all listed tokens.
   };
-  void add_position(const TokenList& baseline, const TokenList& other, uint32_t offset);
+  void add_position(const TokenList& baseline, const TokenList& other, uint32_t offset, Text& text);
   [[nodiscard]] Divergence average(double Text::*sum) const;
 
   std::vector<Text> texts_;
+  std::map<std::vector<uint32_t>, size_t> text_of_tokens_;
   double unshared_bound_ = 0;  // The part of the bounds from tokens in only one list.
   int64_t same_top_tokens_ = 0;
 };

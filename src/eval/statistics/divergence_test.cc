@@ -26,6 +26,19 @@ std::pair<Divergence, double> estimate_and_truth(double error, uint32_t texts,
   return {estimator.result(), sum / positions};
 }
 
+TEST(Divergence, RepeatedTextsDoNotNarrowTheInterval) {
+  DivergenceEstimator repeated;
+  for (uint32_t row = 0; row < 40; ++row) {
+    const ListedModel baseline{0, 300, row % 5}, other{0.3, 300, row % 5};
+    repeated.add(baseline.lists(), other.lists());
+  }
+  const Interval once = estimate_and_truth(0.3, 5).first.interval.value_or(Interval{-1, -1});
+  const Interval eight_times = repeated.result().interval.value_or(Interval{-2, -2});
+  EXPECT_NEAR(eight_times.low, once.low, 1e-12);
+  EXPECT_NEAR(eight_times.high, once.high, 1e-12);
+  EXPECT_EQ(repeated.result().tokens, 320);
+}
+
 TEST(Divergence, IsZeroForAModelItself) {
   const Divergence same = estimate_and_truth(0, 3).first;
   EXPECT_EQ(same.mean, 0);

@@ -32,6 +32,22 @@ struct GroupTree {
   std::map<std::string, const pb::GroupResult*> groups;
 };
 
+// If rows repeat a question in any task, the group's error over the questions combines the tasks'.
+void pool_question_errors(const GroupMembers& leaves, bool weight_by_size, pb::Metric& pooled) {
+  double weights = 0, variance = 0;
+  bool has_repeats = false;
+  for (const pb::TaskResult* leaf : leaves) {
+    const pb::Metric* metric = wire::find_metric(leaf->metrics(), pooled.name());
+    if (metric == nullptr) continue;
+    const double weight = weight_by_size ? static_cast<double>(wire::document_count(*leaf)) : 1;
+    const bool repeats = metric->has_question_stderr();
+    variance += std::pow(weight * (repeats ? metric->question_stderr() : metric->stderr()), 2);
+    weights += weight;
+    has_repeats = has_repeats || repeats;
+  }
+  if (has_repeats && weights > 0) pooled.set_question_stderr(std::sqrt(variance) / weights);
+}
+
 std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMembers& leaves,
                                         bool weight_by_size) {
   pb::Metric pooled;
@@ -55,6 +71,7 @@ std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMemb
     pooled.set_stderr(weight_by_size ? std::sqrt(squares / (items - tasks) / items)
                                      : std::sqrt(variances) / tasks);
   }
+  pool_question_errors(leaves, weight_by_size, pooled);
   pooled.mutable_traits()->clear_value_index();
   return pooled;
 }
@@ -67,7 +84,7 @@ void add_group_metric(const GroupScores& given, const pb::Metric& base, const Gr
     return task->repeats() <= 1 || wire::find_metric(task->metrics(), keys.front()) == nullptr;
   });
   if (sampled.empty() && given.has_values) {
-    *group.add_metrics() = base;
+    pool_question_errors(members, given.weight_by_size, *group.add_metrics() = base);
     return;
   }
   if (sampled.empty()) keys = {base.name()};
