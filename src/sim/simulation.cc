@@ -19,6 +19,34 @@ constexpr uint64_t kMostSaid = 20'000;  // By honest roles in a second.
 constexpr uint64_t kMostBytesSaid = 512 << 20;
 constexpr size_t kMostPending = 20'000;  // Things of a role, whoever floods it.
 
+// The records that only one of two honest members has.
+int64_t count_single_copies(World& world) {
+  const auto& members = world.server().database.view.members();
+  if (members.size() != 2) return 0;
+  const Node *a = world.find(members[0].machine()), *b = world.find(members[1].machine());
+  const auto only_in = [](const Node& one, const Node& other) {
+    return std::ranges::count_if(one.records.records(), [&](const roles::StoredRecord& record) {
+      return !record.run.job.empty() && one.records.holds(record.digest) &&
+             !other.records.holds(record.digest);
+    });
+  };
+  if (a == nullptr || b == nullptr || a->insider || b->insider) return 0;
+  return only_in(*a, *b) + only_in(*b, *a);
+}
+
+// Members compare one run every 20 s and fetch a little each time, so repair takes longer with each
+// old run. It may go on for as long as each round over the runs brings records.
+void await_repair(World& world, size_t runs) {
+  const Duration round = seconds(20 * (runs + 1));
+  Instant limit = world.now() + round;
+  for (int64_t missing = count_single_copies(world); missing > 0 && world.now() < limit;) {
+    world.agenda.run_until(world.now() + seconds(10));
+    const int64_t left = count_single_copies(world);
+    if (left < missing) limit = world.now() + round;
+    missing = std::min(missing, left);
+  }
+}
+
 }  // namespace
 
 Simulation::Simulation(Plan plan, std::string* trace)
@@ -300,7 +328,10 @@ Simulation::Verdict Simulation::run() {
   for (const NodePlan& planned : plan_.nodes) {  // Two of one key would go on for ever.
     if (!planned.key_of.empty()) world_.kill(world_.node(planned.name));
   }
-  if (!plan_.old_runs.empty()) await_copy_of_old_runs();
+  if (!plan_.old_runs.empty()) {
+    await_copy_of_old_runs();
+    await_repair(world_, plan_.old_runs.size() + plan_.jobs.size());
+  }
   world_.agenda.run_until(world_.now() + seconds(60));
   // One that copies nothing is given up a minute after it came, or after the server did.
   const bool joins = !world_.node("server").database.view.joiners().empty();

@@ -161,8 +161,6 @@ class StoresAgree final : public Checker {
  public:
   using Checker::Checker;
   void at_end() override {
-    // Repair then takes minutes to come round to each run. CopyIsWhole checks those pools.
-    if (!plan_.old_runs.empty()) return;
     const auto stores = members();
     const auto& rows = world_.node("server").database.rows;
     for (const Node* store : stores) {
