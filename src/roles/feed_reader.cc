@@ -1,6 +1,7 @@
 #include "roles/feed_reader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/probe.h"
 #include "roles/feed_batch.h"
@@ -23,7 +24,9 @@ void FeedReader::advance(Instant now, const pb::Feed& feed, LinkWindow& window,
     return wait(now + kRepeatEvery);
   }
   if (in_flight_ > 0) window.adapt(now, asked_, max_queue);
+  const bool was_lost = has_probed_ && is_too_small(feed);
   ask_again(is_news ? now : now + kPause);
+  has_probed_ = was_lost;
 }
 
 void FeedReader::skip(Instant now, const pb::Feed& feed, LinkWindow& window) {
@@ -45,12 +48,13 @@ void FeedReader::wait(Instant until) {
 pb::Subscribe* FeedReader::ask(Instant now, const std::string& store, const RunKey& run,
                                size_t bytes, const LinkWindow& window, Effects& effects) {
   if (!question_.begin(now, effects)) return nullptr;
-  has_probed_ = in_flight_ > 0;
+  const bool is_repeat = std::exchange(has_probed_, in_flight_ > 0);
   if (has_probed_) {
     MUSTER_PROBE("a reader asks whether its request was lost");
   } else {
     in_flight_ = std::max(bytes, next_bytes_);
-    asked_ = window.mark(now);
+    // The reply to the first request may only be late, and would seem to answer this one at once.
+    if (!is_repeat) asked_ = window.mark(now);
   }
   effects.send.push_back({envelope_to(address(pb::ROLE_STORAGE, store))});
   pb::Subscribe* question = effects.send.back().envelope.mutable_subscribe();

@@ -99,6 +99,18 @@ TEST_F(OpenRequest, IsRepeatedOnlyWhenAProbeShowsThatItWasLost) {
   EXPECT_EQ(asked(), 0u) << "that answered the second probe";
 }
 
+TEST_F(OpenRequest, DoesNotTakeALateReplyForAFastOne) {
+  now += LinkWindow::kMaxDelay;
+  ASSERT_EQ(asked(), FeedReader::kProbeBytes);
+  reader.advance(now, too_small(5000), window);
+  ASSERT_EQ(asked(), kBytes);
+  pb::Feed late = batch(0, 1, 0);
+  late.add_records()->set_body(std::string(kBytes / 2, 'r'));
+  now += milliseconds(10);
+  reader.advance(now, late, window);
+  EXPECT_LE(window.bytes(), kBytes / 2);
+}
+
 TEST_F(OpenRequest, MakesRoomForALargeRecord) {
   reader.advance(now, too_small(2 * kBytes), window);
   EXPECT_EQ(asked(), 2 * kBytes);
