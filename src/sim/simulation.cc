@@ -329,6 +329,7 @@ Simulation::Verdict Simulation::run() {
     if (!planned.key_of.empty()) world_.kill(world_.node(planned.name));
   }
   if (!plan_.old_runs.empty()) {
+    world_.agenda.run_until(world_.now() + seconds(30));  // Until the server has noticed the loss.
     await_copy_of_old_runs();
     await_repair(world_, plan_.old_runs.size() + plan_.jobs.size());
   }

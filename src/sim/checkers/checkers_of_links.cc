@@ -81,14 +81,14 @@ class CopyIsWhole final : public Checker {
  private:
   void note_loss(const pb::View& view) {
     if (!view.members().empty()) return;
-    if (view.loss().live_runs() > 0) lost_before_ = ledger_.acknowledged().size();
+    if (view.loss().live_runs() > 0) lost_before_ = view.number();
     is_old_lost_ |= view.loss().finished_runs() > 0;
   }
   void look_at(const Node& member) {
     int64_t live = 0, old = 0;
-    const auto& acknowledged = ledger_.acknowledged();
-    for (size_t i = lost_before_; i < acknowledged.size(); ++i) {
-      const KnownRecord& known = *acknowledged[i];
+    for (const KnownRecord* acknowledged : ledger_.acknowledged()) {
+      const KnownRecord& known = *acknowledged;
+      if (known.acknowledged_view < lost_before_) continue;
       if (!is_live(wire::run_key(known.record)) || !is_remembered(known.record)) continue;
       live += member.records.holds(known.digest) ? 0 : 1;
     }
@@ -105,7 +105,9 @@ class CopyIsWhole final : public Checker {
   }
 
   std::vector<Digest> old_;
-  size_t lost_before_ = 0;  // So many of the ledger's acknowledged records may be lost.
+  // What was acknowledged under an earlier view may be lost. Its members go on acknowledging until
+  // they hear of this one.
+  uint64_t lost_before_ = 0;
   bool is_old_lost_ = false;
   bool has_had_liar_ = std::ranges::any_of(
       plan_.nodes, [](const NodePlan& node) { return node.has_old_runs && !node.acts.empty(); });

@@ -185,8 +185,15 @@ class HonestStoresAreNotStruck final : public Checker {
       return it.machine() == store.machine && it.store_id() != store.records.store_id();
     });
   }
+  // Two machines with one key displace each other, on far links before any message gets through.
+  [[nodiscard]] bool has_twin(const Node& store) const {
+    return store.line.delay > Duration() &&
+           std::ranges::any_of(plan_.nodes, [&](const NodePlan& node) {
+             return !node.key_of.empty() && (node.key_of == store.name || node.name == store.name);
+           });
+  }
   [[nodiscard]] bool has_excuse(const Node& coordinator, const Node& store) const {
-    return !is_calm() || is_gone(store) || was_troubled(store.name) ||
+    return !is_calm() || is_gone(store) || has_twin(store) || was_troubled(store.name) ||
            was_troubled(coordinator.name) || was_troubled("server") || was_troubled("");
   }
   [[nodiscard]] bool is_calm() const {

@@ -158,6 +158,7 @@ std::vector<KnownRecord*> Ledger::on_put_done(const Node& store, const pb::PutDo
       for (KnownRecord& entry : known->entries) across_a_loss_.push_back(&entry);
       continue;
     }
+    known->acknowledged_view = done.view();
     if (!std::exchange(known->acknowledged, true)) acknowledged_.push_back(known);
     for (KnownRecord& entry : known->entries) acknowledged.push_back(&entry);
   }

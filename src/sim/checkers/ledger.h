@@ -24,6 +24,7 @@ struct KnownRecord {
   // two processes with one key may say different things.
   std::string owner;
   bool acknowledged = false;
+  uint64_t acknowledged_view = 0;  // The latest under which it was.
   // One for each item of a batch, or for a plain record itself. They share the record's digest.
   std::vector<KnownRecord> entries;
 };

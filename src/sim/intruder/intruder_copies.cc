@@ -13,13 +13,15 @@ bool EndlessCopy::replaces(pb::Envelope& envelope) {
 }
 
 bool EndlessCopy::drags(const pb::Envelope& envelope) {
+  // Every 2 s. That would keep a copy alive, and still fits on the slowest link.
+  constexpr uint32_t kRepeatedBytes = 26 << 10;
   if (envelope.has_subscribe() && envelope.subscribe().digests().empty()) request_ = envelope;
   if (!envelope.has_caught_up() && !envelope.has_subscribe()) return false;
   claim_progress();
   if (!envelope.has_caught_up()) return false;
   if (!request_) return true;
   request_->mutable_subscribe()->set_cursor(0);
-  request_->mutable_subscribe()->set_max_bytes(64 << 10);
+  request_->mutable_subscribe()->set_max_bytes(kRepeatedBytes);
   voice_.say_later({}, *request_);
   return true;
 }
