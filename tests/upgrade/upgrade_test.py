@@ -24,6 +24,7 @@ from tests.support.released import MODEL, PASSWORD, USER, ReleasedTest
 RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
 VERSION = subprocess.check_output([RELEASED, "--version"], text=True)
 IS_FIRST_RELEASE = VERSION.startswith("muster 0.1.")
+HAS_TIMED_PAUSES = not VERSION.startswith(tuple(f"muster 0.{release}." for release in range(1, 6)))
 HAS_REUSABLE_ANSWERS = not VERSION.startswith(("muster 0.1.", "muster 0.2."))
 IS_BEFORE_RELEASE_4 = VERSION.startswith(("muster 0.1.", "muster 0.2.", "muster 0.3."))
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
@@ -145,16 +146,24 @@ class Upgrade(ReleasedTest):
         self.run_with_released("compute-1", "compute-2", "client")
 
     @unittest.skipIf(IS_FIRST_RELEASE, "this release has no pauses")
-    def test_a_released_servers_pause_has_no_end_and_outlasts_the_upgrade(self) -> None:
+    def test_a_released_servers_pause_outlasts_the_upgrade(self) -> None:
         self.server = self.start("server", program=RELEASED, state=self.path("server"))
         self.server.wait_for("serving on")
         worker = self.start("worker")
         worker.wait_for("connected to")
         (machine,) = self.machines()
-        self.assert_fails(self.muster("machine", "pause", machine, "--for", "1s"), 78, "ignores --for")
+        if HAS_TIMED_PAUSES:
+            self.assert_fails(self.muster("machine", "pause", machine, "--for", "1h"), 0)
+        else:
+            self.assert_fails(self.muster("machine", "pause", machine, "--for", "1s"), 78, "ignores --for")
         self.server.stop()
         self.server = self.start("server", state=self.path("server"))
-        worker.wait_for("paused until 'muster machine resume'")
+        if HAS_TIMED_PAUSES:
+            self.server.wait_for("worker .* joined")
+            (row,) = self.command_lines("status", "--json")[0]["machines"]
+            self.assertGreater(row["paused_until_ms"], 0)
+        else:
+            worker.wait_for("paused until 'muster machine resume'")
 
     def test_a_timed_pause_of_a_released_worker_ends(self) -> None:
         self.run_with_released("compute-1", "compute-2", "coordinator")
