@@ -260,10 +260,13 @@ std::vector<std::string> Ranking::notes_on(const Task& task) const {
   const auto may_be_equal = [](const Row& row) {
     return row.is_baseline || (row.interval && row.interval->low <= 0 && row.interval->high >= 0);
   };
-  if (rows.size() < 2 || !std::ranges::all_of(rows, may_be_equal)) return {};
-  std::vector<std::string> all{"Every interval includes 0, so these " +
-                               std::to_string(wire::document_count(task.baseline().score.task)) +
-                               " items cannot tell any run from the baseline."};
+  if (rows.size() < 2) return {};
+  const int64_t documents = wire::document_count(task.baseline().score.task);
+  if (documents != 1 && !std::ranges::all_of(rows, may_be_equal)) return {};
+  std::vector<std::string> all{
+      documents == 1 ? "One item cannot tell any run from the baseline."
+                     : "Every interval includes 0, so these " + std::to_string(documents) +
+                           " items cannot tell any run from the baseline."};
   if (is_quantized && task.baseline().variant.empty() &&
       std::ranges::none_of(tasks, &Task::measures_divergence))
     all.emplace_back("To choose a file, use more questions or --tasks kl_divergence.");
