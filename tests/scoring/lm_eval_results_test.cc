@@ -223,8 +223,11 @@ TEST(ResultTable, ShowsGroupsFiltersAliasesAndDirections) {
   EXPECT_THAT(rows, Contains("wikitext|2|none|0|bits_per_byte|↓|"));
   EXPECT_EQ(table.group_rows.size(), 6u);
   EXPECT_THAT(rows, Contains("||number|0|muster_acc|↑|"));
-  // Three lines are about gsm8k's answers.
-  EXPECT_EQ(table.legend.size(), 9u) << "mmlu stands for its subjects";
+  // Three lines are about gsm8k's answers, and four about subjects whose rows are repeated here.
+  const auto is_of_repeats = testing::HasSubstr("rows repeat a question");
+  EXPECT_THAT(table.legend, Contains(is_of_repeats).Times(4));
+  EXPECT_THAT(table.legend, Contains(testing::Not(is_of_repeats)).Times(9))
+      << "mmlu stands for its subjects";
   EXPECT_THAT(table.legend, Contains(testing::StartsWith("mmlu: 57 of ")));
   EXPECT_THAT(
       table.legend,
