@@ -208,7 +208,7 @@ TEST_F(DriverTest, RolesGetWholeListsOfRunsOrNothing) {
   EXPECT_EQ(tell(5, 4, "e"), "nothing");
   EXPECT_EQ(outside.sent.back().pool_state_seen().revision(), 0u);
   EXPECT_FALSE(outside.sent.back().pool_state_seen().takes_changes());
-  EXPECT_EQ(tell(1, 0, "f"), "f") << "another server counts anew";
+  EXPECT_EQ(tell(1, 0, "f"), "f") << "a new server restarts the revisions";
 }
 
 TEST_F(DriverTest, CountsWhatRolesCountAndAsksThemHowThingsStand) {

@@ -574,7 +574,7 @@ void Server::on_run_changed(const std::string& job) {
   mark_coordinators_stale();
 }
 
-// Whoever has their records is to delete them.
+// Storage nodes must delete the records of removed runs.
 void Server::note_removed_runs() {
   const std::vector<std::string> removed = kept_.take_removed();
   if (removed.empty()) return;
