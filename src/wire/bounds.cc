@@ -179,6 +179,7 @@ const std::vector<Bound> kListedBounds = {
     name("GroupResult.version"),
     task_name("GroupResult.children", kMaxJobTasks + kMaxJobGroups),
     list("GroupResult.metrics", kMetrics),
+    task_name("Subset.omitted_tasks", kMaxJobTasks),
     binary("ItemResult.request_digest"),
     list("ItemResult.values", kMetrics),
     {"ReusedFrom.numeric_class", kClass},
