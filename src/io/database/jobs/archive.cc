@@ -307,6 +307,11 @@ Result<wire::Gradings> Archive::gradings(const pb::JobRow& run, const wire::JobV
   return connection_.read([&](soci::session& sql) { return read_gradings(sql, run, viewer); });
 }
 
+Result<std::vector<pb::Experiment>> Archive::experiments(const ExperimentFilter& filter,
+                                                         size_t most) {
+  return connection_.read([&](soci::session& sql) { return read_experiments(sql, filter, most); });
+}
+
 Result<pb::ItemScores> Archive::grades(const std::string& job, uint32_t run, const std::string& id,
                                        const std::string& task, uint32_t from, uint32_t to) {
   return connection_.read(

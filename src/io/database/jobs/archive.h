@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "io/database/jobs/experiment_rows.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/schema/shared_connection.h"
@@ -109,6 +110,8 @@ class Archive {
   Result<wire::Gradings> gradings(const pb::JobRow& run, const wire::JobViewer& viewer);
   Result<pb::ItemScores> grades(const std::string& job, uint32_t run, const std::string& id,
                                 const std::string& task, uint32_t from, uint32_t to);
+  // As read_experiments() in experiment_rows.h.
+  Result<std::vector<pb::Experiment>> experiments(const ExperimentFilter& filter, size_t most);
 
  private:
   // Rows of a table, as their messages.
