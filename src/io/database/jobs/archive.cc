@@ -94,6 +94,9 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   if (!filter.model.empty()) where.add("model = :model", {filter.model});
   if (!filter.commit.empty()) where.add("commit_sha = :commit", {filter.commit});
   if (filter.hub_only) where.add("LENGTH(commit_sha) <> 64");
+  if (filter.may_be_upload)
+    where.add(
+        "NOT EXISTS (SELECT 1 FROM results AS r WHERE r.job = jobs.job AND r.run = jobs.run)");
   if (!filter.researcher.empty()) add_researcher(filter, where);
   if (!filter.task.empty()) {
     where.add(is_like("(',' || tasks || ',')", ":task"),

@@ -52,6 +52,8 @@ class Archive {
     bool is_abridged = false;  // Jobs with many tasks come as wire::abridged() rows.
     // `researcher` also matches the runs that were submitted with the operators' own tokens.
     bool or_operators = false;
+    // Excludes the runs in the table `results`, which has the scores of all but the uploads.
+    bool may_be_upload = false;
   };
 
   Result<pb::PoolRow> pool();
