@@ -12,6 +12,7 @@
 #include "results/ranking/run_variants.h"
 #include "results/run_settings.h"
 #include "results/score_notes.h"
+#include "wire/job_options.h"
 #include "wire/results/document_count.h"
 #include "wire/route.h"
 #include "wire/runs/submitters.h"
@@ -43,6 +44,13 @@ Json variant_settings(const pb::JobRow& run, const pb::TaskResult& task) {
       wire::route_of(run).records_settings() ? shown_settings(run) : stated_settings(run);
   settings.erase("lm_eval_version");  // It follows from the other settings.
   settings["num_fewshot"] = task.num_fewshot();
+  for (const wire::JobOption& option : wire::kJobOptions) {  // The seeds.
+    if (option.comparison != wire::JobOption::Comparison::kUnranks || !option.applies_to(task))
+      continue;
+    const Json value = option.get(run.request());
+    if (!value.is_null() && (!option.fallback || value != *option.fallback))
+      settings[option.key] = value;
+  }
   return settings;
 }
 
@@ -353,8 +361,8 @@ std::string label_with_variant(const std::string& model, const Json& variant) {
   return variant.empty() ? model : model + " with " + describe_variant(variant);
 }
 
-Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::Lead lead) {
-  Ranking ranking{.tasks = unpaired_tasks(runs, lead), .is_quantized = has_quantized_model(runs)};
+Ranking pair_with_baseline(std::span<const RankedRun> runs, const PairRuns& pair, wire::Lead lead) {
+  Ranking ranking{.tasks = unpaired_tasks(runs, lead)};
   SharedNotes warnings;
   std::map<std::pair<size_t, size_t>, Result<std::vector<TaskComparison>>> pairs;
   for (Ranking::Task& task : ranking.tasks) {
@@ -379,15 +387,25 @@ Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::L
           ranking.refusal.empty())
         ranking.refusal = row.model + ": " + why;
     }
+  }
+  ranking.warnings = warnings.lines();
+  ranking.run_notes = notes_of_ranked_runs(runs, ranking.tasks);
+  return ranking;
+}
+
+Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::Lead lead) {
+  Ranking ranking = pair_with_baseline(runs, pair, lead);
+  ranking.is_quantized = has_quantized_model(runs);
+  SharedNotes warnings;
+  for (Ranking::Task& task : ranking.tasks) {
     if (ranking.is_quantized) check_quantized_rows(runs, task.rows, warnings);
-    if (!baseline.variant.empty()) {
+    if (!task.baseline().variant.empty()) {
       sort_by_score(task);
     } else if (ranking.is_quantized || task.measures_divergence()) {
       sort_by_size(task.rows);
     }
   }
-  ranking.warnings = warnings.lines();
-  ranking.run_notes = notes_of_ranked_runs(runs, ranking.tasks);
+  for (std::string& line : warnings.lines()) ranking.warnings.push_back(std::move(line));
   return ranking;
 }
 

@@ -111,4 +111,8 @@ using PairRuns = std::function<Result<std::vector<TaskComparison>>(size_t baseli
 // is the baseline. `pair` is called once for each pair that is needed; its errors become warnings.
 Ranking rank_runs(std::span<const RankedRun> runs, const PairRuns& pair, wire::Lead lead);
 
+// The same for runs that need not come from one sweep. The rows keep the order of the runs, and a
+// quantized model is not taken for a version of the baseline.
+Ranking pair_with_baseline(std::span<const RankedRun> runs, const PairRuns& pair, wire::Lead lead);
+
 }  // namespace muster::results
