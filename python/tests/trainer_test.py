@@ -132,6 +132,30 @@ def test_jobs_name_the_real_checkpoints_and_a_crash_loses_no_score(loopback, tmp
         assert [entry["step"] for entry in history if KEY in entry] == [2, 4]
 
 
+def test_eval_on_start_adds_the_untrained_model_as_step_0(loopback, tmp_path):
+    loopback.start_pool([[]])
+    trainer, callback, logger = make_trainer(tmp_path, steps=2)
+    trainer.args.eval_on_start, trainer.eval_dataset = True, trainer.train_dataset
+    trainer.save_model(tmp_path / "untrained")
+    trainer.train()
+    assert list(logger.scores) == [0, 2], callback.errors
+    direct = muster.run(tmp_path / "untrained", tmp_path / "text.jsonl", redundancy=1)
+    assert logger.scores[0] == direct["text"]["bits_per_byte"].value > logger.scores[2]
+    assert f"pretrained={tmp_path}/run/checkpoint-0," in str(callback.results[0])
+    assert os.listdir(tmp_path / "run") == ["checkpoint-2"]
+    trainer, _, logger = make_trainer(tmp_path, steps=4)
+    trainer.args.eval_on_start, trainer.eval_dataset = True, trainer.train_dataset
+    trainer.train(resume_from_checkpoint=True)
+    assert list(logger.scores) == [4]
+
+
+def test_step_0_of_an_earlier_training_is_not_evaluated(loopback, tmp_path):
+    (tmp_path / "run/_muster/run/checkpoint-0").mkdir(parents=True)
+    trainer, callback, _ = make_trainer(tmp_path, steps=2, final_wait=0)
+    trainer.train()
+    assert list(callback.errors) == [2]
+
+
 def test_final_wait_ends_a_wait_for_machines(loopback, tmp_path):
     loopback.start_pool([["--role", "storage"]])
     trainer, callback, _ = make_trainer(tmp_path, steps=2, final_wait=0.5)

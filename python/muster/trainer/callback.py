@@ -1,8 +1,10 @@
 """The callback. Its methods, and therefore all of the trainer's loggers, run on the training thread."""
 
+import contextlib
 import copy
 import logging
 import re
+from pathlib import Path
 from typing import Any, Unpack
 
 from transformers import Trainer, TrainerCallback, TrainerControl, TrainerState, TrainingArguments
@@ -26,6 +28,7 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
     The options are those of `muster.run`. After the last step, training waits up to `final_wait` seconds for the
     remaining scores. At most `max_kept` checkpoints that the trainer has deleted are kept for evaluation.
     `results` and `errors` have the outcomes by step, on rank 0. No error of an evaluation stops the training.
+    With the trainer's `eval_on_start`, the untrained model is evaluated too, as step 0.
     With `local=True`, a training on GPUs is evaluated on the CPU unless `device` names a GPU.
     """
 
@@ -64,7 +67,11 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         self._shown_notes: set[str] = set()
 
     def on_train_begin(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
+        evaluates_start = args.eval_on_start and state.global_step == 0
         if not state.is_world_process_zero:
+            if evaluates_start:  # All ranks must take part in gathering sharded weights. Rank 0 reports errors.
+                with contextlib.suppress(Exception):
+                    self._save_model(Snapshots(args.output_dir).partial)
             return
         if any(isinstance(other, MusterCallback) for other in self._other_callbacks()):
             raise UsageError("the trainer has two MusterCallbacks; give all tasks to one, and remove the other")
@@ -75,11 +82,14 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         self.results = {step: result for step, result in self.results.items() if step <= state.global_step}
         self.errors = {}
         self._snapshots = snapshots = Snapshots(args.output_dir)
+        if state.global_step == 0:  # An earlier training may have begun with other weights.
+            self.results = {}
+            snapshots.remove(0)
         # The trainer must not delete a folder that a job reads.
         may_delete = (args.save_total_limit or 0) > 0
 
         def arguments(step: int) -> list[str]:
-            is_kept = not may_delete and snapshots.checkpoint(step).is_dir()
+            is_kept = step > 0 and not may_delete and snapshots.checkpoint(step).is_dir()
             model = snapshots.checkpoint(step) if is_kept else snapshots.path(step)
             return run_arguments(model, self._tasks, self._options)
 
@@ -91,6 +101,8 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         is_resumed = state.global_step > 0 and snapshots.checkpoint(state.global_step).is_dir()
         if is_resumed and not history.has_scores(state.log_history, state.global_step):
             self.on_save(args, state, control)
+        if evaluates_start:
+            self._evaluate_start(self._evaluator)
 
     def on_save(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
         step = state.global_step
@@ -126,6 +138,20 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
 
     def _other_callbacks(self) -> list[TrainerCallback]:
         return [other for other in self._trainer.callback_handler.callbacks if other is not self]
+
+    def _save_model(self, folder: Path) -> None:
+        # Without the last argument, a trainer with push_to_hub would upload its output folder.
+        self._trainer.save_model(str(folder), _internal_call=True)
+
+    def _evaluate_start(self, evaluator: Evaluator) -> None:
+        """The trainer saves no checkpoint of step 0."""
+        self._pending[0] = 0
+        try:
+            self._snapshots.write(0, self._save_model)
+        except Exception as error:  # On a full disk, safetensors raises an error of its own.
+            self._conclude(0, error)
+            return
+        evaluator.add(0)
 
     def _limit_disk_use(self, evaluator: Evaluator) -> None:
         deleted = [step for step in self._pending if not self._snapshots.checkpoint(step).exists()]

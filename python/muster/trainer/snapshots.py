@@ -3,6 +3,7 @@
 import contextlib
 import os
 import shutil
+from collections.abc import Callable
 from pathlib import Path
 
 _PREFIX = "checkpoint-"
@@ -19,6 +20,7 @@ class Snapshots:
     def __init__(self, output_dir: str) -> None:
         self._output_dir = Path(output_dir).resolve()
         self.folder = self._output_dir / "_muster" / self._output_dir.name
+        self.partial = self.folder / "partial"
 
     def path(self, step: int) -> Path:
         return self.folder / f"{_PREFIX}{step}"
@@ -33,18 +35,25 @@ class Snapshots:
         return _steps_in(self._output_dir)
 
     def take(self, step: int) -> None:
-        """Raises OSError. A snapshot is either complete or absent."""
-        partial = self.folder / "partial"
-        for stale in (partial, self.path(step)):
-            shutil.rmtree(stale, ignore_errors=True)
-        try:
-            partial.mkdir(parents=True)
+        """Links the files of a saved checkpoint. Raises OSError."""
+
+        def link_files(folder: Path) -> None:
+            folder.mkdir(parents=True)
             for file in self.checkpoint(step).iterdir():
                 if file.is_file() and not any(file.match(pattern) for pattern in _TRAINING_STATE):
-                    _link_or_copy(file, partial / file.name)
-            partial.rename(self.path(step))
+                    _link_or_copy(file, folder / file.name)
+
+        self.write(step, link_files)
+
+    def write(self, step: int, save: Callable[[Path], None]) -> None:
+        """`save` creates and fills the folder `partial`. A snapshot is either complete or absent."""
+        for stale in (self.partial, self.path(step)):
+            shutil.rmtree(stale, ignore_errors=True)
+        try:
+            save(self.partial)
+            self.partial.rename(self.path(step))
         finally:
-            shutil.rmtree(partial, ignore_errors=True)
+            shutil.rmtree(self.partial, ignore_errors=True)
 
     def remove(self, step: int) -> None:
         shutil.rmtree(self.path(step), ignore_errors=True)
