@@ -110,6 +110,43 @@ class NewGrading {
   bool is_whole_ = true;
 };
 
+// `math` is as in host::Grading.
+Result<pb::ItemScores> regrade_stored_answers(wire::ItemCursor answers, const eval::TaskData& task,
+                                              std::optional<host::LmEvalSettings> math,
+                                              pb::JobRow& run) {
+  auto& tasks = *run.mutable_result()->mutable_tasks();
+  const auto stored = std::ranges::find(tasks, task.task, &pb::TaskResult::task);
+  if (stored == tasks.end() || !wire::rules_edition_of(*stored))
+    return fail(Code::kNotFound, "the run has no score of " + task.task + " by rules");
+  pb::TaskResult result = *stored;
+  result.clear_grading();
+  pb::ItemScores scores;
+  const std::string scorer = scorer_name_of(*wire::scorer_metric(stored->metrics()));
+  host::Grading grading{.scorer = eval::answers::to_scorer(scorer)};
+  grading.math = std::move(math);
+  if (!grading.scorer) {
+    if (!scorer.starts_with(wire::kRulesAndJudge))
+      return fail(Code::kUnsupported, "this release lacks the scorer " + printable(scorer));
+    grading.scorer = eval::answers::to_scorer(run.request().scorer());
+    grading.has_rules_first = true;
+    // `scores` still has the stored grades when this is called.
+    grading.judge = [&](const host::ResponseSet&, std::span<const host::Sample> samples,
+                        const host::GradedSet* by_rules) {
+      return host::grade_by_stored_verdicts(*stored, scores, samples, *by_rules);
+    };
+  }
+  MUSTER_TRY(const GradedTask graded,
+             grade_stored_task(std::move(answers), task, run.request().repeats(), grading, result,
+                               scores));
+  if (graded.applied.failure) return fail(*graded.applied.failure);
+  if (!graded.applied.info || scores.items_size() != stored->items())
+    return fail(Code::kUnsupported, "some items have no generated text");
+  if (stored->has_grading()) *result.mutable_grading() = stored->grading();
+  *stored = std::move(result);
+  host::add_group_grades(*run.mutable_result());
+  return scores;
+}
+
 }  // namespace
 
 Result<host::Grading> parse_scorer(const std::string& text) {
@@ -229,45 +266,14 @@ Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGr
   return collected.finish(pool);
 }
 
-std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task) {
-  const pb::Metric* metric = wire::scorer_metric(task.metrics());
-  if (metric == nullptr) return std::nullopt;
-  const std::string name = scorer_name_of(*metric);
-  if (!eval::answers::to_scorer(name) && !name.starts_with(wire::kRulesAndJudge))
-    return std::nullopt;
-  return metric->traits().rules_edition();
-}
-
 Result<pb::ItemScores> regrade_by_current_rules(wire::ItemCursor answers,
                                                 const eval::TaskData& task, pb::JobRow& run) {
-  auto& tasks = *run.mutable_result()->mutable_tasks();
-  const auto stored = std::ranges::find(tasks, task.task, &pb::TaskResult::task);
-  if (stored == tasks.end() || !rules_edition_of(*stored))
-    return fail(Code::kNotFound, "the run has no score of " + task.task + " by rules");
-  pb::TaskResult result = *stored;
-  result.clear_grading();
-  pb::ItemScores scores;
-  host::Grading grading{
-      .scorer = eval::answers::to_scorer(scorer_name_of(*wire::scorer_metric(stored->metrics())))};
-  if (!grading.scorer) {
-    grading.scorer = eval::answers::to_scorer(run.request().scorer());
-    grading.has_rules_first = true;
-    // `scores` still has the stored grades when this is called.
-    grading.judge = [&](const host::ResponseSet&, std::span<const host::Sample> samples,
-                        const host::GradedSet* by_rules) {
-      return host::grade_by_stored_verdicts(*stored, scores, samples, *by_rules);
-    };
-  }
-  MUSTER_TRY(const GradedTask graded,
-             grade_stored_task(std::move(answers), task, run.request().repeats(), grading, result,
-                               scores));
-  if (graded.applied.failure) return fail(*graded.applied.failure);
-  if (!graded.applied.info || scores.items_size() != stored->items())
-    return fail(Code::kUnsupported, "some items have no generated text");
-  if (stored->has_grading()) *result.mutable_grading() = stored->grading();
-  *stored = std::move(result);
-  host::add_group_grades(*run.mutable_result());
-  return scores;
+  return regrade_stored_answers(std::move(answers), task, std::nullopt, run);
+}
+
+Result<pb::ItemScores> regrade_without_python(wire::ItemCursor answers, const eval::TaskData& task,
+                                              pb::JobRow& run) {
+  return regrade_stored_answers(std::move(answers), task, host::LmEvalSettings(), run);
 }
 
 bool lacks_requested_math(const pb::JobRow& row) {

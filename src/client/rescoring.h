@@ -59,9 +59,6 @@ struct RunGrading {
 // scorer does not suit gets a note, and it is an error if that applies to all.
 Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGrading& asked);
 
-// Of the task's muster_acc. Absent unless rules computed it, alone or before a judge.
-std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task);
-
 // Replaces the muster_acc of the run's finished task `task.task`, and of its groups, with that of
 // the current rules. Returns the scores of all its items, and stores nothing. The scorer stays the
 // same, and a judge's stored verdicts are reused.
@@ -70,6 +67,10 @@ std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task);
 // seen, or this machine lacks the scorer. Other errors are those of `answers`.
 Result<pb::ItemScores> regrade_by_current_rules(wire::ItemCursor answers,
                                                 const eval::TaskData& task, pb::JobRow& run);
+
+// The same for a server. It starts no process, so it lacks the scorer math.
+Result<pb::ItemScores> regrade_without_python(wire::ItemCursor answers, const eval::TaskData& task,
+                                              pb::JobRow& run);
 
 // Whether the job asks for the scorer math, and its coordinator could not apply that.
 bool lacks_requested_math(const pb::JobRow& row);

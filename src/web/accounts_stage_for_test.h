@@ -66,10 +66,13 @@ class AccountsStage : public io::MigratedDatabaseTest {
                         return may().map([] { return pb::ChangeJobReply(); });
                       }},
          .trusted_proxies = {"127.0.0.1"},
-         .on_news = [](const std::string&) {}});
+         .on_news = [](const std::string&) {},
+         .current_rules = current_rules_});
     ASSERT_TRUE(website) << website.error().message;
     website_ = std::move(*website);
   }
+
+  CurrentRules current_rules_;  // A test sets it before SetUp().
 
   // ---- As the pool's server does.
 

@@ -127,14 +127,15 @@ Result<std::unique_ptr<Website>> Website::open(Options options) {
   HttpServer::Options http{.address = options.address,
                            .tls = std::move(options.tls),
                            .proxies = options.trusted_proxies};
+  CurrentRules rules = std::move(options.current_rules);
   std::unique_ptr<Website> website(new Website(std::move(options)));
-  MUSTER_TRY_STATUS(website->listen(std::move(http)));
+  MUSTER_TRY_STATUS(website->listen(std::move(http), std::move(rules)));
   website->watch_.begin();
   website->downloads_.begin();
   return website;
 }
 
-Status Website::listen(HttpServer::Options options) {
+Status Website::listen(HttpServer::Options options, CurrentRules rules) {
   const auto routes =
       std::make_shared<const Routes>(api_routes({.archive = archive_,
                                                  .board = board_,
@@ -144,7 +145,8 @@ Status Website::listen(HttpServer::Options options) {
                                                  .downloads = downloads_,
                                                  .now = [this] { return watch_.now(); },
                                                  .silence = [this] { return watch_.silence(); },
-                                                 .settled = [this] { return watch_.settled(); }}));
+                                                 .settled = [this] { return watch_.settled(); },
+                                                 .current_rules = std::move(rules)}));
   HttpServer::Handlers handlers{
       .answer = [this, routes](const Request& request) { return reply_to(*routes, request); },
       .refuse =

@@ -16,6 +16,7 @@
 #include "web/http/http_server.h"
 #include "web/http/kept_replies.h"
 #include "web/live/event_log.h"
+#include "web/verdicts/current_rules.h"
 
 namespace muster::web {
 
@@ -33,6 +34,7 @@ class Website {
     Path downloads;  // The folder of what everybody may have; empty: none.
     std::function<void(const std::string& news)> on_news;
     AccessPolicy policy;
+    CurrentRules current_rules{};
   };
   // kUnavailable: the port is in use.
   static Result<std::unique_ptr<Website>> open(Options options);
@@ -49,7 +51,7 @@ class Website {
 
  private:
   explicit Website(Options options);
-  Status listen(HttpServer::Options options);
+  Status listen(HttpServer::Options options, CurrentRules rules);
   Reply reply_to(const Routes& routes, const Request& received);
   // What went wrong inside is for the log, under the request's id; and where the database is,
   // nobody else needs to know.

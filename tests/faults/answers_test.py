@@ -1,13 +1,11 @@
 """Right answers in sentences count, on every route, and a low score says why (docs/reference/answers.md)."""
 
-import contextlib
 import json
-import re
-import sqlite3
 import unittest
 from pathlib import Path
 
 from tests.support.chat_pool import ChatPoolTest
+from tests.support.earlier_rules import as_of_earlier_rules
 
 SUMS = [
     {"question": f"How many {what} are {a} and {b}?", "answer": f"Add them.\n#### {a + b}"}
@@ -132,12 +130,7 @@ class Answers(ChatPoolTest):
     def test_02_a_kept_baseline_of_earlier_rules_still_gates(self):
         rows = "question,target,response\nA?,-5,答案是负5。\nB?,7,答案是{}。\n"
         self.succeed("score", self.write("old/sums.csv", rows.format(7)), "--name", "baseline")
-        (store,) = Path(self.path("state")).rglob("runs*.db")
-        with contextlib.closing(sqlite3.connect(store)) as database, database:
-            (row,) = database.execute("SELECT row FROM jobs").fetchone()
-            earlier, count = re.subn("f80b0[1-9]", "f80b01", row)  # MetricTraits.rules_edition, in hexadecimal.
-            self.assertEqual(count, 1)
-            database.execute("UPDATE jobs SET row = ?", [earlier])
+        as_of_earlier_rules(Path(self.path("state")))
         for answer, code in ((7, 0), (8, 1)):
             new = self.write("new/sums.csv", rows.format(answer))
             gate = self.succeed("compare", "--local", "baseline", new, "--max_drop", "0.1", code=code)

@@ -95,7 +95,7 @@
             <div><dt><span class="strong">{letter}</span> <a class="cut" dir="auto" href={run_path(one.job, one.run)}>{run_label(one)}</a></dt><dd>{one.score ? score(one.score.value) : kNone}</dd></div>
           {/each}
         </dl>
-        <p class="sentence" class:of-one={data.overall !== undefined}>{unbroken(data.sentence ?? '')}</p>
+        <p class="sentence" class:of-one={data.overall !== undefined}>{unbroken(data.whole_sentence ?? data.sentence ?? '')}</p>
         <Notes notes={data.notes} />
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>

@@ -23,6 +23,7 @@
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "client/pool_client.h"
+#include "client/rescoring.h"
 #include "io/database/accounts/drawn_words.h"
 #include "io/listening_socket.h"
 #include "io/stop_signal.h"
@@ -108,6 +109,7 @@ Result<std::unique_ptr<web::Website>> open_view(const std::optional<cli::RunSour
   }
   options.on_news = say_to_viewer;
   options.policy.view_key = key;
+  options.current_rules = client::regrade_without_python;
   return web::Website::open(std::move(options));
 }
 

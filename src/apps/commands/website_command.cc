@@ -11,6 +11,7 @@
 #include "base/network.h"
 #include "base/printable.h"
 #include "cli/flags/flag_checks.h"
+#include "client/rescoring.h"
 #include "eval/bundle.h"
 #include "web/website.h"
 
@@ -89,15 +90,17 @@ Status serve_pages(const WebsiteOptions& options) {
   const auto status = [&server] {
     return server.ask([](client::PoolClient& pool) { return pool.status(true); });
   };
-  MUSTER_TRY(const auto website, web::Website::open({.address = address,
-                                                     .tls = std::move(tls),
-                                                     .database = database,
-                                                     .status = status,
-                                                     .acts = acting.acts(),
-                                                     .trusted_proxies = options.trusted_proxies,
-                                                     .downloads = std::move(downloads),
-                                                     .on_news = warn,
-                                                     .policy = access_policy_of(options)}));
+  MUSTER_TRY(const auto website,
+             web::Website::open({.address = address,
+                                 .tls = std::move(tls),
+                                 .database = database,
+                                 .status = status,
+                                 .acts = acting.acts(),
+                                 .trusted_proxies = options.trusted_proxies,
+                                 .downloads = std::move(downloads),
+                                 .on_news = warn,
+                                 .policy = access_policy_of(options),
+                                 .current_rules = client::regrade_without_python}));
   const io::StopSignal::Ending ending_website(daemon->signal(), "open browser connections");
   if (const Status rows = eval::check_bundle(); !rows) warn(rows.error().message);
   if (!is_over_tls) warn_of_plain_text(address);

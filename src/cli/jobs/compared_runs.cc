@@ -12,12 +12,13 @@
 #include "base/printable.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/pool_comparison.h"
-#include "cli/jobs/rules_editions.h"
 #include "cli/jobs/run_lookup.h"
 #include "client/gradings.h"
 #include "client/imports/imported_files.h"
 #include "client/imports/samples_folder.h"
+#include "client/rescoring.h"
 #include "results/comparison/finished_tasks.h"
+#include "results/comparison/rules_editions.h"
 #include "wire/results/item_marks.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
@@ -137,6 +138,29 @@ bool has_lost_a_part(const std::string& name, const ComparedRun& parts) {
 
 void print_finder_note(const std::string& note) {
   std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
+}
+
+// `name` is "run A" or "run B".
+Status score_by_current_rules(const std::string& name, ComparedRun& run) {
+  bool has_changed = false;
+  for (RunItems& part : run) {
+    const auto regrade = [&](const std::string& task) -> Result<pb::ItemScores> {
+      MUSTER_TRY(results::AnswerSource source, open_answers({&part, 1}, task));
+      return client::regrade_by_current_rules(std::move(source.answers), source.task, part.row);
+    };
+    MUSTER_TRY(const results::Regrading done, results::regrade_other_editions(part, regrade));
+    has_changed |= done.has_changed;
+    for (const auto& [task, error] : done.failures) {
+      print_finder_note("warning: cannot score " + task + " of " + name +
+                        " by the current rules: " + error.message);
+    }
+  }
+  if (has_changed) {
+    print_finder_note(
+        "another edition of the rules scored " + name +
+        ", so its answers were scored again for this comparison; the run is unchanged");
+  }
+  return {};
 }
 
 }  // namespace
@@ -270,7 +294,10 @@ Result<ComparedRuns> ComparedRunFinder::find(const Request& request) {
     if (!has_grading) return fail(graded.error());
   }
   ComparedRuns runs{std::move(a.parts), std::move(b.parts)};
-  MUSTER_TRY_STATUS(align_rules_editions(runs, print_finder_note));
+  if (results::differ_in_rules_edition(runs.a, runs.b)) {
+    MUSTER_TRY_STATUS(score_by_current_rules("run A", runs.a));
+    MUSTER_TRY_STATUS(score_by_current_rules("run B", runs.b));
+  }
   return runs;
 }
 

@@ -14,6 +14,7 @@
 #include "web/http/kept_replies.h"
 #include "web/live/event_log.h"
 #include "web/live/pool_now.h"
+#include "web/verdicts/current_rules.h"
 #include "web/verdicts/verdict_choice.h"
 
 namespace muster::web {
@@ -34,6 +35,7 @@ struct ApiSources {
   std::function<std::shared_ptr<const PoolNow>()> now;  // Null: nothing was heard yet.
   std::function<std::string()> silence;                 // Why not.
   std::function<Json()> settled;                        // The newest item; null: none is known.
+  CurrentRules current_rules{};
 };
 
 // Below /api/v1. What is named in `sources` outlives the object.

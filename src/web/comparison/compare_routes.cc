@@ -1,6 +1,8 @@
 // Two runs on the same items.
 #include <algorithm>
 #include <cmath>
+#include <map>
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -17,9 +19,12 @@
 #include "web/json/score_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "web/verdicts/regraded_runs.h"
+#include "wire/bounds.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/merge_scores.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
@@ -243,6 +248,19 @@ Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
   return json;
 }
 
+// As results_of(), with the verdicts that this comparison has computed.
+Result<std::map<int64_t, KeptResult>> compared_results(io::Archive& archive, const RunItems& run,
+                                                       const std::string& task,
+                                                       const std::vector<int64_t>& numbers) {
+  MUSTER_TRY(auto found, results_of(archive, run.row, task, numbers));
+  const auto scores = std::ranges::find(run.scores, task, &pb::ItemScores::task);
+  for (auto& [number, kept] : found) {
+    if (scores != run.scores.end() && number < scores->items_size())
+      wire::merge_scores(scores->items(static_cast<int>(number)), kept.result);
+  }
+  return found;
+}
+
 // It moves `picked.next` forward if the first items have very long prompts.
 tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems& a,
                                        const RunItems& b, Pair& tasks, PickedItems& picked) {
@@ -254,9 +272,9 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
   }
   std::vector<int64_t> ascending_in_b = numbers_in_b;
   std::ranges::sort(ascending_in_b);
-  MUSTER_ANSWER(const auto of_a, results_of(sources.archive, a.row, tasks.a.name(), numbers));
+  MUSTER_ANSWER(const auto of_a, compared_results(sources.archive, a, tasks.a.name(), numbers));
   MUSTER_ANSWER(const auto of_b,
-                results_of(sources.archive, b.row, tasks.b.name(), ascending_in_b));
+                compared_results(sources.archive, b, tasks.b.name(), ascending_in_b));
   Json items = Json::array();
   for (size_t i = 0; i < numbers.size(); ++i) {
     if (tasks.a.text.has_read_enough() || tasks.b.text.has_read_enough()) {
@@ -311,13 +329,21 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
 
 // ---- The whole.
 
+// The released schema bounds `sentence`.
+void add_comparison_sentence(const TaskComparison& what, Json& json) {
+  constexpr size_t kMaxSentenceBytes = 300;
+  const std::string sentence = results::sentence_of(what);
+  json["sentence"] = wire::fit_sentence(sentence, kMaxSentenceBytes);
+  if (sentence.size() > kMaxSentenceBytes) json["whole_sentence"] = sentence;
+}
+
 void add_result(const TaskComparison& what, Json& json) {
   json["task"] = what.task;
   json["same_items"] = what.same_items;
   json["items_a"] = what.items_a;
   json["items_b"] = what.items_b;
   json["common"] = what.common;
-  json["sentence"] = results::sentence_of(what);
+  add_comparison_sentence(what, json);
   json["by_loglikelihood"] = what.by_loglikelihood;
   json["has_samples"] = what.has_samples;
   json["settings_difference"] = what.settings_difference;
@@ -384,11 +410,12 @@ void follow_verdict(const pb::JobRow& run, const TaskComparison& what, CompareQu
   json["has_verdicts"] = has_verdicts;
   if (has_verdicts) return;
   query.only.clear();
-  if (what.lacks_targets && !query.by_scorer)
-    json["sentence"] = "These questions have no targets, so the answers have no verdicts.";
+  if (!what.lacks_targets || query.by_scorer) return;
+  json["sentence"] = "These questions have no targets, so the answers have no verdicts.";
+  json.erase("whole_sentence");
 }
 
-Answer compare(const ApiSources& sources, const Request& request) {
+Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request& request) {
   Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor", "verdict"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
@@ -416,10 +443,14 @@ Answer compare(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(const wire::TextAccess access_a, text_access_of(sources, query.caller, a.row));
   MUSTER_ANSWER(const wire::TextAccess access_b, text_access_of(sources, query.caller, b.row));
   const std::string shown = query.task.empty() ? first_common_task(a.row, b.row) : query.task;
-  results::CompareSources compared =
-      compare_sources(sources.archive, shown, [&](const pb::TaskResult& task) {
-        return wire::may_read(std::min(access_a, access_b), task.gated());
-      });
+  const auto may_read = [&](const pb::TaskResult& task) {
+    return wire::may_read(std::min(access_a, access_b), task.gated());
+  };
+  std::vector<std::string> about_editions;
+  if (query.by_scorer || query.verdict.lead == wire::Lead::kScorer) {
+    MUSTER_ANSWER(about_editions, regraded.align(sources.archive, a, b, may_read));
+  }
+  results::CompareSources compared = compare_sources(sources.archive, shown, may_read);
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
   compared.lead = query.verdict.lead;
   compared.with_groups = true;
@@ -438,6 +469,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
   if (query.verdict.is_asked) json["gradings"] = common_gradings_json(gradings_a, gradings_b);
   if (what != nullptr) {
     add_result(*what, json);
+    for (const std::string& note : about_editions) json["notes"].push_back(note);
     if (query.verdict.is_asked) follow_verdict(a.row, *what, query, json);
     const auto added = add_items(sources, query, a, b, *what, json);
     if (!added) return tl::make_unexpected(added.error());
@@ -453,8 +485,10 @@ Answer compare(const ApiSources& sources, const Request& request) {
 }  // namespace
 
 void add_compare_routes(Routes& routes, const ApiSources& sources) {
-  routes.add("GET", "/compare",
-             [=](const Request& request, const Captured&) { return compare(sources, request); });
+  const auto regraded = std::make_shared<RegradedRuns>(sources.current_rules);
+  routes.add("GET", "/compare", [=](const Request& request, const Captured&) {
+    return compare(sources, *regraded, request);
+  });
 }
 
 }  // namespace muster::web

@@ -12,6 +12,7 @@
 #include "web/items/stored_grades.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
+#include "wire/results/merge_scores.h"
 
 namespace muster::web {
 namespace {
@@ -61,7 +62,9 @@ Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& 
   return wire::read_run_items(run, task, count, digest, read);
 }
 
+// `regraded` is as results::RunItems::scores.
 Result<std::vector<double>> read_compared_values(io::Archive& archive, const pb::JobRow& run,
+                                                 const std::vector<pb::ItemScores>& regraded,
                                                  const pb::TaskResult& task, uint32_t index,
                                                  size_t count, ReadBudget& budget) {
   const Error too_many{Code::kUnsupported, "only 'muster compare' tests this many items"};
@@ -72,12 +75,15 @@ Result<std::vector<double>> read_compared_values(io::Archive& archive, const pb:
   if (!is_proportion && count > budget.values) return fail(too_many);
   if (!is_proportion) budget.values -= count;
   PackedResults stored(archive, run, task.task());
+  const auto scores = std::ranges::find(regraded, task.task(), &pb::ItemScores::task);
   const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
     if (stored.bytes_read() >= budget.result_bytes) return fail(too_many);
     MUSTER_TRY(const io::PackedItems* found, stored.seek(item));
     if (found == nullptr) return fail(Code::kNotFound, "an item's answers are not stored");
     MUSTER_TRY(const pb::ItemChunk* chunk, stored.without_texts());
-    return *chunk;
+    pb::ItemChunk shown = *chunk;
+    if (scores != regraded.end()) wire::merge_scores(*scores, shown);
+    return shown;
   };
   auto values = results::read_document_values(read, task, index, count);
   budget.result_bytes -= std::min(budget.result_bytes, stored.bytes_read());
@@ -116,7 +122,7 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
       read_stored_task(archive, run, task.task(), static_cast<size_t>(task.items()), budget.bytes));
   ColumnValues out;
   MUSTER_TRY(out.cells, results::read_column(data.items, column, task.num_fewshot() > 0));
-  MUSTER_TRY(out.scores, read_compared_values(archive, run, task, metric.traits().value_index(),
+  MUSTER_TRY(out.scores, read_compared_values(archive, run, {}, task, metric.traits().value_index(),
                                               out.cells.values.size(), budget));
   return out;
 }
@@ -131,7 +137,8 @@ results::CompareSources compare_sources(
   return {.values =
               [&archive, budget_of](const results::RunItems& run, const pb::TaskResult& task,
                                     uint32_t index, size_t count) {
-                return read_compared_values(archive, run.row, task, index, count, budget_of(task));
+                return read_compared_values(archive, run.row, run.scores, task, index, count,
+                                            budget_of(task));
               },
           .first_documents = [&archive, budget_of](const results::RunItems& run,
                                                    const pb::TaskResult& task,

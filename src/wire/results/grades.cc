@@ -4,6 +4,7 @@
 #include <array>
 
 #include "eval/scoring.h"
+#include "wire/results/judge_check.h"
 
 namespace muster::wire {
 
@@ -35,6 +36,15 @@ bool has_outdated_rules(const pb::Metric& metric) {
   // The name of a function or a judge has a colon.
   return metric.traits().is_of_scorer() && metric.traits().rules_edition() < kRulesEdition &&
          metric.name().find(':') == std::string::npos;
+}
+
+std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task) {
+  const pb::Metric* metric = scorer_metric(task.metrics());
+  if (metric == nullptr) return std::nullopt;
+  const std::string scorer = split_metric_name(metric->name()).filter;
+  if (scorer.find(':') != std::string::npos && !scorer.starts_with(kRulesAndJudge))
+    return std::nullopt;
+  return metric->traits().rules_edition();
 }
 
 bool has_outdated_metrics(const pb::TaskResult& task) {

@@ -26,6 +26,9 @@ extern const uint32_t kRulesEdition;
 // Whether earlier rules computed this metric. False for those of lm-eval, a function or a judge.
 bool has_outdated_rules(const pb::Metric& metric);
 
+// Of the task's muster_acc. Absent unless rules computed it, alone or before a judge.
+std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task);
+
 // Whether the task or group has scores of generated text from an earlier edition.
 bool has_outdated_metrics(const pb::TaskResult& task);
 

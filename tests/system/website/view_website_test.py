@@ -14,6 +14,7 @@ from contextlib import closing
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from tests.support.earlier_rules import as_of_earlier_rules
 from tests.support.processes import Process, free_port
 from tests.support.programs import NEOX, ROOT
 from tests.support.relay import Relay
@@ -80,6 +81,18 @@ class View(OwnRunsTest):
         sockets = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()]
         listening = [one[1] for one in sockets if one[3] == "0A"]
         self.assertIn(f"0100007F:{urlsplit(link).port:04X}", listening)
+
+    def test_runs_of_two_editions_of_the_rules_are_compared(self):
+        for name, answer in (("old", 7), ("new", 8)):
+            rows = self.write("sums.csv", f"question,target,response\nA?,5,It is 5.\nB?,7,It is {answer}.\n")
+            self.succeed("score", rows, "--name", name)
+            if name == "old":
+                as_of_earlier_rules(Path(self.path("state")))
+        link = self.view()[1]
+        runs = {run["name"]: run["job"] for run in listed(link)}
+        said = json.loads(request(f"{link}api/v1/compare?a={runs['old']}.1&b={runs['new']}.1&verdict=leading")[2])
+        self.assertEqual(said["difference"]["value"], -0.5)
+        self.assertIn("Another edition of the rules scored run A", said["notes"][-1])
 
     def test_two_views_of_runs_that_come_and_go(self):
         port = free_port()
