@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/results/grades.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/task_notes.h"
@@ -109,6 +110,7 @@ std::vector<std::string> run_warnings(const pb::JobRow& run, const std::set<std:
     keep_own_warnings(of_job, own);
     own.clear_repeats();  // Views show these two beside the score.
     own.clear_reported();
+    if (wire::is_unscored(own)) own.clear_output_type();  // It has no score to be misread.
   }
   if (part.tasks().empty()) return {};
   std::vector<std::string> lines = job_warnings(run);

@@ -59,6 +59,22 @@ eval::PairedValues joined_questions(const GroupParts& parts, GroupWeights weight
   return all;
 }
 
+// A group's score is the mean of its tasks' perplexities, which does not follow from the mean of
+// all log-likelihoods. This maps a task's values onto the line through its two scores, so that
+// their means are those scores and its own test stays the same.
+eval::PairedValues values_in_score_units(const TaskComparison& part) {
+  eval::PairedValues values = part.tested;
+  if (!part.by_loglikelihood) return values;
+  constexpr double kLeastStep = 1e-9;
+  const double mean_a = values.mean_of(values.a), mean_b = values.mean_of(values.b);
+  const double step = std::abs(mean_b - mean_a) < kLeastStep ? kLeastStep : mean_b - mean_a;
+  const double score_a = part.score_a.value_or(NAN), score_b = part.score_b.value_or(NAN);
+  const double slope = in_score_units(step, part, score_a) / step;
+  for (double& value : values.a) value = score_a + slope * (value - mean_a);
+  for (double& value : values.b) value = score_b + slope * (value - mean_b);
+  return values;
+}
+
 std::optional<eval::PairedCounts> joined_counts(const GroupParts& parts) {
   eval::PairedCounts all;
   for (const TaskComparison* part : parts) {
@@ -91,9 +107,16 @@ void add_group_part(const TaskComparison& part, TaskComparison& out) {
 }
 
 void test_group(const GroupParts& parts, GroupWeights weights, TaskComparison& out) {
-  out.tested = joined_questions(
-      parts, weights, [](const TaskComparison& part) -> const auto& { return part.tested; });
-  if (!test_questions(out)) return;
+  if (!std::ranges::all_of(parts,
+                           [](const TaskComparison* part) { return part->score_a.has_value(); })) {
+    out.obstacle = "neither run has a perplexity of only the common documents";
+    return;
+  }
+  out.tested = joined_questions(parts, weights, values_in_score_units);
+  if (const Status tested = test_questions(out); !tested) {
+    out.obstacle = tested.error().message;
+    return;
+  }
   if (weights == GroupWeights::kByDocuments) out.result->counts = joined_counts(parts);
   int64_t left_out = 0;
   for (const TaskComparison* part : parts) {
@@ -110,9 +133,7 @@ std::optional<TaskComparison> compare_group(const pb::GroupResult& group, const 
   TaskComparison out{.task = group.group(), .same_items = true, .is_group = true, .is_share = true};
   out.task_of_b = out.task;
   for (const TaskComparison* part : parts) {
-    // A mean of perplexities does not follow from the mean of the log-likelihoods.
-    if (part == nullptr || !part->metric_of_b.empty() || part->by_loglikelihood)
-      return std::nullopt;
+    if (part == nullptr || !part->metric_of_b.empty()) return std::nullopt;
     if (out.metric.empty()) out.metric = without_scorer(part->metric);
     if (without_scorer(part->metric) != out.metric) return std::nullopt;
     add_group_part(*part, out);

@@ -234,6 +234,44 @@ TEST(OverallDifference, CountsAGroupOnce) {
   EXPECT_NEAR(overall.result.value().difference, -0.25, 1e-12);
 }
 
+TEST(GroupOfPerplexities, IsComparedByItsOwnScore) {
+  const auto run_with = [](double first, double second) {
+    TableRun run(rows_with(0, 20, 1, -std::log(first)));
+    run.add("u", rows_with(0, 20, 1, -std::log(second)));
+    for (const int index : {0, 1}) {
+      run.task(index).mutable_metrics()->DeleteSubrange(0, 1);
+      run.task(index).mutable_metrics(0)->mutable_traits()->set_is_main(true);
+    }
+    run.group_all_as("g");
+    return run;
+  };
+  // B's mean log-likelihood is the better one, but its mean perplexity is not.
+  const TableRun a = run_with(8, 100), b = run_with(2, 200);
+  const TaskComparison group = compare_tables(a, b).at(2);
+  EXPECT_NEAR(group.score_a.value(), 54, 1e-9);
+  EXPECT_NEAR(group.score_b.value(), 101, 1e-9);
+  EXPECT_NEAR(group.result.value().difference, 47, 1e-9);
+  EXPECT_FALSE(group.is_better());
+  EXPECT_THAT(gate_of_tables(a, b, "g=5").value().all_failures(),
+              ElementsAre("g: perplexity is worse by 47, and the limit is 5"));
+  EXPECT_TRUE(gate_of_tables(b, a, "g=5").value().has_passed());
+  EXPECT_EQ(compare_tables(a, run_with(8, 100)).at(2).result.value().difference, 0);
+}
+
+TEST(RightAnswerBits, ReadEqualTextsOnce) {
+  TableRun a(rows_with(8, 30)), b(rows_with(8, 30, 1, -2));
+  const double expected = compare_tables(a, b).at(0).bits.value().result.difference;
+  for (TableRun* run : {&a, &b}) {
+    run->task().set_task_digest("prompts");
+    run->task().set_documents_digest("documents");
+    run->task().set_distinct_questions(30);
+  }
+  for (AnsweredRow& row : b.tables.front()) row.right = " a text that is never read";
+  EXPECT_EQ(compare_tables(a, b).at(0).bits.value().result.difference, expected);
+  b.task().set_task_digest("other prompts");
+  EXPECT_NE(compare_tables(a, b).at(0).bits.value().result.difference, expected);
+}
+
 TEST(RightAnswerBits, ShowDamageAtChanceLevel) {
   const double per_bit = -4 * std::numbers::ln2;
   AnsweredRows sound = rows_with(8, 30, 1, per_bit), ruined = rows_with(8, 30, 1, 3 * per_bit);
@@ -307,6 +345,13 @@ TEST(DropLimits, AMetricOfUnknownDirectionFails) {
   EXPECT_TRUE(gate_of_tables(a, b, "0").value().has_passed()) << "B knows it";
   b.task().mutable_metrics(0)->mutable_traits()->set_direction_is_unknown(true);
   EXPECT_THAT(gate_of_tables(a, b, "0").value().all_failures(), ElementsAre(HasSubstr("higher")));
+}
+
+TEST(ComparedWarnings, OmitThatARunHasNoMetrics) {
+  TableRun asked(rows_with(2, 4));
+  asked.task().clear_metrics();
+  asked.task().set_output_type(std::string(eval::to_string(eval::Output::kUnscored)));
+  EXPECT_THAT(compared_warnings(parts_of(asked), parts_of(asked), {{.task = "t"}}), IsEmpty());
 }
 
 TEST(ComparedWarnings, AreGivenOnceEach) {
