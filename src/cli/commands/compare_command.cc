@@ -130,12 +130,12 @@ class ComparisonReport {
       if (leading_.tasks.empty()) return fail(no_common_task());
     }
     for (TaskComparison& one : leading_.tasks) MUSTER_TRY_STATUS(count_changed_texts(one));
-    if (options_.metric.empty() && has_metric(a_, wire::kScorerMetric) &&
-        has_metric(b_, wire::kScorerMetric) &&
+    if (has_two_families() &&
         (options_.json || !std::ranges::all_of(leading_.tasks, is_tested) || has_groups())) {
       MUSTER_TRY(other_, compare_by(options_.json ? wire::kScorerMetric : "", wire::Lead::kLmEval,
                                     results::Insight::kBits));
     }
+    questions_.clear();
     if (options_.max_drop) {
       const results::GateRule rule{
           .limits = options_.limits,
@@ -157,6 +157,11 @@ class ComparisonReport {
   using TakePair = std::function<void(const results::AnswerPair&)>;
 
   static bool is_tested(const TaskComparison& one) { return one.result.has_value(); }
+
+  [[nodiscard]] bool has_two_families() const {
+    return options_.metric.empty() && has_metric(a_, wire::kScorerMetric) &&
+           has_metric(b_, wire::kScorerMetric);
+  }
 
   [[nodiscard]] bool has_groups() const {
     return std::ranges::any_of(a_,
@@ -181,7 +186,8 @@ class ComparisonReport {
   Result<TestFamily> compare_by(const std::string& metric, wire::Lead lead,
                                 results::Insight insight = results::Insight::kNotes) {
     TestFamily family;
-    MUSTER_TRY(family.tasks, compare_readable(a_, b_, metric, lead, insight));
+    MUSTER_TRY(family.tasks, compare_readable(a_, b_, metric, lead, insight,
+                                              has_two_families() ? &questions_ : nullptr));
     family.are_many = family.tasks.size() > 1;
     std::erase_if(family.tasks, [&](const TaskComparison& one) {
       return !options_.task.empty() && one.task != options_.task;
@@ -310,6 +316,7 @@ class ComparisonReport {
   const ComparedRun &a_, &b_;
   // `other_` is by muster_acc for JSON. For text it is by lm-eval's metric, and fills gaps.
   TestFamily leading_, other_;
+  KnownQuestions questions_;  // The two families read them only once.
   std::optional<results::Gate> gate_;
 };
 

@@ -34,33 +34,39 @@ bool is_lasting_text_error(const Error& error) {
 
 // `failure` receives the first error of the server, which compare_runs() would only describe.
 results::CompareSources readable_sources(const std::string& metric, wire::Lead lead,
-                                         Status& failure) {
-  return {.metric = metric,
-          .values =
-              [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
-                auto values =
-                    results::read_document_values(compared_chunks(run, task), task, index, count);
-                if (!values && failure) failure = fail(values.error());
-                return values;
-              },
-          .first_documents =
-              [](const RunItems& run, const pb::TaskResult& task, size_t count) {
-                auto data = run.read_task(run.row, task);
-                if (!data || data->items.size() < count) return std::string();
-                data->items = data->items.slice(0, count);
-                return std::string(results::first_documents_digest(task, data->items).view());
-              },
-          .questions = [&](const RunItems& run,
-                           const pb::TaskResult& task) -> Result<results::TaskQuestions> {
-            const auto data = run.read_task(run.row, task);
-            if (data)
-              return results::read_questions(*data, task, run.row.request().prompt_template());
-            if (failure && !is_lasting_text_error(data.error())) failure = fail(data.error());
-            return fail(data.error());
+                                         KnownQuestions* known, Status& failure) {
+  return {
+      .metric = metric,
+      .values =
+          [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
+            auto values =
+                results::read_document_values(compared_chunks(run, task), task, index, count);
+            if (!values && failure) failure = fail(values.error());
+            return values;
           },
-          .with_groups = true,
-          .lead = lead,
-          .answers = compared_chunks};
+      .first_documents =
+          [](const RunItems& run, const pb::TaskResult& task, size_t count) {
+            auto data = run.read_task(run.row, task);
+            if (!data || data->items.size() < count) return std::string();
+            data->items = data->items.slice(0, count);
+            return std::string(results::first_documents_digest(task, data->items).view());
+          },
+      .questions = [&failure, known](const RunItems& run,
+                                     const pb::TaskResult& task) -> Result<results::TaskQuestions> {
+        if (known != nullptr && known->contains(&task)) return known->at(&task);
+        const auto data = run.read_task(run.row, task);
+        if (data) {
+          results::TaskQuestions read =
+              results::read_questions(*data, task, run.row.request().prompt_template());
+          if (known != nullptr) known->emplace(&task, read);
+          return read;
+        }
+        if (failure && !is_lasting_text_error(data.error())) failure = fail(data.error());
+        return fail(data.error());
+      },
+      .with_groups = true,
+      .lead = lead,
+      .answers = compared_chunks};
 }
 
 }  // namespace
@@ -76,13 +82,11 @@ RunItems readable_in_pool(client::PoolClient& pool, RunItems run) {
   return run;
 }
 
-Result<std::vector<results::TaskComparison>> compare_readable(std::span<const RunItems> a,
-                                                              std::span<const RunItems> b,
-                                                              const std::string& metric,
-                                                              wire::Lead lead,
-                                                              results::Insight insight) {
+Result<std::vector<results::TaskComparison>> compare_readable(
+    std::span<const RunItems> a, std::span<const RunItems> b, const std::string& metric,
+    wire::Lead lead, results::Insight insight, KnownQuestions* known) {
   Status failure;
-  results::CompareSources sources = readable_sources(metric, lead, failure);
+  results::CompareSources sources = readable_sources(metric, lead, known, failure);
   sources.insight = [insight](const std::string&) { return insight; };
   auto tasks = results::compare_runs(a, b, sources);
   MUSTER_TRY_STATUS(failure);

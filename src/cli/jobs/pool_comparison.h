@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -15,11 +16,15 @@ namespace muster::cli {
 // Sets the run's readers. `pool` must outlive the result.
 results::RunItems readable_in_pool(client::PoolClient& pool, results::RunItems run);
 
+// The questions that comparisons of the same runs have read, by the runs' own tasks.
+using KnownQuestions = std::map<const pb::TaskResult*, results::TaskQuestions>;
+
 // results::compare_runs() with the groups, on runs that have their readers. An empty `metric` lets
-// `lead` choose. Errors are those of the readers.
+// `lead` choose. `known` may be null. Errors are those of the readers.
 Result<std::vector<results::TaskComparison>> compare_readable(
     std::span<const results::RunItems> a, std::span<const results::RunItems> b,
-    const std::string& metric, wire::Lead lead, results::Insight insight = results::Insight::kBits);
+    const std::string& metric, wire::Lead lead, results::Insight insight = results::Insight::kBits,
+    KnownQuestions* known = nullptr);
 
 // The same for two runs of one pool, which need no readers.
 Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,

@@ -21,6 +21,10 @@ bool may_repeat_questions(const ComparedTask& side, Insight insight) {
   return side.is_uploaded() || insight != Insight::kNone;
 }
 
+bool has_distinct_questions(const ComparedTask& side) {
+  return std::cmp_greater_equal(side.result.distinct_questions(), side.documents());
+}
+
 bool repeats_many_questions(const ComparedTask& side) {
   return eval::has_many_repeats(side.result.distinct_questions(),
                                 static_cast<int64_t>(side.documents()));
@@ -66,6 +70,7 @@ void score_tested_values(TaskComparison& out) {
 Status find_repeated_questions(const ComparedTask& a, const ComparedTask& b,
                                const CompareSources& sources, Insight insight,
                                TaskComparison& out) {
+  if (has_distinct_questions(a) && has_distinct_questions(b)) return {};
   if (out.pairs.empty() && !may_repeat_questions(a, insight) && !may_repeat_questions(b, insight))
     return {};
   if (!a.questions(sources) || !b.questions(sources)) {

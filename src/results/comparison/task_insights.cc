@@ -19,9 +19,17 @@
 namespace muster::results {
 namespace {
 
-Result<std::vector<double>> bits_of_documents(const ComparedTask& side, size_t count,
+// Whether the runs have the same prompts, choices and targets, in the same order.
+bool have_same_texts(const ComparedTask& a, const ComparedTask& b) {
+  return !a.result.task_digest().empty() && a.result.task_digest() == b.result.task_digest() &&
+         !a.result.documents_digest().empty() &&
+         a.result.documents_digest() == b.result.documents_digest() &&
+         a.documents() == b.documents();
+}
+
+Result<std::vector<double>> bits_of_documents(const ComparedTask& side,
+                                              const Result<TaskQuestions>& questions, size_t count,
                                               const CompareSources& sources) {
-  const Result<TaskQuestions>& questions = side.questions(sources);
   if (!questions) return fail(questions.error());
   if (!sources.answers || side.has_samples())
     return fail(Code::kFailed, "the log-likelihoods of the right answers cannot be read");
@@ -139,10 +147,12 @@ Status read_right_answer_bits(const ComparedTask& a, const ComparedTask& b,
                               const CompareSources& sources, TaskComparison& out) {
   if (!has_choices(a.result) || !has_choices(b.result))
     return fail(Code::kFailed, "a run has no choices");
-  MUSTER_TRY(const auto in_a,
-             bits_of_documents(a, documents_needed(out, &DocumentPair::a), sources));
+  MUSTER_TRY(const auto in_a, bits_of_documents(a, a.questions(sources),
+                                                documents_needed(out, &DocumentPair::a), sources));
+  // Reading the texts is most of the cost.
+  const Result<TaskQuestions>& of_b = (have_same_texts(a, b) ? a : b).questions(sources);
   MUSTER_TRY(const auto in_b,
-             bits_of_documents(b, documents_needed(out, &DocumentPair::b), sources));
+             bits_of_documents(b, of_b, documents_needed(out, &DocumentPair::b), sources));
   out.values_a = values_by_pair(out, in_a, &DocumentPair::a);
   out.values_b = values_by_pair(out, in_b, &DocumentPair::b);
   return {};

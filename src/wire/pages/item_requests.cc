@@ -1,10 +1,29 @@
 #include "wire/pages/item_requests.h"
 
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "eval/generation_settings.h"
 
 namespace muster::wire {
+namespace {
+
+using SettingFields = std::vector<
+    std::pair<const eval::GenerationSetting*, const google::protobuf::FieldDescriptor*>>;
+
+// A look-up by name for each request would take a tenth of the time of reading a page.
+const SettingFields& fields_of_generation_settings() {
+  static const SettingFields kFields = [] {
+    SettingFields fields;
+    for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
+      fields.emplace_back(&setting, pb::Generation::descriptor()->FindFieldByName(setting.name));
+    return fields;
+  }();
+  return kFields;
+}
+
+}  // namespace
 
 void pack_requests(const std::vector<eval::Request>& requests, PackedRequests& out) {
   const std::string* last = nullptr;
@@ -40,12 +59,11 @@ pb::Generation to_message(const eval::Generation& generation) {
   out.set_max_tokens(generation.max_tokens);
   if (generation.do_sample) out.set_do_sample(*generation.do_sample);
   const auto* reflection = pb::Generation::GetReflection();
-  for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
-    const auto value = setting.get(generation);
+  for (const auto& [setting, field] : fields_of_generation_settings()) {
+    const auto value = setting->get(generation);
     if (!value) continue;
-    const auto* field = pb::Generation::descriptor()->FindFieldByName(setting.name);
-    setting.is_whole() ? reflection->SetUInt32(&out, field, static_cast<uint32_t>(*value))
-                       : reflection->SetDouble(&out, field, *value);
+    setting->is_whole() ? reflection->SetUInt32(&out, field, static_cast<uint32_t>(*value))
+                        : reflection->SetDouble(&out, field, *value);
   }
   out.mutable_end_tokens()->Add(generation.end_tokens.begin(), generation.end_tokens.end());
   out.mutable_suppressed_tokens()->Add(generation.suppressed_tokens.begin(),
@@ -70,12 +88,11 @@ eval::Generation from_message(const pb::Generation& generation) {
   if (generation.has_think_end_id()) out.think_end_id = generation.think_end_id();
   if (generation.has_do_sample()) out.do_sample = generation.do_sample();
   const auto* reflection = pb::Generation::GetReflection();
-  for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
-    const auto* field = pb::Generation::descriptor()->FindFieldByName(setting.name);
+  for (const auto& [setting, field] : fields_of_generation_settings()) {
     if (!reflection->HasField(generation, field)) continue;
-    setting.set(setting.is_whole() ? reflection->GetUInt32(generation, field)
-                                   : reflection->GetDouble(generation, field),
-                out);
+    setting->set(setting->is_whole() ? reflection->GetUInt32(generation, field)
+                                     : reflection->GetDouble(generation, field),
+                 out);
   }
   return out;
 }
