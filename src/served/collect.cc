@@ -40,8 +40,7 @@ std::string advice_on_key(const Endpoint& endpoint) {
                                        : "put the server's key into " + endpoint.key_variable;
 }
 
-// For an error that no other request would escape.
-Error stop_error(const Endpoint& endpoint, const ServerError& error) {
+Error error_with_advice(const Endpoint& endpoint, const ServerError& error) {
   const std::string what = endpoint.url.authority() + ": " + with_status(error);
   if (error.is_from_proxy && error.status == 403) return {Code::kPermission, error.text};
   const Remedy remedy = error.status == 403 ? Remedy::kFixKey : remedy_for(error);
@@ -54,6 +53,16 @@ Error stop_error(const Endpoint& endpoint, const ServerError& error) {
   if (remedy == Remedy::kAddCredit) return {Code::kTryLater, what + "; the credit is exhausted"};
   if (remedy == Remedy::kRefuse || may_be_invalid_request(error)) return {Code::kUnsupported, what};
   return {remedy == Remedy::kWait ? Code::kTryLater : Code::kUnavailable, what};
+}
+
+// For an error that no other request would escape. One that a reply reports before any text, and
+// without a status, has exited with 78 in every release, whatever its kind.
+Error stop_error(const Endpoint& endpoint, const ServerError& error) {
+  Error stopped = error_with_advice(endpoint, error);
+  if (error.place == ServerError::Place::kBeforeText && error.status == 0 &&
+      remedy_for(error) != Remedy::kAddCredit)
+    stopped.code = Code::kUnsupported;
+  return stopped;
 }
 
 // Each thread asks one request at a time, and holds one of `window_` slots while it does. A request

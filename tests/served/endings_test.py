@@ -28,6 +28,13 @@ class Endings(ServedTest):
         self.assertEqual(self.results(server.url, args=args)["results"]["sums"][ACCURACY], 1)
         self.assertEqual(len(server.chats), 5)
 
+    def test_an_error_in_every_stream_keeps_its_exit_code(self) -> None:
+        for kind, code in (("server_error", 78), ("authentication_error", 78), ("insufficient_quota", 75)):
+            with self.subTest(kind):
+                line = "data: " + json.dumps({"error": {"type": kind, "message": "Sorry"}}) + "\n\n"
+                server = self.serve(lambda _, line=line: Reply([line]))
+                self.assertIn("Sorry", self.run_on(server.url, args="max_retries=0", code=code).stderr)
+
     def test_loops_unknown_reasons_and_providers_are_noted_also_when_reused(self) -> None:
         def answer(chat: Chat) -> Reply:
             number = sum_of(chat)
