@@ -1,7 +1,6 @@
 #include "host/imports/imported_metrics.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <optional>
 #include <set>
@@ -12,6 +11,7 @@
 #include "eval/metric.h"
 #include "eval/tasks/task.h"
 #include "eval/text.h"
+#include "host/imports/sample_layouts.h"
 #include "wire/results/grades.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
@@ -21,23 +21,6 @@ namespace {
 
 bool is_perplexity_name(const std::string& name) {
   return name.ends_with("perplexity") || name == "bits_per_byte";
-}
-
-// Whether a word of the name is that of a usual accuracy or similarity, as in "exact_match".
-bool is_name_of_merit(const std::string& name) {
-  constexpr auto kWords = std::to_array<std::string_view>(
-      {"acc",    "accuracy", "correct", "em",     "exact",     "match",     "pass",   "verify",
-       "mc",     "f",        "fscore",  "mcc",    "mrr",       "precision", "recall", "bleu",
-       "bleurt", "chrf",     "rouge",   "rougel", "rougelsum", "bertscore"});
-  const std::string text = eval::lower(name);
-  for (size_t begin = 0; begin < text.size();) {
-    const size_t end =
-        std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz", begin), text.size());
-    if (std::ranges::count(kWords, std::string_view(text).substr(begin, end - begin)) > 0)
-      return true;
-    begin = end + 1;
-  }
-  return false;
 }
 
 // Nothing if neither the results file nor the name says it. Older files have it only in `configs`.

@@ -57,6 +57,25 @@ TEST(ImportedRun, ReadsTheListsOfOlderFiles) {
   EXPECT_EQ(run.chunks.at(0).at(0).results(0).responses(1).loglikelihood(), -1.5);
 }
 
+TEST(ImportedRun, FindsUnlistedMetricsWhoseNumbersAreTexts) {
+  const auto metrics_of = [](const Json& more) {
+    Json line = Json::parse(generated_line(0, "7", more));
+    line.erase("metrics");
+    const ImportedRun run = imported(line.dump()).value();
+    std::vector<std::string> found;
+    for (const pb::Metric& metric : run.row.result().tasks(0).metrics()) {
+      if (!metric.traits().is_of_scorer())
+        found.push_back(metric.name() + " " + std::to_string(metric.value()));
+    }
+    return found;
+  };
+  EXPECT_THAT(
+      metrics_of({{"doc_id", "0"}, {"exact_match", "1.0"}, {"wer", "0.5"}, {"doc_hash", "12"}}),
+      testing::ElementsAre("exact_match 1.000000", "wer 0.500000"));
+  EXPECT_THAT(metrics_of({{"f1", "0.25"}, {"id", "17"}}),
+              testing::ElementsAre("exact_match 1.000000", "f1 0.250000"));
+}
+
 TEST(ImportedRun, ReadsAnIndentedArray) {
   const std::string array =
       Json::parse("[" + generated_line(0, "7") + "," + generated_line(1, "8") + "]").dump(2);

@@ -1,10 +1,13 @@
 #include "host/imports/sample_layouts.h"
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 #include <utility>
 
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
+#include "eval/text.h"
 
 namespace muster::host {
 
@@ -57,6 +60,22 @@ std::vector<std::string> logged_filters(const std::string& task, const Json& res
     for (const eval::Metric& metric : (*known)->scoring.metrics) add(metric.filter.name);
   }
   return names;
+}
+
+bool is_name_of_merit(const std::string& name) {
+  constexpr auto kWords = std::to_array<std::string_view>(
+      {"acc",    "accuracy", "correct", "em",     "exact",     "match",     "pass",   "verify",
+       "mc",     "f",        "fscore",  "mcc",    "mrr",       "precision", "recall", "bleu",
+       "bleurt", "chrf",     "rouge",   "rougel", "rougelsum", "bertscore"});
+  const std::string text = eval::lower(name);
+  for (size_t begin = 0; begin < text.size();) {
+    const size_t end =
+        std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz", begin), text.size());
+    if (std::ranges::count(kWords, std::string_view(text).substr(begin, end - begin)) > 0)
+      return true;
+    begin = end + 1;
+  }
+  return false;
 }
 
 }  // namespace muster::host

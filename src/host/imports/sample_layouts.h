@@ -34,4 +34,7 @@ uint32_t logged_token_limit(const Json& settings);
 // name its own. Without a results file, only those of a built-in task are known.
 std::vector<std::string> logged_filters(const std::string& task, const Json& results);
 
+// Whether a word of the name is that of a usual accuracy or similarity, as in "exact_match".
+bool is_name_of_merit(const std::string& name);
+
 }  // namespace muster::host

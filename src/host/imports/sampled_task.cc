@@ -167,6 +167,14 @@ eval::Output sampled_output(const eval::Item& item) {
   return item.requests.size() > 1 ? eval::Output::kMultipleChoice : eval::Output::kLoglikelihood;
 }
 
+// lm-eval writes some of NumPy's numbers as texts, and other programs write all numbers so.
+bool is_metric_in_text(const std::string& key, const Json& line) {
+  const Json& value = line.at(key);
+  return value.is_string() && sampled_number(value).has_value() && key != "filter" &&
+         !key.ends_with("_hash") &&
+         (get_or_null(line, "doc_id").is_string() || is_name_of_merit(key));
+}
+
 // Older files do not list their metrics.
 std::vector<std::string> sampled_metric_names(const Json& line) {
   std::vector<std::string> names;
@@ -178,7 +186,7 @@ std::vector<std::string> sampled_metric_names(const Json& line) {
   if (!listed.is_null()) return names;
   for (const auto& entry : line.items()) {
     const bool is_number = entry.value().is_number() || entry.key().ends_with("perplexity") ||
-                           entry.key() == "bits_per_byte";
+                           entry.key() == "bits_per_byte" || is_metric_in_text(entry.key(), line);
     if (is_number && entry.key() != "doc_id" && entry.key() != "target")
       names.push_back(entry.key());
   }
