@@ -1455,6 +1455,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/experiments": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the caller's experiments, the latest first
+         * @description An experiment is one command or Python call. An operator also gets those of the operators' tokens.
+         */
+        get: operations["listExperiments"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/experiments/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an experiment with its runs and scores
+         * @description Only its owner and operators find it. The reply has the first entry and the latest ones, up to 1,000 runs and 256 columns.
+         */
+        get: operations["getExperiment"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/checkpoints": {
         parameters: {
             query?: never;
@@ -2164,6 +2204,8 @@ export interface components {
             votes_wanted: number;
             /** @description Whether proven machines may answer alone (--redundancy auto). */
             adaptive: boolean;
+            /** @description The --subset value: random questions per task or group. Absent without it. */
+            subset?: number;
             /** @description Present and true if trusted machines answer alone (--redundancy trusted). */
             trusted_alone?: boolean;
             /** @description Items settled per second lately. One of two votes counts as half an item. Null after the run has ended. */
@@ -2345,6 +2387,8 @@ export interface components {
              * @description The number of documents evaluated, however many samples each has.
              */
             n: number;
+            /** @description Present if the items are a random subset. The interval is then for the score of the full run. */
+            subset?: boolean;
             /**
              * Format: int64
              * @description The number of items in the full split.
@@ -2714,6 +2758,8 @@ export interface components {
             event?: components["schemas"]["EventId"];
             /** @description The groups, parents first. Empty until the run is done. */
             groups?: components["schemas"]["JobGroup"][];
+            /** @description After a limit or a subset: a phrase on how long a full run would take. Absent if that is not known. */
+            full_run?: string;
             /** @description The reported metrics, or null. */
             report?: components["schemas"]["Report"] | null;
             /** @description Whether the caller may read the text and samples of every task, including those that are not public. */
@@ -3137,8 +3183,10 @@ export interface components {
              * @description The number of documents evaluated, however many samples each has.
              */
             n: number;
-            /** @description Whether the run covered only part of the benchmark (--limit). Partial scores have no rank. */
+            /** @description Whether the run covered only part of the benchmark (--limit or --subset). Partial scores have no rank. */
             partial: boolean;
+            /** @description Present if that part is a random subset. */
+            subset?: boolean;
             /**
              * Format: int64
              * @description The smallest number of agreeing votes on any item.
@@ -3378,6 +3426,8 @@ export interface components {
              * @description The number of documents evaluated, however many samples each has.
              */
             n: number;
+            /** @description Whether the items are a random subset. */
+            subset?: boolean;
             /**
              * Format: int64
              * @description The number of items in the full split.
@@ -4312,6 +4362,8 @@ export interface components {
             tasks: components["schemas"]["TaskName"][];
             /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
+            /** @description Instead of `limit`: the number of random questions of each task or group. */
+            subset?: number | null;
             /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
             /** @description Votes required per item. With auto, proven machines may answer alone, and with trusted, trusted ones. The default is the pool's, usually 2. */
@@ -4366,6 +4418,8 @@ export interface components {
             tasks: components["schemas"]["TaskName"][];
             /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
+            /** @description Instead of `limit`: the number of random questions of each task or group. */
+            subset?: number | null;
             /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
             /** @description Votes required per item. With auto, proven machines may answer alone, and with trusted, trusted ones. The default is the pool's, usually 2. */
@@ -4857,6 +4911,121 @@ export interface components {
                 high: number | null;
             }[];
         };
+        /** @description One command or Python call. */
+        Experiment: {
+            /** @description Identifies it. Repeating its command keeps the id. */
+            id: string;
+            /** @description Its name. May be empty. */
+            name: string;
+            /** @description Its command, without credentials. Empty if it was derived from the names of older runs. */
+            command: string;
+            /** @description Its researcher. Empty for the operators' tokens and local commands. */
+            owner: string;
+            /** @description The keys of --vary. */
+            varied: string[];
+            /**
+             * Format: int64
+             * @description When its command was last started, in Unix milliseconds.
+             */
+            started_at_ms: number;
+            /** @description Its first three models. */
+            models: string[];
+            /** @description The number of its models. */
+            model_count: number;
+            /** @description The number of its variants. */
+            variant_count: number;
+            /** @description The number of its runs, including those below. */
+            run_count: number;
+            /** @description The runs that were removed. */
+            removed_count: number;
+            /** @description The runs that its command has not submitted. */
+            unsubmitted_count: number;
+        };
+        /** @description A page of experiments. */
+        ExperimentPage: {
+            /** @description The latest first. */
+            items: components["schemas"]["Experiment"][];
+            next: components["schemas"]["Next"];
+        };
+        /** @description An experiment with its runs and scores. */
+        ExperimentDetail: {
+            /** @description Identifies it. Repeating its command keeps the id. */
+            id: string;
+            /** @description Its name. May be empty. */
+            name: string;
+            /** @description Its command, without credentials. Empty if it was derived from the names of older runs. */
+            command: string;
+            /** @description Its researcher. Empty for the operators' tokens and local commands. */
+            owner: string;
+            /** @description The keys of --vary. */
+            varied: string[];
+            /**
+             * Format: int64
+             * @description When its command was last started, in Unix milliseconds.
+             */
+            started_at_ms: number;
+            /** @description Its first three models. */
+            models: string[];
+            /** @description The number of its models. */
+            model_count: number;
+            /** @description The number of its variants. */
+            variant_count: number;
+            /** @description The number of its runs, including those below. */
+            run_count: number;
+            /** @description The runs that were removed. */
+            removed_count: number;
+            /** @description The runs that its command has not submitted. */
+            unsubmitted_count: number;
+            /** @description What its scores measure. */
+            columns: components["schemas"]["CheckpointColumn"][];
+            /** @description In the order of the command. */
+            rows: {
+                /** @description The model, as the command shows it. */
+                model: string;
+                /** @description The values of --vary. May be empty. */
+                variant: string;
+                /** @description Such as `tone/v1`. May be empty. */
+                name: string;
+                /** @description One for each job that its tasks need. */
+                runs: components["schemas"]["ExperimentRun"][];
+                /** @description The scores of those that are done. */
+                cells: components["schemas"]["CheckpointCell"][];
+            }[];
+            /** @description Its scores over training steps. */
+            trainings: components["schemas"]["Training"][];
+            /** @description Whether any run has muster_acc. */
+            has_muster_acc: boolean;
+            /** @description False if runs or columns were omitted. */
+            is_complete: boolean;
+        };
+        /** @description A run of an experiment. One that is removed or unsubmitted has only its state. */
+        ExperimentRun: {
+            /**
+             * @description A JobState, or why there is no run.
+             * @enum {string}
+             */
+            state: "waiting" | "running" | "done" | "failed" | "cancelled" | "removed" | "unsubmitted";
+            job?: components["schemas"]["JobId"];
+            run?: components["schemas"]["RunNumber"];
+            /** @description Why it waits or has ended. May be empty. */
+            reason?: string;
+            /** @description The number of settled items. */
+            settled?: number;
+            /** @description The number of items, or null if it is not known yet. */
+            total?: number | null;
+            /** @description As in Job. */
+            unfinished?: string;
+        };
+        /** @description One score over the checkpoints of a training. */
+        Training: {
+            /** @description The name of its experiment. May be empty. */
+            name: string;
+            /** @description The folder of its checkpoints, or their Hub model. */
+            source: string;
+            /** @description Equal for trainings whose scores measure the same. */
+            plot: string;
+            series: components["schemas"]["SweepSeries"];
+        };
         /** @description Scores that measure the same: one task with the same items, settings and metric. */
         CheckpointColumn: {
             task: components["schemas"]["TaskName"];
@@ -4874,6 +5043,10 @@ export interface components {
             settings: string[];
             /** @description Whether higher values are better. */
             higher_is_better: boolean;
+            /** @description Identifies the column in later replies. */
+            id: string;
+            /** @description Whether the task is a KL divergence. A cell's value is then the run's own score, and /ranking gives its divergence. */
+            measures_divergence: boolean;
         };
         /** @description Runs on one task, each with its paired difference from a baseline. */
         Ranking: {
@@ -4985,6 +5158,13 @@ export interface components {
         CheckpointCell: {
             /** @description An index into `columns`. */
             column: number;
+            /** @description For a KL divergence, the first run of the latest experiment that compares this one. A baseline names itself. */
+            baseline?: {
+                job: components["schemas"]["JobId"];
+                run: components["schemas"]["RunNumber"];
+                /** @description Its model. */
+                label: string;
+            };
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             /** @description The run's name. */
@@ -5007,6 +5187,8 @@ export interface components {
             }[];
             /** @description The scores over training steps. */
             series: components["schemas"]["SweepSeries"][];
+            /** @description The series under the names of the latest 200 experiments. The named ones come first. */
+            trainings: components["schemas"]["Training"][];
             /** @description Whether any run has muster_acc. */
             has_muster_acc: boolean;
             /** @description False if runs or columns were omitted. */
@@ -5283,7 +5465,7 @@ export interface components {
         by: "main" | "muster";
         /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
-        /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
+        /** @description full: the strongest full run of each model. all: also partial runs (--limit or --subset) of models without a full run. */
         show: "full" | "all";
         /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
         pin: string;
@@ -6911,7 +7093,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit or --subset) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -7043,7 +7225,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit or --subset) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -7092,7 +7274,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit or --subset) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -9919,6 +10101,72 @@ export interface operations {
             404: components["responses"]["NotFound"];
             409: components["responses"]["Conflict"];
             410: components["responses"]["Gone"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    listExperiments: {
+        parameters: {
+            query?: {
+                /** @description Return only those with this text in their name, command or models. */
+                q?: string;
+                /** @description The size of a page. */
+                limit?: number;
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
+                cursor?: components["parameters"]["cursor"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the caller's experiments, the latest first */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExperimentPage"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getExperiment: {
+        parameters: {
+            query?: {
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path: {
+                /** @description The experiment's id. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an experiment with its runs and scores */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExperimentDetail"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
             429: components["responses"]["TooManyRequests"];
             500: components["responses"]["Internal"];
             503: components["responses"]["Unavailable"];

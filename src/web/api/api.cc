@@ -14,6 +14,7 @@ Routes api_routes(const ApiSources& sources) {
   add_compare_routes(routes, sources);
   add_board_routes(routes, sources);
   add_checkpoint_routes(routes, sources);
+  add_experiment_routes(routes, sources);
   add_ranking_routes(routes, sources);
   add_model_routes(routes, sources);
   add_reference_routes(routes, sources);

@@ -51,6 +51,7 @@ void add_item_routes(Routes& routes, const ApiSources& sources);
 void add_compare_routes(Routes& routes, const ApiSources& sources);
 void add_board_routes(Routes& routes, const ApiSources& sources);
 void add_checkpoint_routes(Routes& routes, const ApiSources& sources);
+void add_experiment_routes(Routes& routes, const ApiSources& sources);
 void add_ranking_routes(Routes& routes, const ApiSources& sources);
 void add_model_routes(Routes& routes, const ApiSources& sources);
 void add_reference_routes(Routes& routes, const ApiSources& sources);
