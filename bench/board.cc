@@ -1,6 +1,6 @@
 // A pool's database with so many finished runs of so many models, for bench/website.py: each of the
 // eight tasks of lm-eval's old leaderboard by size, with one metric. Of the two latest it has what
-// became of each item of the largest, too: 56,168 requests.
+// became of each item of the largest, too: 56,168 requests. Every two runs are an experiment.
 //
 //   bench_board DATABASE MODELS    DATABASE as for muster server; empty, please
 #include <algorithm>
@@ -12,6 +12,7 @@
 #include "io/database/connection/address.h"
 #include "io/database/connection/connection.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/schema/experiment_tables.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
 #include "wire/pb.h"
@@ -67,6 +68,22 @@ pb::JobRow row_of(size_t model) {
   }
   row.set_total_items(row.settled_items());
   return row;
+}
+
+pb::Experiment experiment_of(const pb::JobRow& first, const pb::JobRow& second) {
+  pb::Experiment experiment;
+  experiment.set_id(first.job());
+  experiment.set_started_at_ms(first.accepted_at_ms());
+  experiment.set_command("muster run --llm_name " + first.model().name() + " " +
+                         second.model().name());
+  for (const pb::JobRow* row : {&first, &second}) {
+    pb::ExperimentEntry& entry = *experiment.add_entries();
+    entry.set_model(row->model().name());
+    pb::ExperimentRun& run = *entry.add_runs();
+    run.set_job(row->job());
+    run.set_run(row->run());
+  }
+  return experiment;
 }
 
 // ---- Items of four choices, a tenth of them disputed.
@@ -127,6 +144,9 @@ int run(const std::string& database, size_t models) {
   io::Transaction transaction(*connection);
   for (size_t model = 1; model <= models; ++model) {
     io::write_row(connection->session(), row_of(model));
+  }
+  for (size_t model = models; model > 1; model -= 2) {
+    io::write_experiment(connection->session(), experiment_of(row_of(model - 1), row_of(model)));
   }
   for (size_t model = models; model > 0 && model + 2 > models; --model) {
     write_items_of(connection->session(), model);

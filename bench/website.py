@@ -1,5 +1,6 @@
 """What the website holds with 12,500 models in PostgreSQL: website.py [MODELS [STREAMS]]. Reads of the leaderboard a second (wrk,
-on the same cores), live streams and how late their events come, how long each kind of answer takes, and the website's memory."""
+on the same cores), live streams and how late their events come, how long each kind of answer takes, and the website's memory.
+Before that, the CPU time of the viewer's first page with 1,000 and 10,000 runs."""
 import itertools
 import json
 import os
@@ -10,6 +11,7 @@ import sys
 import time
 import urllib.request
 
+from bench import first_page
 from bench.machines import cpu_s, memory_mib
 from tests.support.postgres import Postgres
 from tests.support.processes import Pool, free_port
@@ -160,6 +162,7 @@ def measure(pool, postgres, models, streams):
 def main():
     models = int(sys.argv[1]) if len(sys.argv) > 1 else 12500
     streams = int(sys.argv[2]) if len(sys.argv) > 2 else 500
+    first_page.main()
     pool, postgres = Pool(purpose="bench"), Postgres()
     try:
         measure(pool, postgres, models, streams)
