@@ -28,6 +28,7 @@
 #include "io/listening_socket.h"
 #include "io/stop_signal.h"
 #include "web/website.h"
+#include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
 #include "wire/runs/unfinished_run.h"
@@ -69,10 +70,28 @@ Result<std::vector<pb::JobRow>> search_kept_runs(const std::string& text) {
             io::Archive::kMostRuns);
 }
 
-// The page of the run that `text` names, or else the list of those that match it. The path has no
-// leading slash.
+// The page of the latest experiment with this name, or of its run if it has only one. Empty if
+// there is no such experiment.
+Result<std::string> experiment_view_page(const std::string& name) {
+  constexpr size_t kMaxNamesakes = 100;  // Later experiments may have names in its group.
+  const io::ExperimentFilter filter{.viewer = wire::JobViewer::all_seeing(), .name = name};
+  MUSTER_TRY(const auto found, io::Archive(kept_runs_address()).experiments(filter, kMaxNamesakes));
+  const auto named = std::ranges::find(found, name, &pb::Experiment::name);
+  if (named == found.end()) return "";
+  if (named->entries_size() == 1 && named->entries(0).runs_size() == 1) {
+    const pb::ExperimentRun& run = named->entries(0).runs(0);
+    if (wire::is_present(run) && run.accepted_at_ms() == 0)
+      return "jobs/" + run.job() + "/" + std::to_string(run.run());
+  }
+  return "experiments/" + named->id();
+}
+
+// The page of the experiment or run that `text` names, or else the list of the runs that match it.
+// The path has no leading slash.
 Result<std::string> first_view_page(const std::string& text) {
   if (text.empty()) return "";
+  // A read-only store of an earlier release has no experiments.
+  if (auto page = experiment_view_page(text); page && !page->empty()) return page;
   cli::RunName asked{.job = text};
   if (wire::looks_like_job_id(text)) asked = cli::parse_run_name(text).value_or(asked);
   MUSTER_TRY(auto runs, search_kept_runs(asked.job));
