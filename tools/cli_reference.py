@@ -17,6 +17,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 PAGE = "docs/reference/cli.md"
 PROGRAMS = ("muster", "muster-engine")
+# Few users need these commands, so the reference only names their flags.
+LISTED_ONLY = re.compile(r"muster sim|muster-engine \w+")
 BEGIN = "<!-- BEGIN GENERATED REFERENCE -->"
 END = "<!-- END GENERATED REFERENCE -->"
 
@@ -34,7 +36,7 @@ EXAMPLES = re.compile(r"^Examples?:\n(?: .*\n)+", re.MULTILINE)
 USAGE_WITHOUT_ARGUMENTS = re.compile(r"^Usage: [a-z -]+ \[OPTIONS\]\n", re.MULTILINE)
 COMMAND_ROWS = re.compile(r"(?:^ {2,4}[a-z].*\n(?: {9,}.*\n)*)+", re.MULTILINE)
 # The flags that an earlier command describes: "  As for 'muster run': --ip, --port".
-CROSS_REFERENCE = re.compile(r"^  As for '[^']+':(.*(?:\n {9,}.*)*)", re.MULTILINE)
+CROSS_REFERENCE = re.compile(r"^  (?:As for '[^']+'|See --help for):(.*(?:\n {9,}.*)*)", re.MULTILINE)
 # Shared flags are described again if they are fewer and shorter than this, which saves the reader a look-up.
 MIN_REFERENCED_FLAGS = 3
 MIN_REFERENCED_WORDS = 12
@@ -123,6 +125,9 @@ def shorten(text: str, command: Command, shared: SharedRows) -> str:
     """Returns a help text without --help, its examples, and what the reference has elsewhere."""
     for needless in (HELP_ROW, EXAMPLES, USAGE_WITHOUT_ARGUMENTS):
         text = needless.sub("", text)
+    if LISTED_ONLY.fullmatch(" ".join(command)):
+        flags = wrap(f"  See --help for: {', '.join(OPTION_NAMES.findall(text))}", DESCRIPTION_INDENT)
+        return f"{text.splitlines()[0]}\n\n{flags}"
     if subcommands(text):
         text = COMMAND_ROWS.sub(names_only, text)
     text = EMPTY_GROUP.sub("", shared.replace(text, command))

@@ -188,6 +188,14 @@ class Checks(Tree):
         self.assertIn("As for 'muster run': --shared_0, ", text)
         self.assertIn("Its own meaning", text)
 
+    def test_the_flags_of_sim_are_only_named_and_still_checked(self) -> None:
+        self.write("bin/muster", MUSTER.replace("run", "sim"))
+        self.expect("README.md", [
+            ("    muster sim --limit 1", None),
+            ("    muster sim --other", "'muster sim' has no flag --other"),
+        ])
+        self.assertNotIn("Unlike", self.page.read_text())
+
     def test_variables(self):
         self.write("src/a_test.cc", 'getenv("ONLY_IN_A_TEST")')
         missing = f"environment variable {{}} is not in {DOCS}/reference/cli.md".format
