@@ -6,6 +6,7 @@
 #include "eval/model_name.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/lm_eval/reply_cache.h"
+#include "host/subsets/take_subset.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
@@ -76,6 +77,7 @@ Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options
   pb::JobRow job = unsubmitted_job(request);
   auto tasks = host::build_lm_eval_tasks(lm_eval_settings(options), job);
   request = job.request();
+  if (tasks) host::take_subset(request, *tasks);
   return tasks;
 }
 
@@ -85,6 +87,8 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
   if (request.lm_eval().apply_chat_template()) {
     MUSTER_TRY_STATUS(render_file_prompts(options, request, files));
   }
+  host::take_file_subset(request,
+                         files);  // After rendering, which sets the token limit by all rows.
   MUSTER_TRY_STATUS(host::apply_thinking_and_repeats(request, files));
   return files;
 }

@@ -346,21 +346,23 @@ Status PoolClient::check_capabilities(const pb::JobRequest& request) {
   MUSTER_TRY(const auto server, call<pb::PoolStatus>(send, kTries));
   const pb::Capabilities capabilities = compat::upgraded(server).capabilities();
   if (wire::supports(capabilities, needs)) return {};
-  if (wire::unmet(capabilities, needs).features[pb::FEATURE_PRIVATE_RUNS]) {
+  const wire::Needs unmet = wire::unmet(capabilities, needs);
+  if (unmet.features[pb::FEATURE_PRIVATE_RUNS]) {
     return fail(Code::kUnsupported,
                 "the server at " + line_->address +
                     " is too old for private runs and would publish this one, so it was not "
                     "submitted; ask the pool's operator to upgrade the server");
   }
-  return fail(Code::kUnsupported,
-              "the server at " + line_->address + " runs an older release of muster (release " +
-                  std::to_string(std::max(server.release(), 1u)) + "; this program is release " +
-                  std::to_string(wire::kRelease) + "), which does not support " +
-                  (wire::unmet(capabilities, needs).features[pb::FEATURE_TRUSTED_ALONE]
-                       ? "--redundancy trusted"
-                       : "this model, its options or these tasks") +
-                  "; ask the pool's operator to upgrade the server",
-              Cause::kOlderRelease);
+  return fail(
+      Code::kUnsupported,
+      "the server at " + line_->address + " runs an older release of muster (release " +
+          std::to_string(std::max(server.release(), 1u)) + "; this program is release " +
+          std::to_string(wire::kRelease) + "), which does not support " +
+          (unmet.features[pb::FEATURE_TRUSTED_ALONE] ? "--redundancy trusted"
+           : unmet.features[pb::FEATURE_SUBSETS]     ? "--subset"
+                                                     : "this model, its options or these tasks") +
+          "; ask the pool's operator to upgrade the server",
+      Cause::kOlderRelease);
 }
 
 // The server cannot hold a call for as long as a rate limit of the Hub lasts, so the client waits.

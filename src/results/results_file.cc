@@ -6,6 +6,7 @@
 #include "results/partial_json.h"
 #include "results/run_settings.h"
 #include "results/score_sections.h"
+#include "results/subset_results.h"
 #include "wire/job_options.h"
 #include "wire/model/model_label.h"
 #include "wire/model/option_values.h"
@@ -63,6 +64,7 @@ Json run_config(const pb::JobRow& row, const TypedNames& names) {
   if (options.has_adapter()) config["peft_sha"] = options.adapter().commit();
   for (const char* key : {"device", "use_cache", "gen_kwargs"}) config[key] = nullptr;
   request.has_limit() ? void(config["limit"] = request.limit()) : void(config["limit"] = nullptr);
+  if (request.has_subset()) config["subset"] = request.subset();
   config["bootstrap_iters"] = 100000;
   config["random_seed"] = request.lm_eval().python_seed();
   const eval::TaskOptions task_options = wire::task_options(request);
@@ -174,6 +176,10 @@ Json about_muster(const pb::JobRow& row) {
              {"generation", applied_generation(row)},
              {"settings", run_settings(row.request())},
              {"uploaded", wire::route_of(row).is_upload()}};
+  if (Json subsets = subsets_json(wire::scores_of(row)); !subsets.empty())
+    about["subsets"] = std::move(subsets);
+  if (row.result().full_run_seconds() > 0)
+    about["full_run_seconds"] = row.result().full_run_seconds();
   if (row.is_imported()) about["imported"] = true;
   if (row.model().has_served()) about["served"] = about_server(row);
   for (const auto& task : row.result().tasks()) {

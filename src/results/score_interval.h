@@ -23,6 +23,9 @@ bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric);
 // a standard error. One that lies between 0 and 1 by its definition, such as avg@K of an accuracy,
 // then gets Wilson's at its effective sample size, and the rest get the normal interval. If rows
 // repeat a question, the standard error is that over the questions.
+//
+// The intervals of a subset are for the score of the full run. They have the finite population
+// correction, so they shrink to nothing as the subset approaches the whole.
 [[nodiscard]] std::optional<ScoreInterval> interval_of(const pb::TaskResult& task,
                                                        const pb::Metric& metric);
 

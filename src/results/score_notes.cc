@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/printable.h"
+#include "results/subset_results.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
@@ -58,6 +59,7 @@ void keep_own_warnings(const wire::Notes& of_job, pb::TaskResult& task) {
 
 std::vector<std::string> run_notes(const pb::JobRow& run) {
   std::vector<std::string> notes = wire::result_notes(wire::scores_of(run));
+  add_subset_intervals(wire::scores_of(run), notes);
   const std::vector<std::string> unfinished = wire::unfinished_tasks(run);
   if (run.has_result() || unfinished.empty()) return notes;
   const std::string others =

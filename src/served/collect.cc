@@ -114,6 +114,7 @@ class Collector {
     }
     lock.unlock();
     for (std::thread& thread : threads) thread.join();
+    collected_.slots = endpoint_.concurrency;
     return std::move(collected_);
   }
 
@@ -249,15 +250,25 @@ class Collector {
     failures_in_a_row_ = 0;
     last_text_at_ = Clock::now();
     window_ = std::min<double>(endpoint_.concurrency, window_ + 1 / window_);
-    if (!has_text_.exchange(true)) changed_.notify_all();
+    if (!has_text_.exchange(true)) on_first_text();
     changed_.notify_one();
+  }
+
+  void on_first_text() {
+    collected_.setup_seconds = lap_seconds();
+    changed_.notify_all();
+  }
+
+  double lap_seconds() {
+    const Clock::time_point before = std::exchange(lap_began_, Clock::now());
+    return std::chrono::duration<double>(lap_began_ - before).count();
   }
 
   void on_text() {
     last_text_at_ = Clock::now();
     if (has_text_.exchange(true)) return;
     const std::scoped_lock lock(mutex_);
-    changed_.notify_all();
+    on_first_text();
   }
 
   void record(const Digest& request, Reply reply, const DroppedSettings& dropped) {
@@ -269,6 +280,7 @@ class Collector {
     learn_from(reply);
     const Status kept = journal_.add(request, {std::move(reply), dropped, io::unix_ms_now()});
     if (!kept) stop(kept.error());
+    collected_.seconds[request] = lap_seconds();
     progress_.answered += uses_[request];
     received_ += uses_[request];
     progress_.answers_per_second = static_cast<double>(received_) /
@@ -304,6 +316,7 @@ class Collector {
   std::vector<size_t> pending_;
   std::map<Digest, size_t> uses_;
   const Clock::time_point began_ = Clock::now();
+  Clock::time_point lap_began_ = began_;
   size_t received_ = 0, next_ = 0, active_ = 0, threads_ = 0, failures_in_a_row_ = 0;
   bool has_slowed_down_ = false;
   DroppedSettings dropped_, accepted_;

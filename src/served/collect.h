@@ -43,6 +43,11 @@ struct Collected {
   std::map<Digest, std::string> failures;  // Why these requests have no reply.
   // Why the other requests without a reply were not asked, such as a wrong key or kInterrupted.
   std::optional<Error> stop;
+  // For each reply of this call, the time since the previous one. The first counts from the first
+  // text, because a server may have had to load the model, which `setup_seconds` then has.
+  std::map<Digest, double> seconds{};
+  double setup_seconds = 0;
+  size_t slots = 0;  // The requests that could be open at once.
 };
 
 // Asks for each reply that the journal lacks, and adds it. The first request goes alone, so that a

@@ -59,6 +59,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
 
     model_args: Mapping[str, object] | str | None
     limit: float | None
+    subset: int | None
     num_fewshot: int | Mapping[str, int] | str | None
     seed: int | str | None
     gen_kwargs: Mapping[str, object] | str | None

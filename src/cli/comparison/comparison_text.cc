@@ -10,6 +10,7 @@
 #include "results/comparison/comparison_json.h"
 #include "results/comparison/comparison_words.h"
 #include "wire/model/model_label.h"
+#include "wire/results/subset_score.h"
 
 namespace muster::cli {
 namespace {
@@ -84,7 +85,7 @@ std::string compared_side_line(const char* letter, std::span<const results::RunI
     if (row.run() > 0) line += ", job " + row.job() + " run " + std::to_string(row.run());
     if (row.is_imported()) line += " (imported)";
     finished += row.result().tasks_size();
-    all += row.request().tasks_size();
+    all += wire::count_asked_tasks(row);
     is_done = is_done && row.state() == pb::JOB_STATE_DONE;
   }
   if (!is_done) {

@@ -162,21 +162,22 @@ Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files
 
 Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std::string>& words,
                                                           BenchmarkFlags flags,
-                                                          std::optional<double> limit) {
+                                                          const eval::TaskOptions& options) {
   flags.settings["task_type"] = "perplexity";
   flags.use = {};
   std::vector<eval::TaskData> tasks;
   for (const std::string& word : words) {
     if (word == eval::kDivergenceTask) {
-      MUSTER_TRY(tasks.emplace_back(),
-                 eval::build_divergence_task(word, eval::default_divergence_texts(), limit));
+      MUSTER_TRY(tasks.emplace_back(), eval::build_divergence_task(
+                                           word, eval::default_divergence_texts(), options.limit));
       continue;
     }
     MUSTER_TRY(const client::Benchmarks read, load_benchmarks({word}, flags, {}));
     std::vector<std::string> texts;
     for (const eval::Item& item : read.tasks.front().items) texts.push_back(item.target);
     const std::vector<std::string_view> views(texts.begin(), texts.end());
-    auto task = eval::build_divergence_task(read.tasks.front().task, views, limit);
+    auto task =
+        eval::build_divergence_task(read.tasks.front().task, views, options.limit, options.subset);
     if (!task) return fail(task.error().in(word));
     tasks.push_back(*std::move(task));
   }

@@ -49,6 +49,6 @@ Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files
 // The tasks of TaskWords::divergence. It also reports how their files were read.
 Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std::string>& words,
                                                           BenchmarkFlags flags,
-                                                          std::optional<double> limit);
+                                                          const eval::TaskOptions& options);
 
 }  // namespace muster::cli

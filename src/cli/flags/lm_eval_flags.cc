@@ -57,7 +57,7 @@ constexpr OtherFlag kOtherFlags[] = {
     {"--trust_remote_code", "", Takes::kNothing, Verdict::kNote,
      "muster never runs code that comes with a model"},
     {"--samples", "-E", Takes::kOneValue, Verdict::kRefuse,
-     "use --limit N, or run every item with --log_samples and select from the samples file"},
+     "use --subset N, or run every item with --log_samples and select from the samples file"},
     {"--config", "-C", Takes::kOneValue, Verdict::kRefuse,
      "muster reads no configuration file; pass its settings as flags"},
 };
@@ -115,6 +115,20 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
         const bool positive = CLI::detail::lexical_cast(text, value) && value > 0 && value <= 1e9;
         return positive ? "" : "must be more than 0: a number of items, or a fraction below 1";
       })
+      ->group(kModelGroup);
+  command
+      .add_option_function<uint32_t>(
+          "--subset", [&run](uint32_t count) { run.options.set_subset(count); },
+          "Evaluate N random questions of each task, group or file, the same for every model, "
+          "and give an interval for the full score")
+      ->type_name("N")
+      ->take_last()
+      ->check([](const std::string& text) {
+        const bool is_count = text.size() < 10 && !text.starts_with('0') && !text.empty() &&
+                              text.find_first_not_of("0123456789") == std::string::npos;
+        return is_count ? "" : "must be a whole number of questions, from 1 to 999999999";
+      })
+      ->excludes("--limit")
       ->group(kModelGroup);
   add_fewshot_flag(command, "-f,--num_fewshot", run)->group(kModelGroup);
   command

@@ -10,6 +10,7 @@
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
+#include "wire/runs/full_run_time.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -99,6 +100,7 @@ pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
     const auto duration_ms = run.ended_at_ms() - run.accepted_at_ms();
     joined.set_ended_at_ms(std::max(joined.ended_at_ms(), joined.accepted_at_ms() + duration_ms));
   }
+  if (joined.has_result()) wire::join_full_runs(runs, *joined.mutable_result());
   return joined;
 }
 

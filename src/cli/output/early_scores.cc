@@ -9,6 +9,7 @@
 #include "wire/results/leading_metric.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
+#include "wire/results/subset_score.h"
 #include "wire/results/unchecked_scores.h"
 #include "wire/task_selection.h"
 
@@ -49,7 +50,7 @@ void EarlyScores::add_provisional(const pb::JobRow& row, wire::Lead lead,
                                   std::vector<std::string>& lines) {
   const int answered = row.unchecked().tasks_size();
   if (std::exchange(answered_tasks_, answered) == answered) return;
-  const bool is_complete = answered == row.request().tasks_size();
+  const bool is_complete = answered == wire::count_asked_tasks(row);
   const std::vector<std::string> named = wire::selection_of(row.request());
   const size_t before = lines.size();
   for (const pb::TaskResult& score : wire::provisional_scores(row)) {
@@ -68,7 +69,8 @@ void EarlyScores::add_provisional(const pb::JobRow& row, wire::Lead lead,
 std::vector<std::string> EarlyScores::take(const pb::JobRow& row, bool is_one_model,
                                            wire::Lead lead) {
   const auto& tasks = wire::scores_of(row).tasks();
-  const int total = row.request().tasks_size(), before = std::exchange(scored_tasks_, tasks.size());
+  const int total = wire::count_asked_tasks(row),
+            before = std::exchange(scored_tasks_, tasks.size());
   std::vector<std::string> lines;
   add_provisional(row, lead, lines);
   if (tasks.size() == before && !wire::is_over(row.state())) return lines;

@@ -16,6 +16,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
+#include "wire/runs/full_run_time.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -68,6 +69,16 @@ std::vector<std::string> table_notes(const pb::JobRow& row) {
   return lines;
 }
 
+std::vector<std::string> partial_run_advice(const pb::JobRow& row) {
+  std::vector<std::string> lines;
+  if (!wire::covers_only_part(row.result())) return lines;
+  if (std::string time = wire::full_run_words(row.result()); !time.empty())
+    lines.push_back(std::move(time));
+  if (row.request().has_limit())
+    lines.emplace_back("--limit takes the first items; for a random sample, use --subset N");
+  return lines;
+}
+
 std::string results_table(const pb::JobRow& row) {
   const wire::ResultTable result = wire::result_table(wire::scores_of(row));
   std::string tables = table_text(result.rows);
@@ -86,6 +97,7 @@ std::string results_table(const pb::JobRow& row) {
   return (row.model().has_served() ? printable(row.model().served().backend()) : "hf") + " (" +
          printable(results::model_args(row), kMostModelWords) + "), " + gen_kwargs +
          "limit: " + number_or_none(request.has_limit(), request.limit()) +
+         (request.has_subset() ? ", subset: " + std::to_string(request.subset()) : "") +
          ", num_fewshot: " + (shots.empty() ? "None" : shots) + chat + "\n" + tables + legend;
 }
 

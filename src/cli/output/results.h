@@ -15,4 +15,8 @@ pb::JobRow with_shown_notes(pb::JobRow row);
 // The lines below that table.
 std::vector<std::string> table_notes(const pb::JobRow& row);
 
+// After a limit or a subset: how long a full run would take, and what a limit cannot tell. These
+// lines go to stderr, because the time differs between runs with equal scores.
+std::vector<std::string> partial_run_advice(const pb::JobRow& row);
+
 }  // namespace muster::cli

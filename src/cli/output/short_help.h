@@ -16,8 +16,8 @@ inline constexpr ShortHelp kShortHelps[] = {
      "  muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU\n"
      "  muster view\n"},
     {"muster run",
-     "--local --llm_name --tasks --apply_chat_template --limit --num_fewshot --scorer --group_by "
-     "--name --output_path --log_samples",
+     "--local --llm_name --tasks --apply_chat_template --limit --subset --num_fewshot --scorer "
+     "--group_by --name --output_path --log_samples",
      "  muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU\n"
      "  muster run --local --llm_name ./checkpoint --tasks questions.csv --apply_chat_template\n"
      "  muster run --llm_name 'run/checkpoint-*' --tasks gsm8k    # a sweep on your pool\n"},

@@ -87,17 +87,17 @@ Item item_of_piece(const TextPiece& piece, size_t number) {
 
 Result<TaskData> build_divergence_task(const std::string& name,
                                        std::span<const std::string_view> texts,
-                                       std::optional<double> limit) {
+                                       std::optional<double> limit, std::optional<int64_t> subset) {
   std::vector<TextPiece> pieces;
   size_t skipped = 0;
   for (const std::string_view text : texts) skipped += add_text_pieces(text, pieces) ? 0 : 1;
   if (pieces.empty()) return fail(Code::kUnsupported, "no text has more than one word");
   const int64_t count = limited(std::ssize(pieces), limit);
-  if (count > kMaxDivergenceItems) {
+  if (std::min(count, subset.value_or(count)) > kMaxDivergenceItems) {
     return fail(Code::kUnsupported, "its texts make " + std::to_string(count) +
                                         " items, and the limit for a KL divergence is " +
                                         std::to_string(kMaxDivergenceItems) +
-                                        "; a few hundred are enough, so pass --limit 500");
+                                        "; a few hundred are enough, so pass --subset 500");
   }
   Task task{.name = name, .version = "1.0"};
   task.scoring = {.output = Output::kRolling,

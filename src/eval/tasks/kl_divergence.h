@@ -18,10 +18,12 @@ inline constexpr char kDivergenceTask[] = "kl_divergence";
 // A text's first word is context, so no model needs a begin token. A long text becomes several
 // items of about 600 bytes, each with the one before it as context. `limit` counts items.
 //
-// kUnsupported if no text has two words, or if there are more than 4,096 items.
+// kUnsupported if no text has two words, or if more than 4,096 items would run. The caller takes
+// the `subset`.
 Result<TaskData> build_divergence_task(const std::string& name,
                                        std::span<const std::string_view> texts,
-                                       std::optional<double> limit);
+                                       std::optional<double> limit,
+                                       std::optional<int64_t> subset = std::nullopt);
 
 bool is_divergence_task(const TaskData& task);
 

@@ -76,7 +76,7 @@ TEST(DivergenceTask, RefusesTooFewWordsAndTooManyItems) {
             "texts of one word were left out: 2");
   EXPECT_EQ(task_of_texts({"one", ""}).error().message, "no text has more than one word");
   const std::vector<std::string_view> many(4097, "a b");
-  EXPECT_TRUE(task_of_texts(many).error().message.ends_with("pass --limit 500"));
+  EXPECT_TRUE(task_of_texts(many).error().message.ends_with("pass --subset 500"));
   EXPECT_TRUE(task_of_texts(many, 3));
 }
 

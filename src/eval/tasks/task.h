@@ -70,6 +70,7 @@ struct TaskOptions {
   uint64_t sampling_seed = kDefaultSeed;
   ChatOptions chat;         // Only for benchmark files.
   NamedShots task_fewshot;  // Replaces `num_fewshot`, by the name of a task or the path of a file.
+  std::optional<int64_t> subset{};  // Builders keep every item, and host::take_subset() selects.
 
   // The number of examples that was asked for this task, if any.
   [[nodiscard]] std::optional<int64_t> fewshot_of(const std::string& task) const;

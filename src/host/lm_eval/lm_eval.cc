@@ -46,6 +46,7 @@ void describe_built_task(const Json& json, const Json& gen_kwargs, eval::TaskDat
   task.documents = get_int(json, "documents").value_or(task.documents);
   task.gated = get_or_null(json, "gated") == true;
   task.config = get_or_null(json, "config");
+  task.requested_group = get_string(json, "group").value_or("");
   task.scoring.external = eval::to_output(get_string(json, "output_type").value_or(""))
                               .value_or(eval::Output::kUnscored);
   const bool is_greedy = !task.items.front().requests.front().generation.do_sample.value_or(true);
@@ -148,7 +149,7 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
 // The Python package can be older than this program, and ignores keys that it does not know.
 Status check_keys_applied(const Json& request, const Json& reply) {
   const std::vector<std::string> known = strings_in_reply(reply, "keys");
-  for (const std::string key : {"task_fewshot", "metadata", "sends_messages"}) {
+  for (const std::string key : {"task_fewshot", "metadata", "sends_messages", "subset"}) {
     if (get_or_null(request, key).empty() || std::ranges::count(known, key) > 0) continue;
     return fail(Code::kUnsupported,
                 "muster's Python package is too old for " + key + "; " + kInstallLmEval);

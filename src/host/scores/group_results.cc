@@ -28,9 +28,51 @@ struct GroupTree {
     }
   }
 
+  // Adds the sizes of the group's omitted tasks to `sum`, and returns whether it has any.
+  bool add_omitted(const pb::GroupResult& group, const OmittedTasks& omitted,
+                   pb::GroupResult& sum) const {
+    bool has_any = false;
+    for (const std::string& child : group.children()) {
+      if (const auto inner = groups.find(child); inner != groups.end())
+        has_any |= add_omitted(*inner->second, omitted, sum);
+      const auto task = omitted.find(child);
+      if (task == omitted.end()) continue;
+      has_any = true;
+      sum.set_documents(sum.documents() + task->second.documents);
+      sum.mutable_subset()->set_questions(sum.subset().questions() + task->second.questions);
+    }
+    return has_any;
+  }
+
   std::map<std::string, const pb::TaskResult*> tasks;
   std::map<std::string, const pb::GroupResult*> groups;
 };
+
+// A task with one question has no standard error to pool. The group's error then comes from the
+// spread of all its questions around its own mean, which also counts the differences between the
+// tasks and so errs on the wide side.
+void pool_sparse_subset(const GroupMembers& leaves, bool weight_by_size, pb::Metric& pooled) {
+  double weights = 0, variance = 0, questions = 0;
+  bool is_sparse = false;
+  for (const pb::TaskResult* leaf : leaves) {
+    const pb::Metric* metric = wire::find_metric(leaf->metrics(), pooled.name());
+    if (metric == nullptr) continue;
+    if (!leaf->has_subset() || !metric->traits().is_mean()) return;
+    const auto drawn = static_cast<double>(leaf->subset().drawn());
+    const double weight = weight_by_size ? static_cast<double>(wire::document_count(*leaf)) : 1;
+    const double error =
+        metric->has_question_stderr() ? metric->question_stderr() : metric->stderr();
+    const double squares =
+        error * error * (drawn - 1) + std::pow(metric->value() - pooled.value(), 2);
+    variance += weight * weight * squares / drawn;
+    weights += weight;
+    questions += drawn;
+    is_sparse = is_sparse || drawn < 2;
+  }
+  if (!is_sparse || questions < 2) return;
+  pooled.set_stderr(std::sqrt(variance * questions / (questions - 1)) / weights);
+  if (pooled.has_question_stderr()) pooled.set_question_stderr(pooled.stderr());
+}
 
 // If rows repeat a question in any task, the group's error over the questions combines the tasks'.
 void pool_question_errors(const GroupMembers& leaves, bool weight_by_size, pb::Metric& pooled) {
@@ -46,6 +88,7 @@ void pool_question_errors(const GroupMembers& leaves, bool weight_by_size, pb::M
     has_repeats = has_repeats || repeats;
   }
   if (has_repeats && weights > 0) pooled.set_question_stderr(std::sqrt(variance) / weights);
+  pool_sparse_subset(leaves, weight_by_size, pooled);
 }
 
 std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMembers& leaves,
@@ -164,6 +207,7 @@ pb::IncompleteScore incomplete_group(const GroupScores& given, const GroupMember
 pb::TaskResult scorer_part(const pb::TaskResult& task, std::set<std::string>& scorers) {
   pb::TaskResult part;
   part.set_evaluated_documents(wire::document_count(task));
+  if (task.has_subset()) part.mutable_subset()->set_drawn(task.subset().drawn());
   for (const pb::Metric& metric : task.metrics()) {
     if (!metric.traits().is_of_scorer()) continue;
     const wire::MetricName name = wire::split_metric_name(metric.name());
@@ -189,6 +233,15 @@ void add_scorer_metrics(const GroupMembers& members, pb::GroupResult& group) {
 }
 
 }  // namespace
+
+OmittedTasks omitted_tasks_of(const std::vector<eval::TaskData>& tasks) {
+  OmittedTasks omitted;
+  for (const eval::TaskData& task : tasks) {
+    if (!task.subset) continue;
+    for (const eval::Subset::OmittedTask& one : task.subset->omitted) omitted[one.task] = one;
+  }
+  return omitted;
+}
 
 void add_group_grades(pb::JobResult& result, const roles::ScoredTasks& earlier) {
   GroupTree tree;
@@ -216,7 +269,8 @@ std::set<std::string> with_their_groups(std::set<std::string> names,
 }
 
 void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
-                       pb::JobResult& result, const roles::ScoredTasks& earlier) {
+                       pb::JobResult& result, const roles::ScoredTasks& earlier,
+                       const OmittedTasks& omitted) {
   GroupTree tree;
   std::set<std::string> added;
   for (const pb::TaskResult& task : result.tasks()) {
@@ -234,8 +288,13 @@ void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
     for (const pb::TaskResult* task : members) {
       group.set_items(group.items() + wire::document_count(*task));
       group.set_documents(group.documents() + task->documents());
+      if (!task->has_subset()) continue;
+      pb::Subset& subset = *group.mutable_subset();
+      subset.set_questions(subset.questions() + task->subset().questions());
+      subset.set_drawn(subset.drawn() + task->subset().drawn());
     }
     group.clear_metrics();
+    if (tree.add_omitted(given.result, omitted, group) && !given.weight_by_size) continue;
     if (std::ranges::any_of(members, &pb::TaskResult::has_incomplete)) {
       *group.mutable_incomplete() = incomplete_group(given, members, repeats);
       continue;

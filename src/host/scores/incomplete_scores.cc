@@ -5,6 +5,7 @@
 
 #include "host/scores/repeat_metrics.h"
 #include "wire/bounds.h"
+#include "wire/results/subset_score.h"
 
 namespace muster::host {
 namespace {
@@ -46,6 +47,7 @@ pb::TaskResult AnsweredPart::incomplete(pb::TaskResult result, const std::string
   result.set_items(std::ssize(task_.items));
   result.set_evaluated_documents(count_documents(task_));
   if (result.documents() == 0) result.set_documents(task_.documents);
+  wire::describe_subset(task_, result);
   result.clear_documents_digest();
   result.clear_questions_digest();
   pb::IncompleteScore& score = *result.mutable_incomplete();

@@ -80,11 +80,15 @@ uint32_t texts_per_problem(const ResponseSet& set) {
 
 Result<GradedSet> grade_by_rules(const Grading& grading, const ResponseSet& set,
                                  std::span<const Sample> samples) {
-  const auto scorer = grading.scorer ? *grading.scorer : fitting_scorer(set.problems);
+  const auto& all = set.all_targets;
+  const auto scorer = grading.scorer ? *grading.scorer
+                      : all          ? all->scorer
+                                     : fitting_scorer(set.problems);
   GradedSet graded;
   graded.info.set_scorer(std::string(to_string(scorer)));
-  MUSTER_TRY_STATUS(check_targets(scorer, set));
-  const eval::answers::Conventions conventions = conventions_of(set.problems);
+  if (!all || scorer != all->scorer) MUSTER_TRY_STATUS(check_targets(scorer, set));
+  const eval::answers::Conventions conventions =
+      all ? all->conventions : conventions_of(set.problems);
   MUSTER_TRY(graded.readings,
              grade_with_scorer(scorer, samples, math_settings(scorer, grading), conventions));
   graded.notes = notes_on(conventions, graded.readings);

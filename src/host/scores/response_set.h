@@ -47,6 +47,14 @@ struct ResponseSet {
   // The token limit that the texts probably had, if nothing records which of them reached it.
   uint32_t unrecorded_limit = 0;
 
+  // What all targets of the task show. A subset is read by this, and not by its own problems.
+  struct AllTargets {
+    eval::answers::Scorer scorer = eval::answers::Scorer::kContains;
+    bool is_automatic = false;  // muster_acc applies without --scorer.
+    eval::answers::Conventions conventions;
+  };
+  std::optional<AllTargets> all_targets{};
+
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;
   // The position of a text among those of its problem, from 0.

@@ -21,6 +21,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/subset_score.h"
 #include "wire/score_limits.h"
 
 namespace muster::host {
@@ -162,6 +163,7 @@ Status add_scored_task(const eval::TaskData& task, TaskScores scores, uint32_t r
     evaluation.items.push_back(std::move(items));
   }
   result.set_items(std::ssize(task.items));
+  wire::describe_subset(task, result);
   const auto value_of = [&](size_t item, uint32_t index) -> double {
     std::span<const double> values;
     if (adds_to_items) {
@@ -214,6 +216,8 @@ Status add_finished_groups(const roles::Evaluate& command, std::vector<GroupScor
   std::set<std::string> open;
   for (const eval::TaskData& task : *command.tasks) open.insert(task.task);
   std::set<std::string> known = open;
+  const OmittedTasks omitted = omitted_tasks_of(*command.tasks);
+  for (const auto& [name, task] : omitted) known.insert(name);
   for (const GroupScores& group : groups) known.insert(group.result.group());
   for (const GroupScores& group : groups) {
     for (const std::string& child : group.result.children()) {
@@ -225,7 +229,7 @@ Status add_finished_groups(const roles::Evaluate& command, std::vector<GroupScor
   for (const pb::TaskResult& task : result.tasks()) open.erase(task.task());
   open = with_their_groups(std::move(open), groups);
   std::erase_if(groups, [&](const GroupScores& one) { return open.contains(one.result.group()); });
-  add_group_results(groups, command.row.request().repeats(), result, command.earlier);
+  add_group_results(groups, command.row.request().repeats(), result, command.earlier, omitted);
   add_group_grades(result, command.earlier);
   return wire::check_scores(result);
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "eval/answers/conventions.h"
 #include "eval/question_key.h"
 #include "host/scores/problems.h"
 #include "wire/results/grades.h"
@@ -24,12 +25,34 @@ bool has_short_target(const eval::answers::Problem& problem) {
 
 // A task of lm-eval may also compare code or paragraphs, or name its target by an index.
 bool suits_targets(eval::answers::Scorer scorer, const eval::TaskData& task,
-                   const ResponseSet& set) {
+                   const std::vector<eval::answers::Problem>& problems) {
+  const auto lacks_target = [](const auto& problem) { return problem.targets.empty(); };
+  if (2 * std::ranges::count_if(problems, lacks_target) >= std::ssize(problems)) return false;
   if (!task.scoring.metrics.empty()) return true;
   if (scorer == eval::answers::Scorer::kNumber)
     return get_or_null(task.config, "doc_to_choice").empty();
   return scorer != eval::answers::Scorer::kContains ||
-         2 * std::ranges::count_if(set.problems, has_short_target) > std::ssize(set.problems);
+         2 * std::ranges::count_if(problems, has_short_target) > std::ssize(problems);
+}
+
+// The reverse of describe_targets().
+std::optional<ResponseSet::AllTargets> all_targets_of(const eval::TaskData& task) {
+  if (!task.subset) return std::nullopt;
+  const Json& json = task.subset->targets;
+  const auto scorer = eval::answers::to_scorer(get_string(json, "scorer").value_or(""));
+  if (!scorer) return std::nullopt;
+  eval::answers::Conventions conventions;
+  for (const Json& label : get_or_null(json, "labels")) {
+    if (label.is_string() && label != "") conventions.labels.push_back(label.get<std::string>());
+  }
+  std::ranges::sort(conventions.labels);
+  const Json& separator = get_or_null(json, "decimal_separator");
+  if (separator == "," || separator == ".")
+    conventions.decimal_separator = separator == "," ? ',' : '.';
+  if (const auto day_first = get_bool(json, "is_day_first")) conventions.is_day_first = *day_first;
+  return ResponseSet::AllTargets{.scorer = *scorer,
+                                 .is_automatic = get_or_null(json, "is_automatic") == true,
+                                 .conventions = std::move(conventions)};
 }
 
 void add_scorer_note(const std::string& text, pb::TaskResult& result, bool is_detail = false) {
@@ -136,9 +159,27 @@ void complete_grade(const ResponseSet::Text& text, pb::Grade& grade) {
 
 bool compares_with_target(std::string_view metric) { return metric.starts_with("exact_match"); }
 
+Json describe_targets(const eval::TaskData& task) {
+  std::vector<eval::answers::Problem> problems;
+  std::optional<int64_t> previous;
+  for (const eval::Item& item : task.items.unrepeated()) {
+    if (item.requests.front().kind != eval::Kind::kGenerate) return nullptr;
+    if (std::exchange(previous, item.doc_id) != item.doc_id) problems.push_back(problem_of(item));
+  }
+  const eval::answers::Scorer scorer = fitting_scorer(problems);
+  const eval::answers::Conventions conventions = conventions_of(problems);
+  Json json{{"scorer", to_string(scorer)},
+            {"is_automatic", suits_targets(scorer, task, problems)},
+            {"labels", conventions.labels}};
+  if (conventions.decimal_separator != 0)
+    json["decimal_separator"] = std::string(1, conventions.decimal_separator);
+  if (conventions.is_day_first) json["is_day_first"] = *conventions.is_day_first;
+  return json;
+}
+
 ResponseSet response_set_of(AnsweredTask answered) {
   const eval::TaskData& task = *answered.data;
-  ResponseSet set{.name = task.task};
+  ResponseSet set{.name = task.task, .all_targets = all_targets_of(task)};
   const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
   if (const auto prompt = eval::thinking_in_prompt(first.context, "");
       prompt.is_open && !eval::separates_thinking(first.generation))
@@ -167,13 +208,12 @@ std::optional<Grading> grading_for(const eval::TaskData& task, const pb::TaskRes
   const auto compares = [](const pb::Metric& metric) {
     return compares_with_target(metric.name());
   };
-  const auto lacks_target = [](const auto& problem) { return problem.targets.empty(); };
   if (!scored.metrics().empty() && std::ranges::none_of(scored.metrics(), compares))
     return std::nullopt;
-  if (2 * std::ranges::count_if(set.problems, lacks_target) >= std::ssize(set.problems))
+  const auto& all = set.all_targets;
+  grading.scorer = all ? all->scorer : fitting_scorer(set.problems);
+  if (!(all ? all->is_automatic : suits_targets(*grading.scorer, task, set.problems)))
     return std::nullopt;
-  grading.scorer = fitting_scorer(set.problems);
-  if (!suits_targets(*grading.scorer, task, set)) return std::nullopt;
   return grading;
 }
 

@@ -17,6 +17,10 @@ namespace muster::host {
 // Whether a metric of this name shows that a task compares its answers with targets.
 bool compares_with_target(std::string_view metric);
 
+// What the task's targets decide about muster_acc, for eval::Subset::targets. Null unless the task
+// generates text.
+Json describe_targets(const eval::TaskData& task);
+
 // The task's texts with their problems. Requires AnsweredTask::has_only_texts().
 ResponseSet response_set_of(AnsweredTask answered);
 

@@ -7,6 +7,7 @@
 #include "eval/task_data.h"
 #include "eval/thinking.h"
 #include "host/lm_eval/lm_eval.h"
+#include "host/subsets/take_subset.h"
 #include "host/tasks/frozen_tasks.h"
 #include "io/tasks/find_reusable.h"
 #include "io/unix_time.h"
@@ -78,6 +79,7 @@ Result<LoadedTasks> load_tasks(const pb::JobRow& row, PageServer& server, eval::
   LoadedTasks loaded{.began_at_ms = unix_ms_now()};
   MUSTER_TRY(loaded.tasks, wire::manifest_of(row).empty() ? build_run_tasks(row, data, lm_eval)
                                                           : read_stored_tasks(row, server));
+  if (wire::manifest_of(row).empty()) host::take_subset(row.request(), loaded.tasks);
   if (needs_data_sets(row)) {
     MUSTER_TRY(loaded.pages, wire::pack_pages(loaded.tasks));
     if (wire::route_of(row).is_built_in()) MUSTER_TRY_STATUS(wire::spool_items(loaded.tasks));
@@ -159,8 +161,10 @@ wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server) {
 }
 
 bool needs_data_sets(const pb::JobRow& row) {
+  // A subset of bundled rows is stored too, because readers rebuild only a task's first items.
   return wire::manifest_of(row).empty() &&
-         (wire::route_of(row).needs_lm_eval() || !host::needed_splits(row.request()).empty());
+         (wire::route_of(row).needs_lm_eval() || row.request().has_subset() ||
+          !host::needed_splits(row.request()).empty());
 }
 
 Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, PageServer& server,

@@ -16,6 +16,7 @@
 #include "results/comparison/comparison_words.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
+#include "wire/results/subset_score.h"
 
 namespace muster::results {
 namespace {
@@ -107,7 +108,9 @@ Result<std::vector<LimitedTask>> limited_tasks(std::span<const RunItems> base,
         if (!wire::aggregates(entry)) groups_without_score[task->task()] = group;
       }
     }
+    const std::set<std::string> omitted = wire::omitted_tasks(wire::scores_of(part.row));
     for (const std::string& task : part.row.request().tasks()) {
+      if (omitted.contains(task) && !limits.named.contains(task)) continue;
       if (const auto own = own_limit(limits, task)) {
         checked.push_back(*own);
       } else if (in_checked_groups.contains(task)) {

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "results/comparison/task_insights.h"
 #include "wire/results/document_count.h"
 #include "wire/results/result_outline.h"
+#include "wire/results/subset_score.h"
 
 namespace muster::results {
 namespace {
@@ -162,6 +164,8 @@ std::vector<TaskComparison> compare_groups(std::span<const RunItems> a, std::spa
   for (const TaskComparison& one : tasks) {
     if (one.result) tested[one.task] = &one;
   }
+  std::set<std::string> omitted_in_b;
+  for (const RunItems& other : b) omitted_in_b.merge(wire::omitted_tasks(other.row.result()));
   std::vector<TaskComparison> groups;
   for (const RunItems& part : a) {
     std::vector<const pb::JobResult*> results{&part.row.result()};
@@ -169,9 +173,19 @@ std::vector<TaskComparison> compare_groups(std::span<const RunItems> a, std::spa
     for (const wire::OutlineEntry& entry : wire::result_outline(part.row.result())) {
       if (entry.group == nullptr) continue;
       GroupParts parts;
-      for (const pb::TaskResult* task : entry.tasks) parts.push_back(tested[task->task()]);
-      if (auto group = compare_group(*entry.group, parts, results))
-        groups.push_back(*std::move(group));
+      int64_t only_in_a = 0;
+      for (const pb::TaskResult* task : entry.tasks) {
+        if (omitted_in_b.contains(task->task())) {
+          only_in_a += wire::document_count(*task);
+        } else {
+          parts.push_back(tested[task->task()]);
+        }
+      }
+      auto group = parts.empty() ? std::nullopt : compare_group(*entry.group, parts, results);
+      if (!group) continue;
+      group->items_a += only_in_a;
+      group->same_items &= only_in_a == 0;
+      groups.push_back(*std::move(group));
     }
   }
   return groups;

@@ -20,6 +20,7 @@
 #include "wire/results/gradings.h"
 #include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/subset_score.h"
 #include "wire/route.h"
 
 namespace muster::results {
@@ -76,6 +77,16 @@ void add_sentence(const std::string& sentence, std::string& text) {
   text.append(text.empty() ? "" : " ").append(sentence);
 }
 
+// Empty unless just one run is a subset.
+std::string extent_difference(const pb::TaskResult& a, const pb::TaskResult& b) {
+  if (wire::is_subset(a) == wire::is_subset(b)) return "";
+  const auto extent = [](const pb::TaskResult& task) {
+    if (wire::is_subset(task)) return "a random subset";
+    return wire::document_count(task) < task.documents() ? "the first items" : "all items";
+  };
+  return std::string("A has ") + extent(a) + ", and B has " + extent(b) + ".";
+}
+
 void note_repeated_rows(TaskComparison& out) {
   const int64_t rows_a = out.common + out.further_a, rows_b = out.common + out.further_b;
   const auto questions = static_cast<int64_t>(out.questions.count);
@@ -106,6 +117,8 @@ class RunComparer {
         wire::route_of(b.run.row).records_settings())
       out.settings_difference = describe_difference(score_settings(a.run.row, a.result),
                                                     score_settings(b.run.row, b.result));
+    if (const std::string extents = extent_difference(a.result, b.result); !extents.empty())
+      add_sentence(extents, out.settings_difference);
     pair_documents(a, b, out);
     if (out.common == 0) return out;
     if (out.task != out.task_of_b)

@@ -17,6 +17,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/result_table.h"
+#include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
 #include "wire/task_selection.h"
 
@@ -200,6 +201,7 @@ std::vector<std::string> Summary::legend() const {
                        std::to_string(wire::document_count(task)) + " of " +
                        std::to_string(task.documents()) +
                        (task.repeats() > 1 ? " documents" : " items");
+    if (wire::is_subset(task)) line += " (a random subset)";
     if (!column.first().settings.empty()) line += "; " + column.first().settings;
     if (task.reported()) line += "; reported by the submitter";
     if (metric.traits().lower_is_better()) line += "; lower is better";

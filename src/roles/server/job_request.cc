@@ -213,6 +213,8 @@ Status check_request(const pb::JobRequest& request) {
   const double limit = request.limit();
   const bool limited = std::isfinite(limit) && limit > 0 && limit <= kMostLimit;
   if (request.has_limit() && !limited) return refuse("--limit must be more than 0");
+  if (request.has_subset() && request.subset() == 0) return refuse("--subset must be at least 1");
+  if (request.has_subset() && request.has_limit()) return refuse("give either --subset or --limit");
   if (request.redundancy() > wire::kMostRedundancy)
     return refuse("--redundancy must be 1 to 5, auto or trusted");
   if (request.trusted_alone() && (request.adaptive() || request.redundancy() != 2))

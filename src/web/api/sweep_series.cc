@@ -13,6 +13,7 @@
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/subset_score.h"
 #include "wire/route.h"
 
 namespace muster::web {
@@ -84,6 +85,7 @@ Json step_series_json(const results::StepSeries& series) {
           {"shots", task.num_fewshot()},
           {"n", wire::document_count(task)},
           {"documents", task.documents()},
+          {"subset", wire::is_subset(task)},
           {"higher_is_better", !traits.lower_is_better()},
           {"chance", chance_json(task.task(), traits)},
           {"points", std::move(points)}};

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -25,6 +26,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/merge_scores.h"
+#include "wire/results/subset_score.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
@@ -395,7 +397,10 @@ const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::
 
 // A file's task may have another name in B, so A's first task is the fallback.
 std::string first_common_task(const pb::JobRow& a, const pb::JobRow& b) {
-  const auto& tasks = a.request().tasks();
+  std::set<std::string> omitted = wire::omitted_tasks(a.result());
+  omitted.merge(wire::omitted_tasks(b.result()));
+  std::vector<std::string> tasks(a.request().tasks().begin(), a.request().tasks().end());
+  std::erase_if(tasks, [&](const std::string& task) { return omitted.contains(task); });
   const auto common = std::ranges::find_first_of(tasks, b.request().tasks());
   return common != tasks.end() ? *common : tasks.empty() ? "" : tasks[0];
 }

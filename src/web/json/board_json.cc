@@ -67,6 +67,7 @@ void add_cell(const Cell& cell, JsonText& text) {
   add_interval(cell.interval, text);
   text.add("n", cell.items);
   text.add("partial", cell.is_partial());
+  if (cell.is_subset) text.add("subset", true);
   text.add("votes", int64_t{cell.votes});
   text.add("votes_wanted", int64_t{cell.wanted});
   text.add("items_below", cell.items_below);

@@ -16,6 +16,7 @@
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
+#include "wire/results/subset_score.h"
 #include "wire/route.h"
 
 namespace muster::web {
@@ -50,6 +51,7 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Met
              {"classes", task.numeric_classes()},
              {"rank", nullptr},
              {"note", wire::whole_note(task)}};
+  if (wire::is_subset(task)) score["subset"] = true;
   if (route.is_upload()) score["uploaded"] = true;
   if (route.is_reported) score["reported"] = true;
   if (const Json settings = results::score_settings(run, task); !settings.empty()) {

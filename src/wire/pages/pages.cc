@@ -7,6 +7,8 @@
 #include "base/printable.h"
 #include "eval/repeats.h"
 #include "eval/tasks/evaluate.h"
+#include "eval/tasks/subset.h"
+#include "wire/job_limits.h"
 #include "wire/pages/appended_items.h"
 #include "wire/pages/item_spool.h"
 #include "wire/pages/manifest.h"
@@ -65,6 +67,7 @@ class JobPacker {
     entry.set_gated(task.gated);
     entry.set_scoring(text(eval::to_json(task.scoring)));
     entry.set_config(text(task.config));
+    if (task.subset) entry.set_subset(text(eval::to_json(*task.subset)));
   }
 
   Status add(const eval::Scoring& scoring, const eval::Item& item, pb::ManifestTask& entry) {
@@ -108,6 +111,14 @@ Result<eval::TaskData> task_without_items(const pb::ManifestTask& entry) {
                       .alias = entry.alias(),
                       .gated = entry.gated()};
   task.config = *std::move(config);
+  if (entry.subset().empty()) return task;
+  auto subset = parse_json(entry.subset(), kMaxManifestBytes).and_then(eval::subset_from_json);
+  if (!subset) return fail(as_malformed(subset.error()).in(entry.task() + ", subset"));
+  for (const eval::Subset::OmittedTask& omitted : subset->omitted)
+    MUSTER_TRY_STATUS(check_task_name(omitted.task).map_error(as_malformed));
+  if (subset->omitted.size() > kMaxJobTasks)
+    return fail(Code::kDataLoss, entry.task() + ": its subset omits too many tasks");
+  task.subset = *std::move(subset);
   return task;
 }
 

@@ -5,6 +5,7 @@
 #include "wire/results/note_parts.h"
 #include "wire/results/notes.h"
 #include "wire/results/sampling_notes.h"
+#include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
 #include "wire/results/thinking_notes.h"
 #include "wire/route.h"
@@ -52,6 +53,7 @@ pb::TaskResult describe_task(const eval::TaskData& task) {
   out.set_num_fewshot(task.num_fewshot);
   out.set_documents(task.documents);
   out.set_items(static_cast<int64_t>(task.items.size()));
+  describe_subset(task, out);
   add_notes(notes_of_text(task.note), out);
   out.set_output_type(std::string(eval::to_string(task.scoring.output)));
   return out;

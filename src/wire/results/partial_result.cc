@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "wire/results/result_outline.h"
+#include "wire/results/subset_score.h"
 
 namespace muster::wire {
 
@@ -25,9 +26,10 @@ std::vector<pb::TaskResult> incomplete_entries(const pb::JobResult& result) {
 std::vector<std::string> unfinished_tasks(const pb::JobRow& run) {
   std::set<std::string_view> scored;
   for (const pb::TaskResult& task : scores_of(run).tasks()) scored.insert(task.task());
+  const std::set<std::string> omitted = omitted_tasks(scores_of(run));
   std::vector<std::string> names;
   for (const std::string& task : run.request().tasks()) {
-    if (!scored.contains(task)) names.push_back(task);
+    if (!scored.contains(task) && !omitted.contains(task)) names.push_back(task);
   }
   return names;
 }

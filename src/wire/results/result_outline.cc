@@ -130,6 +130,7 @@ pb::TaskResult entry_as_task(const OutlineEntry& entry) {
   sum.set_version(entry.group->version());
   sum.set_documents(entry.group->documents());
   *sum.mutable_metrics() = entry.group->metrics();
+  if (entry.group->has_subset()) *sum.mutable_subset() = entry.group->subset();
   if (entry.group->has_incomplete()) *sum.mutable_incomplete() = entry.group->incomplete();
   if (entry.tasks.empty()) return sum;
   const pb::TaskResult& first = *entry.tasks.front();

@@ -5,6 +5,7 @@
 namespace muster::roles::coordinator {
 
 void WorkLog::on_frozen(Instant now, bool needs_lm_eval) {
+  task_times_.on_frozen(now);
   bottlenecks_.note(
       now,
       {needs_lm_eval
@@ -14,6 +15,7 @@ void WorkLog::on_frozen(Instant now, bool needs_lm_eval) {
 
 void WorkLog::on_leases_changed(Instant now, const std::string& machine) {
   timeline_.set_busy(now, machine, !situation_.leases.of(machine).empty());
+  task_times_.on_leases_changed(now, situation_, machine);
 }
 
 bool WorkLog::do_checks_dominate(Instant now) {
@@ -29,6 +31,7 @@ bool WorkLog::do_checks_dominate(Instant now) {
 pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& released) {
   const std::string before = bottlenecks_.warning();
   forecast_ = forecaster_.update(now, situation_);
+  task_times_.watch_loans(now, situation_);
   // The client sets an open job's pace.
   bottlenecks_.note(
       now, situation_.items.can_grow()
@@ -64,6 +67,7 @@ void WorkLog::add_timeline(Instant now, Instant started, pb::JobResult& result) 
   const auto answers = answers_by_machine(situation_.items);
   timeline = timeline_.so_far(now, situation_, answers);
   timeline.set_limit(bottlenecks_.longest());
+  wire::estimate_full_run(task_times_.finish(now, situation_), result);
   for (const auto& [machine, known] : situation_.machines.known()) {
     if (answers.contains(machine) || situation_.standings.is_quarantined(machine)) continue;
     if (2 * timeline_.busy_time(machine) <= now - started) continue;

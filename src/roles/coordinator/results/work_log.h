@@ -7,6 +7,7 @@
 #include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/results/forecast.h"
 #include "roles/coordinator/results/report.h"
+#include "roles/coordinator/results/task_times.h"
 #include "roles/coordinator/results/timeline.h"
 #include "roles/coordinator/scheduling/bottleneck.h"
 
@@ -21,6 +22,7 @@ class WorkLog {
         situation_(situation),
         report_(report),
         timeline_(start),
+        task_times_(start),
         bottlenecks_(start) {}
 
   // All time until `now` went into building the requests.
@@ -33,7 +35,8 @@ class WorkLog {
   [[nodiscard]] std::optional<double> seconds_left() const { return forecast_.seconds_left; }
   // Adds the timeline so far to a report every few seconds, so that it outlasts this assignment.
   void report_timeline(Instant now, pb::JobProgress& progress);
-  // Called once, at the end. The job began to lease items at `started`.
+  // Called once, at the end. The job began to lease items at `started`. After a limit or a subset,
+  // it also adds the time of a full run.
   void add_timeline(Instant now, Instant started, pb::JobResult& result);
 
  private:
@@ -43,6 +46,7 @@ class WorkLog {
   Situation situation_;
   Report& report_;
   Timeline timeline_;
+  TaskTimes task_times_;
   Bottlenecks bottlenecks_;
   TokenRate token_rate_;
   Forecaster forecaster_;
