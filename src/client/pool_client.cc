@@ -632,6 +632,18 @@ Result<pb::GetGradingsReply> PoolClient::get_gradings(const pb::GetGradings& ask
       [&](auto& stub, auto* context, auto* out) { return stub.ReadGradings(context, asked, out); });
 }
 
+Result<pb::PutExperimentReply> PoolClient::put_experiment(const pb::PutExperiment& asked) {
+  return call_pages<pb::PutExperimentReply>([&](auto& stub, auto* context, auto* out) {
+    return stub.KeepExperiment(context, asked, out);
+  });
+}
+
+Result<pb::GetExperimentsReply> PoolClient::get_experiments(const pb::GetExperiments& asked) {
+  return call_pages<pb::GetExperimentsReply>([&](auto& stub, auto* context, auto* out) {
+    return stub.ReadExperiments(context, asked, out);
+  });
+}
+
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {
   if (asked.trusted()) MUSTER_TRY_STATUS(require_feature(pb::FEATURE_TRUST, "trust machines"));
   if (line_->access.insecure) {

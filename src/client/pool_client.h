@@ -12,12 +12,16 @@
 namespace muster::v1 {
 class BeginUpload;
 class BeginUploadReply;
+class GetExperiments;
+class GetExperimentsReply;
 class GetGradings;
 class GetGradingsReply;
 class GetPage;
 class GetPageReply;
 class MissingPages;
 class MissingPagesReply;
+class PutExperiment;
+class PutExperimentReply;
 class PutGrading;
 class PutPage;
 class PutPageReply;
@@ -107,6 +111,8 @@ class PoolClient {
   Status put_report(const pb::PutReport& asked);  // Run 0 is the latest.
   Status put_grading(const pb::PutGrading& asked);
   Result<pb::GetGradingsReply> get_gradings(const pb::GetGradings& asked);
+  Result<pb::PutExperimentReply> put_experiment(const pb::PutExperiment& asked);
+  Result<pb::GetExperimentsReply> get_experiments(const pb::GetExperiments& asked);
 
   // A new token, whose secret nobody but the caller ever has. Its id and hash are drawn here.
   struct MadeToken {

@@ -64,6 +64,8 @@ struct ReviseJob {
   std::vector<uint32_t> removed{};  // These runs are erased.
   bool makes_private = false;       // All runs of the job, which are those in `owners`.
   std::optional<bool> publishes{};  // Replaces JobRow.is_published of the runs in `owners`.
+  bool renames =
+      false;  // A user has changed the names, so experiments follow. A submission has not.
 };
 using Change = std::variant<SavePool, SaveView, SaveJob, SaveMachine, SaveSighting, DropSighting,
                             SaveReason, SaveToken, DropToken, SaveItems, ReviseJob, PostMail>;

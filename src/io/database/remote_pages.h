@@ -37,6 +37,14 @@ class RemotePages final : public PageStore {
                                         const pb::GetGradings& asked) override {
     return for_client(store_.gradings(caller, asked));
   }
+  Result<pb::PutExperimentReply> keep_experiment(const pb::Holder& caller,
+                                                 const pb::PutExperiment& asked) override {
+    return for_client(store_.keep_experiment(caller, asked));
+  }
+  Result<pb::GetExperimentsReply> experiments(const pb::Holder& caller,
+                                              const pb::GetExperiments& asked) override {
+    return for_client(store_.experiments(caller, asked));
+  }
   Result<pb::FindAnswersReply> find(const pb::FindAnswers& asked) override {
     return for_client(store_.find(asked));
   }

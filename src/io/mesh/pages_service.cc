@@ -117,4 +117,19 @@ grpc::ServerUnaryReactor* PagesService::ReadGradings(grpc::CallbackServerContext
                [=, this](const Peer& peer) { return store_.gradings(peer.holder, *request); });
 }
 
+grpc::ServerUnaryReactor* PagesService::KeepExperiment(grpc::CallbackServerContext* context,
+                                                       const pb::PutExperiment* request,
+                                                       pb::PutExperimentReply* reply) {
+  return serve(*context, request->ByteSizeLong(), reply, writer_, [=, this](const Peer& peer) {
+    return store_.keep_experiment(peer.holder, *request);
+  });
+}
+
+grpc::ServerUnaryReactor* PagesService::ReadExperiments(grpc::CallbackServerContext* context,
+                                                        const pb::GetExperiments* request,
+                                                        pb::GetExperimentsReply* reply) {
+  return serve(*context, request->ByteSizeLong(), reply, reader_,
+               [=, this](const Peer& peer) { return store_.experiments(peer.holder, *request); });
+}
+
 }  // namespace muster::io

@@ -43,6 +43,12 @@ class PagesService final : public pb::Pages::CallbackService {
   grpc::ServerUnaryReactor* ReadGradings(grpc::CallbackServerContext* context,
                                          const pb::GetGradings* request,
                                          pb::GetGradingsReply* reply) override;
+  grpc::ServerUnaryReactor* KeepExperiment(grpc::CallbackServerContext* context,
+                                           const pb::PutExperiment* request,
+                                           pb::PutExperimentReply* reply) override;
+  grpc::ServerUnaryReactor* ReadExperiments(grpc::CallbackServerContext* context,
+                                            const pb::GetExperiments* request,
+                                            pb::GetExperimentsReply* reply) override;
 
  private:
   using Task = ServiceCall::Task;

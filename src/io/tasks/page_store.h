@@ -21,6 +21,8 @@ class PageStore {
                                             const pb::PutReport& asked) = 0;
   virtual Result<pb::PutGradingReply> keep_grading(const pb::Holder& caller,
                                                    const pb::PutGrading& asked) = 0;
+  virtual Result<pb::PutExperimentReply> keep_experiment(const pb::Holder& caller,
+                                                         const pb::PutExperiment& asked) = 0;
   // Drops the pages that are no longer needed.
   virtual Status sweep() = 0;
 
@@ -28,6 +30,8 @@ class PageStore {
   virtual Result<pb::GetPageReply> get(const pb::Holder& caller, const pb::GetPage& asked) = 0;
   virtual Result<pb::GetGradingsReply> gradings(const pb::Holder& caller,
                                                 const pb::GetGradings& asked) = 0;
+  virtual Result<pb::GetExperimentsReply> experiments(const pb::Holder& caller,
+                                                      const pb::GetExperiments& asked) = 0;
   // Only for coordinators, which the service checks.
   virtual Result<pb::FindAnswersReply> find(const pb::FindAnswers& asked) = 0;
 };

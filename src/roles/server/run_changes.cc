@@ -30,6 +30,7 @@ Status plan_renaming(const JobRuns& runs, const wire::JobViewer& viewer, const p
                      int64_t now_ms, ReviseJob& revision) {
   const std::string& name = asked.name();
   if (!name.empty()) MUSTER_TRY_STATUS(wire::check_run_name(name));
+  revision.renames = !asked.is_reuse();
   for (const pb::JobRow& run : runs) {
     const int index = wire::submitter_index(viewer, run);
     if (index < 0 || (asked.run() != 0 && run.run() != asked.run())) continue;

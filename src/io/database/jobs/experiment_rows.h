@@ -20,7 +20,7 @@ namespace muster::io {
 struct ExperimentFilter {
   // A visitor finds nothing, a researcher their own experiments, and an operator everyone's.
   wire::JobViewer viewer{};
-  // For an operator: only their own, and those of the operators' tokens and of local commands.
+  // For an operator: only their own. An account's include those of the server's own tokens.
   bool only_own = false;
   std::string id{};
   std::string text{};  // In the name, the command or a model. Case does not matter.
@@ -45,7 +45,8 @@ Result<std::string> change_experiments(soci::session& sql, const std::string& re
 // erased. It deletes the experiments that have no other run.
 void remove_from_experiments(soci::session& sql, const pb::JobRow& before, const pb::JobRow* after);
 
-// Follows the renaming of one run. An experiment of that run alone takes its new name.
+// Follows the renaming of one run, and must precede the writing of `after`. An experiment of that
+// run alone takes its new name.
 void rename_in_experiments(soci::session& sql, const pb::JobRow& before, const pb::JobRow& after);
 
 // A local command records a run before the store has numbered it. `run` has its final number.

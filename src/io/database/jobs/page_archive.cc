@@ -12,6 +12,7 @@
 #include "base/printable.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/answer_rows.h"
+#include "io/database/jobs/experiment_rows.h"
 #include "io/database/jobs/grading_rows.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/recount.h"
@@ -147,9 +148,9 @@ Status check_reportable(const pb::Holder& caller, const pb::JobRow& row) {
                                       "'; only a finished job takes a report");
 }
 
-Result<wire::JobViewer> grading_user(const pb::Holder& caller) {
+Result<wire::JobViewer> calling_user(const pb::Holder& caller) {
   if (caller.role() != pb::POOL_ROLE_COORDINATOR) return wire::job_viewer_of(caller);
-  return fail(Code::kPermission, "only a user may read or add gradings");
+  return fail(Code::kPermission, "only a user may read or add gradings and experiments");
 }
 
 // The next runs after `last` that are running or ended at `cutoff_ms` or later.
@@ -265,7 +266,7 @@ Result<pb::FindAnswersReply> PageArchive::find(const pb::FindAnswers& asked) {
 
 Result<pb::PutGradingReply> PageArchive::keep_grading(const pb::Holder& caller,
                                                       const pb::PutGrading& asked) {
-  MUSTER_TRY(const wire::JobViewer author, grading_user(caller));
+  MUSTER_TRY(const wire::JobViewer author, calling_user(caller));
   return writer_.write([&](soci::session& sql) -> Result<pb::PutGradingReply> {
     MUSTER_TRY(const pb::JobRow named, read_named_run(sql, asked.job(), asked.run(), author));
     const pb::JobRow run = lock_run(sql, {named.job(), named.run()});
@@ -279,7 +280,7 @@ Result<pb::PutGradingReply> PageArchive::keep_grading(const pb::Holder& caller,
 // A run that is not found has no gradings.
 Result<pb::GetGradingsReply> PageArchive::gradings(const pb::Holder& caller,
                                                    const pb::GetGradings& asked) {
-  MUSTER_TRY(const wire::JobViewer viewer, grading_user(caller));
+  MUSTER_TRY(const wire::JobViewer viewer, calling_user(caller));
   return reader_.read([&](soci::session& sql) -> Result<pb::GetGradingsReply> {
     if (!asked.id().empty()) return grades(sql, caller, asked);
     pb::GetGradingsReply reply;
@@ -321,6 +322,44 @@ Result<pb::GetGradingsReply> PageArchive::grades(soci::session& sql, const pb::H
   gated_.withhold(sql, viewer, run, chunk);
   for (int i = 0; i < found.items_size(); ++i)
     *found.mutable_items(i)->mutable_grade() = chunk.results(i).grade();
+  return reply;
+}
+
+Result<pb::PutExperimentReply> PageArchive::keep_experiment(const pb::Holder& caller,
+                                                            const pb::PutExperiment& asked) {
+  MUSTER_TRY(const wire::JobViewer author, calling_user(caller));
+  const std::string researcher = key_of(author.name);
+  // An empty name stands for the operators.
+  if (researcher.empty() && !author.sees_all)
+    return fail(Code::kPermission, "only a researcher or an operator has experiments");
+  return writer_.write([&](soci::session& sql) -> Result<pb::PutExperimentReply> {
+    pb::PutExperimentReply reply;
+    MUSTER_TRY(*reply.mutable_id(), change_experiments(sql, researcher, asked, options_.now_ms()));
+    return reply;
+  });
+}
+
+Result<pb::GetExperimentsReply> PageArchive::experiments(const pb::Holder& caller,
+                                                         const pb::GetExperiments& asked) {
+  constexpr size_t kMaxListed = 64;
+  ExperimentFilter filter{
+      .only_own = true, .name = asked.name(), .job = asked.job(), .run = asked.run()};
+  MUSTER_TRY(filter.viewer, calling_user(caller));
+  if (asked.has_after()) filter.after = asked.after();
+  MUSTER_TRY(auto found, reader_.read([&](soci::session& sql) {
+    return read_experiments(sql, filter, kMaxListed);
+  }));
+  pb::GetExperimentsReply reply;
+  reply.set_has_more(found.size() == kMaxListed);
+  size_t bytes = 0;
+  for (pb::Experiment& experiment : found) {
+    bytes += experiment.ByteSizeLong();
+    if (bytes > wire::kMaxEnvelopeBytes && !reply.experiments().empty()) {
+      reply.set_has_more(true);
+      break;
+    }
+    *reply.add_experiments() = std::move(experiment);
+  }
   return reply;
 }
 

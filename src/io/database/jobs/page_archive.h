@@ -48,6 +48,11 @@ class PageArchive final : public PageStore {
   Result<pb::GetGradingsReply> gradings(const pb::Holder& caller,
                                         const pb::GetGradings& asked) override;
 
+  Result<pb::PutExperimentReply> keep_experiment(const pb::Holder& caller,
+                                                 const pb::PutExperiment& asked) override;
+  Result<pb::GetExperimentsReply> experiments(const pb::Holder& caller,
+                                              const pb::GetExperiments& asked) override;
+
  private:
   Result<pb::GetGradingsReply> grades(soci::session& sql, const pb::Holder& caller,
                                       const pb::GetGradings& asked);

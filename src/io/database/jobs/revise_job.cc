@@ -3,6 +3,7 @@
 #include <soci/sqlite3/soci-sqlite3.h>
 
 #include "io/database/jobs/answer_rows.h"
+#include "io/database/jobs/experiment_rows.h"
 #include "io/database/jobs/grading_rows.h"
 #include "io/database/jobs/recount.h"
 #include "io/database/jobs/unused_files.h"
@@ -70,6 +71,7 @@ void erase_run(Connection& connection, const pb::JobRow& run) {
   connection.got_on();
   erase_texts(sql, run);
   erase_gradings(sql, run, nullptr);
+  remove_from_experiments(sql, run, nullptr);
   merge_shares(sql, run);
   erase_mails(sql, run);
 }
@@ -98,6 +100,8 @@ std::set<std::string> revise_job(Connection& connection, const roles::ReviseJob&
     }
     files.add_weights_lost(before, row);
     erase_gradings(sql, before, &row);
+    remove_from_experiments(sql, before, &row);
+    if (revision.renames) rename_in_experiments(sql, before, row);
     write_row(sql, row);
     if (revision.makes_private) restrict_answers(sql, row);
     connection.got_on();

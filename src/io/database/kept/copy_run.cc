@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
+#include "io/database/jobs/experiment_rows.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/revise_job.h"
@@ -150,6 +151,7 @@ Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store)
   copy_rows(sql, row, number);
   row.set_run(number);
   write_row(sql, row);
+  renumber_in_experiments(sql, row);
   MUSTER_TRY_STATUS(store.still_there());
   transaction.commit();
   return number;

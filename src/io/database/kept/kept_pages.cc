@@ -85,6 +85,30 @@ Result<pb::GetGradingsReply> KeptPages::gradings(const pb::Holder& caller,
   return kept_.gradings(caller, stored);
 }
 
+// Experiments are only in the store. Its lock keeps the runs from moving meanwhile.
+Result<pb::PutExperimentReply> KeptPages::keep_experiment(const pb::Holder& caller,
+                                                          const pb::PutExperiment& asked) {
+  MUSTER_TRY(const Descriptor lock, lock_store(runs_.file()));
+  if (!asked.has_experiment()) return kept_.keep_experiment(caller, asked);
+  pb::PutExperiment stored = asked;
+  for (pb::ExperimentEntry& entry : *stored.mutable_experiment()->mutable_entries()) {
+    for (pb::ExperimentRun& run : *entry.mutable_runs()) {
+      if (run.job().empty()) continue;
+      if (const auto own = read_own_run(run.job(), run.run())) {
+        run.set_accepted_at_ms(own->accepted_at_ms());
+      } else {
+        run.set_run(runs_.stored_run(run.job(), run.run()));
+      }
+    }
+  }
+  return kept_.keep_experiment(caller, stored);
+}
+
+Result<pb::GetExperimentsReply> KeptPages::experiments(const pb::Holder& caller,
+                                                       const pb::GetExperiments& asked) {
+  return kept_.experiments(caller, asked);
+}
+
 Result<pb::JobRow> KeptPages::read_own_run(const std::string& job, uint32_t run) {
   return own_reader_.read([&](soci::session& sql) -> Result<pb::JobRow> {
     std::string text;

@@ -36,6 +36,11 @@ class KeptPages final : public PageStore {
   Result<pb::GetGradingsReply> gradings(const pb::Holder& caller,
                                         const pb::GetGradings& asked) override;
 
+  Result<pb::PutExperimentReply> keep_experiment(const pb::Holder& caller,
+                                                 const pb::PutExperiment& asked) override;
+  Result<pb::GetExperimentsReply> experiments(const pb::Holder& caller,
+                                              const pb::GetExperiments& asked) override;
+
  private:
   Result<pb::JobRow> read_own_run(const std::string& job, uint32_t run);
 

@@ -28,6 +28,9 @@
 namespace muster::io {
 namespace {
 
+// The latest schema that changed a table of copy_run.h. An older command's runs can be copied too.
+constexpr long long kSchemaOfRunTables = 15;
+
 // Its file has the command on the first line, and then the database's path.
 struct RegisteredCommand {
   Path database;
@@ -119,7 +122,9 @@ bool copy_snapshots(const RegisteredCommand& command, Connection& store,
                     std::vector<pb::JobRow>& snapshots) {
   try {
     const auto source = Connection::to(DatabaseAddress::of_file(command.database));
-    if (!source->open() || stored_schema(*source) != kSchema) return false;
+    if (!source->open()) return false;
+    const long long schema = stored_schema(*source);
+    if (schema < kSchemaOfRunTables || schema > kSchema) return false;
     for (pb::JobRow& run : read_runs_in_state(source->session(), pb::JOB_STATE_RUNNING)) {
       add_stored_progress(source->session(), run);
       describe_snapshot(&command, run);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/database/schema/binary_migration.h"
+#include "io/database/schema/experiment_tables.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/person_keys.h"
 #include "io/database/schema/rows.h"
@@ -320,10 +321,12 @@ void fifteenth(Connection& connection) {
   for (const char* statement : kFifteenth) connection.session() << statement;
 }
 
+void sixteenth(Connection& connection) { migrate_to_experiments(connection.session()); }
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first,    second,  third,      fourth,     fifth,
-                                     sixth,    seventh, eighth,     ninth,      tenth,
-                                     eleventh, twelfth, thirteenth, fourteenth, fifteenth};
+constexpr Migration kMigrations[] = {first,      second,     third,     fourth,   fifth,    sixth,
+                                     seventh,    eighth,     ninth,     tenth,    eleventh, twelfth,
+                                     thirteenth, fourteenth, fifteenth, sixteenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

@@ -16,6 +16,8 @@ namespace muster::io {
 //   abridged_jobs        shorter copies of the rows of runs with many tasks
 //   private_jobs         the jobs that only their owner and operators see (private_jobs.h)
 //   submitters           who has asked for each run, and under which name (submitter_rows.h)
+//   experiments, experiment_runs
+//                        commands, and the runs that each made or reused (experiment_tables.h)
 //   removed_runs         the numbers of removed runs, and what they count towards a quota
 //   withdrawals          one row: how often runs were removed or hidden (revise_job.h)
 //   machines, reasons    what is held against machines; why something waited or did not count
@@ -45,7 +47,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 15;
+constexpr long long kSchema = 16;
 
 constexpr size_t kMarksPerPart = 1024;  // In a row of item_marks.
 
@@ -62,6 +64,8 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"abridged_jobs", "job, run"},
                              {"private_jobs", "private_job"},
                              {"submitters", "job, run, researcher"},
+                             {"experiments", "experiment"},
+                             {"experiment_runs", "experiment, entry, part"},
                              {"removed_runs", "job, run"},
                              {"withdrawals", "id"},
                              {"results", "job, run, task, metric"},
