@@ -80,6 +80,7 @@ TEST(Help, ValuesHaveNames) {
 TEST(Usage, AnErrorSaysWhatIsWrongAndWhatToTry) {
   const std::pair<const char*, const char*> cases[] = {
       {"muster rnu", "unknown command 'rnu'; did you mean 'muster run'?"},
+      {"muster export", "unknown command 'export'; 'muster results NAME' exports with --table"},
       {"muster help rnu", "did you mean 'muster run'?"},
       {"muster token revok x", "did you mean 'muster token revoke'?"},
       {"muster frobnicate", "unknown command 'frobnicate'; see 'muster --help'"},

@@ -161,6 +161,17 @@ void add_results_command(CLI::App& app, Commands& commands, client::HubDownload 
       ->needs("--scorer")
       ->group("Grading");
   add_group_by_flag(*command, options->output.group_by);
+  command
+      ->add_option_function<std::string>(
+          "--table",
+          [options](const std::string& name) {
+            options->output.table =
+                name == "latex" ? results::TableFormat::kLatex : results::TableFormat::kMarkdown;
+          },
+          "Print a table for a paper, with intervals, differences from the first run and a caption")
+      ->check(CLI::IsMember({"markdown", "latex"}))
+      ->type_name("FORMAT")
+      ->excludes("--json", "--output_path", "--group_by");
   add_verdict_flag(*command, options->output.lead);
   add_verbose_flag(*command);
   auto* score = command->add_flag(

@@ -11,6 +11,7 @@
 #include "cli/output/progress.h"
 #include "client/local_tasks.h"
 #include "client/pool_client.h"
+#include "results/ranking/paper_table.h"
 #include "results/results_file.h"
 #include "wire/results/gradings.h"
 #include "wire/results/leading_metric.h"
@@ -22,6 +23,7 @@ struct JobOutput {
   bool json = false;        // JSON lines on stdout instead of the table.
   std::string output_path;  // Empty: no files.
   bool log_samples = false;
+  std::optional<results::TableFormat> table{};  // A table for a paper replaces the usual ones.
   std::vector<std::string> group_by{};
   wire::Lead lead = wire::Lead::kScorer;
   bool prints_ids = false;         // For --detach: the ids go to stdout, and no job is followed.

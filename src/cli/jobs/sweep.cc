@@ -638,6 +638,10 @@ Status Sweep::print_summary() {
 
 Status Sweep::conclude() {
   view_.clear();
+  if (output_.table) {
+    const Status printed = print_paper_table(pool_, jobs_, *output_.table, output_.lead);
+    return exit_status().and_then([&] { return printed; });
+  }
   if (is_one_model()) {
     print_model_results();
     return exit_status();

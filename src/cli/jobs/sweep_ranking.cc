@@ -1,9 +1,11 @@
 #include "cli/jobs/sweep_ranking.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 #include <vector>
 
+#include "base/printable.h"
 #include "cli/jobs/pool_comparison.h"
 #include "cli/output/results.h"
 #include "client/outage.h"
@@ -70,6 +72,22 @@ std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
       .tasks = {},
       .is_quantized = is_quantized,
       .warnings = {"the models were not compared, because the first one did not finish"}};
+}
+
+Status print_paper_table(client::PoolClient& pool, std::span<const SweepJob> jobs,
+                         results::TableFormat format, wire::Lead lead) {
+  SweepReader reader(pool, jobs);
+  const std::vector<results::RankedRun> runs = reader.runs();
+  const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b, lead); };
+  const results::Ranking ranking = results::pair_with_baseline(runs, pair, lead);
+  if (ranking.tasks.empty()) return fail(Code::kFailed, "no finished run has a score for a table");
+  std::printf("%s", results::paper_table(runs, ranking, format).c_str());
+  std::fflush(stdout);
+  for (const auto* lines : {&ranking.warnings, &ranking.run_notes}) {
+    for (const std::string& line : *lines)
+      std::fprintf(stderr, "muster: warning: %s\n", printable(line, 4000).c_str());
+  }
+  return {};
 }
 
 }  // namespace muster::cli

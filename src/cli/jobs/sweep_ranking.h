@@ -10,6 +10,7 @@
 #include "cli/jobs/sweep.h"
 #include "client/pool_client.h"
 #include "results/answer_row.h"
+#include "results/ranking/paper_table.h"
 #include "results/ranking/ranking.h"
 
 namespace muster::cli {
@@ -39,5 +40,10 @@ class SweepReader {
 // model is quantized. It has no tasks if the first model did not finish.
 std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
                                                    std::span<const SweepJob> jobs, wire::Lead lead);
+
+// Prints the finished jobs as results::paper_table(), and their warnings to stderr. kFailed: none
+// has a score.
+Status print_paper_table(client::PoolClient& pool, std::span<const SweepJob> jobs,
+                         results::TableFormat format, wire::Lead lead);
 
 }  // namespace muster::cli

@@ -18,6 +18,11 @@ Error unknown_command(const CLI::App& parent, const std::string& word) {
     names.insert(names.end(), command->get_aliases().begin(), command->get_aliases().end());
   }
   const std::string what = "unknown command '" + word + "'", meant = suggest(word, names);
+  // The nearest spelling is `report`, which uploads metrics.
+  if (word == "export" && parent.get_parent() == nullptr) {
+    return {Code::kInvalidArgument,
+            what + "; 'muster results NAME' exports with --table, --output_path or --html"};
+  }
   if (meant.empty()) return with_help_pointer(parent, what);
   return {Code::kInvalidArgument,
           what + "; did you mean '" + command_path(parent) + " " + meant + "'?"};

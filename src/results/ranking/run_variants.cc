@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "results/run_settings.h"
+#include "wire/route.h"
 
 namespace muster::results {
 
@@ -37,6 +38,18 @@ std::vector<Json> requested_variants(std::span<const pb::JobRow> runs) {
   }
   keep_differing_keys(variants);
   return variants;
+}
+
+std::vector<std::string> list_scored_settings(const pb::JobRow& run, const pb::TaskResult& task) {
+  std::vector<std::string> phrases = list_settings(score_settings(run, task));
+  if (task.num_fewshot() > 0 || wire::route_of(run).records_settings())
+    phrases.insert(phrases.begin(), std::to_string(task.num_fewshot()) + "-shot");
+  return phrases;
+}
+
+void keep_shared_phrases(const std::vector<std::string>& phrases,
+                         std::vector<std::string>& shared) {
+  std::erase_if(shared, [&](const auto& one) { return std::ranges::count(phrases, one) == 0; });
 }
 
 }  // namespace muster::results

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <vector>
 
 #include "base/json.h"
@@ -14,5 +15,11 @@ void keep_differing_keys(std::vector<Json>& objects);
 
 // For each run, the settings in which the requests differ. The runs need no result.
 std::vector<Json> requested_variants(std::span<const pb::JobRow> runs);
+
+// The phrases of list_settings() for one score, after its number of examples if the run states it.
+std::vector<std::string> list_scored_settings(const pb::JobRow& run, const pb::TaskResult& task);
+
+// Removes from `shared` the phrases that `phrases` lacks.
+void keep_shared_phrases(const std::vector<std::string>& phrases, std::vector<std::string>& shared);
 
 }  // namespace muster::results
