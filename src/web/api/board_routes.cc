@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "web/accounts/accounts.h"
+#include "web/accounts/hub_copies.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/pinned_run.h"
@@ -160,13 +161,15 @@ tl::expected<void, Problem> add_pinned(const ApiSources& sources, const Request&
 
 // What an answer is kept by: the board's revision and what was asked for. Names and values have any
 // character but those of control, so only between these nothing passes for something else.
-std::string name_of(uint64_t revision, const Request& request) {
-  std::string asked;
+std::string name_of(uint64_t revision, const Request& request,
+                    const std::optional<Caller>& caller) {
+  std::string asked = may_see_hub_copies(caller) ? "\t" : "";
   for (const auto& [name, value] : request.target.query) asked += name + "\n" + value + "\n";
   return "b" + std::to_string(revision) + "-" + sha256(asked).hex().substr(0, 16);
 }
 
-Answer make_board(const ApiSources& sources, const Request& request) {
+Answer make_board(const ApiSources& sources, const Request& request,
+                  const std::optional<Caller>& caller) {
   Parameters parameters(request, {"task", "metric", "filter", "shots", "settings", "q", "show",
                                   "by", "pin", "limit", "cursor"});
   const Asked asked = read_asked(parameters);
@@ -186,18 +189,23 @@ Answer make_board(const ApiSources& sources, const Request& request) {
     std::vector<BoardRow> shown(rows.begin() + static_cast<std::ptrdiff_t>(begin),
                                 rows.begin() + static_cast<std::ptrdiff_t>(end));
     Json json = board_json(board, query, shown, begin, rows.size());
+    for (size_t i = 0; i < json["items"].size(); ++i)
+      label_hub_copy(caller, shown[i].row->hub_name, json["items"][i]["model"]);
     if (end < rows.size()) json["next"] = cursors.make(list_name(query), place_of(shown.back()));
     return json;
   };
   MUSTER_ANSWER(Json json, sources.board.with(make));
   MUSTER_ANSWER_DONE(add_pinned(sources, request, asked.pin, json));
-  return sources.kept.keep(name_of(json["revision"].get<uint64_t>(), request), json_reply(json));
+  return sources.kept.keep(name_of(json["revision"].get<uint64_t>(), request, caller),
+                           json_reply(json));
 }
 
 Answer tell_board(const ApiSources& sources, const Request& request) {
-  std::optional<Reply> kept = sources.kept.find(name_of(sources.board.revision(), request));
+  // The board is public, so it does not depend on a valid token or on the database of accounts.
+  const std::optional<Caller> caller = sources.accounts.who(request).value_or(std::nullopt);
+  std::optional<Reply> kept = sources.kept.find(name_of(sources.board.revision(), request, caller));
   if (!kept) {
-    MUSTER_ANSWER(kept, make_board(sources, request));
+    MUSTER_ANSWER(kept, make_board(sources, request, caller));
   }
   set_tag(request, *kept);
   return *kept;

@@ -3,6 +3,7 @@
 
 #include "io/database/schema/person_keys.h"
 #include "web/accounts/accounts.h"
+#include "web/accounts/hub_copies.h"
 #include "web/accounts/request_keys.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
@@ -40,6 +41,7 @@ void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json&
     job["reason"] = row.reason();
     if (!row.model().path().empty()) job["model"]["label"] = wire::public_model_name(row.model());
   }
+  label_hub_copy(caller, wire::shared_hub_name(row.model(), row.model().path()), job["model"]);
   add_name(job_viewer(caller), row, job);
   if (!caller) return;
   job["mine"] = is_own_run(*caller, row);
@@ -286,6 +288,7 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   MUSTER_ANSWER(const RunGradings gradings,
                 apply_verdict(sources.archive, verdict, job_viewer(caller), job.row));
   const std::string whole_command = command_of(job.row);
+  const std::string hub_name = wire::shared_hub_name(job.row.model(), job.row.model().path());
   hide_path(caller, job.row);
   MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job()));
   MUSTER_ANSWER(const auto reasons,
@@ -313,6 +316,7 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
       (has_own_link || wire::may_see_paths(job_viewer(caller), job.row)))
     json["unchecked"] = job.row.has_unchecked() ? unchecked_json(job.row) : Json();
   add_owner(job.row, caller, json);
+  label_hub_copy(caller, hub_name, json["model"]);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
   MUSTER_ANSWER_DONE(add_jobs_ahead(sources, caller, job.row, json));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;

@@ -2,6 +2,7 @@
 #include <map>
 
 #include "base/lower_case.h"
+#include "web/accounts/hub_copies.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/sweep_series.h"
@@ -11,6 +12,7 @@
 #include "web/json/score_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "wire/model/model_label.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 
@@ -244,6 +246,8 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   Json json = model_entry(pin, static_cast<int64_t>(rows.size()), rows.front().accepted_at_ms());
   json["hub_url"] = pin.path().empty() && !pin.has_served() ? Json("https://huggingface.co/" + name)
                                                             : Json(nullptr);
+  label_hub_copy(sources.accounts.who(request).value_or(std::nullopt),
+                 wire::shared_hub_name(pin, pin.path()), json["model"]);
   json["commits"] = commits_json(rows);
   json["jobs"] = Json::array();
   MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));

@@ -87,6 +87,7 @@ void Board::add(const pb::JobRow& job) {
   row.model = {pin.name(), pin.commit(), pin.dtype()};
   row.parameters = pin.parameters();
   row.is_directory = !pin.path().empty();
+  if (row.hub_name.empty()) row.hub_name = wire::shared_hub_name(pin, pin.path());
   const auto add_scores = [&](const pb::TaskResult& task) {
     if (!why_not_ranked(job, task).empty()) return;
     const Json settings = results::score_settings(job, task);

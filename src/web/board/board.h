@@ -76,6 +76,7 @@ class Board {
     uint64_t parameters = 0;
     bool is_directory = false;
     std::map<ColumnKey, Cell> full, partial;  // `partial` has what `full` has not.
+    std::string hub_name{};  // Of shared weights. It is not public; see accounts/hub_copies.h.
 
     // The name to show. That of a directory cannot pass for a Hub model's.
     [[nodiscard]] std::string label() const;
