@@ -526,7 +526,8 @@ Answer get_column_scores(const ItemSources& sources, const Request& request,
 }
 
 // As whoever asks has it: nobody else is told.
-std::string site_of(const ApiSources& sources, const Request& request) {
+std::optional<std::string> site_of(const ApiSources& sources, const Request& request) {
+  if (sources.accounts.policy().is_local()) return std::nullopt;
   const std::string_view host = request.field("host");
   if (host.empty()) return "";
   const bool is_secure = sources.accounts.client(request).is_secure;
@@ -537,7 +538,7 @@ Answer cite_run(const ApiSources& sources, const Request& request, const Capture
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_done(sources, captured, request));
-  if (wire::route_of(job.row).is_upload()) {
+  if (wire::route_of(job.row).is_upload() && !sources.accounts.policy().is_local()) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job has no citation, because the pool cannot confirm what its "
                    "tasks are.");

@@ -11,6 +11,7 @@
 #include "web/json/model_options.h"
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -98,8 +99,9 @@ std::string votes_of(const pb::JobRow& run) {
 std::string model_of(const pb::JobRow& run) {
   const pb::ModelPin& model = run.model();
   const std::string options = describe_options(model.options());
-  const std::string name = model.name().substr(0, kLongestName);
+  std::string name = model.name().substr(0, kLongestName);
   if (model.has_served()) return name + " (served, and not checked by muster)";
+  if (run.is_imported()) return name;  // Its commit may be a hash of its answers.
   return (model.path().empty() ? name + " (commit " : "./" + name + " (folder with digest ") +
          model.commit() + ", " + model.dtype() + (options.empty() ? "" : ", " + options) + ")";
 }
@@ -112,6 +114,16 @@ std::string classes_of(const pb::JobRow& run) {
   }
   for (const std::string& name : classes) text += (text.empty() ? "" : ", ") + name;
   return text.empty() ? "" : ", numeric class " + text;
+}
+
+// It names no release, because this one need not have computed the run. The numeric class does.
+std::string origin_of(const pb::JobRow& run, bool is_of_pool) {
+  const wire::AnsweredBy source = wire::route_of(run).answered_by;
+  if (source == wire::AnsweredBy::kImport)
+    return "imported into muster from an earlier run's files";
+  if (source == wire::AnsweredBy::kServer) return "collected and scored with muster";
+  return (is_of_pool ? "computed by a muster pool of lent machines, " : "computed with muster, ") +
+         votes_of(run) + classes_of(run);
 }
 
 // What BibTeX takes as text.
@@ -128,19 +140,16 @@ std::string escaped(const std::string& text) {
 }  // namespace
 
 Json citation_json(const pb::JobRow& run, const std::vector<pb::TaskMarks>& marks,
-                   const std::string& site) {
+                   const std::optional<std::string>& site) {
   const std::string day = day_of(run.ended_at_ms()), number = std::to_string(run.run());
-  const std::string url = site + "/jobs/" + run.job() + "/" + number;
-  // Of which release they were, their class says: this one may be another.
-  const std::string how =
-      "computed by a muster pool of lent machines, " + votes_of(run) + classes_of(run);
-  const std::string text =
-      model_of(run) + " on " + tasks_of(run, marks) + "; " + how + ", " + day + ". " + url;
-  const std::string bibtex =
-      "@misc{muster-" + run.job().substr(0, 8) + "-" + number + ",\n  title = {" +
-      escaped(model_of(run) + " on " + tasks_of(run, marks)) + "},\n  year = {" + day.substr(0, 4) +
-      "},\n  note = {" + escaped(how + ", " + day) + "},\n  url = {" + url + "}\n}";
-  return {{"text", text}, {"bibtex", bibtex}};
+  const std::string url = site ? *site + "/jobs/" + run.job() + "/" + number : "";
+  const std::string title = model_of(run) + " on " + tasks_of(run, marks);
+  const std::string note = origin_of(run, site.has_value()) + ", " + day;
+  const std::string bibtex = "@misc{muster-" + run.job().substr(0, 8) + "-" + number +
+                             ",\n  title = {" + escaped(title) + "},\n  year = {" +
+                             day.substr(0, 4) + "},\n  note = {" + escaped(note) + "}" +
+                             (site ? ",\n  url = {" + url + "}" : "") + "\n}";
+  return {{"text", title + "; " + note + "." + (site ? " " + url : "")}, {"bibtex", bibtex}};
 }
 
 }  // namespace muster::web

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,8 +13,9 @@ namespace muster::web {
 // many votes, when, and where it stands.
 //
 //   marks  of its tasks, whose digests are named; those that are not known are left out
-//   site   where this website is, as "http://pool.example"; empty: not known
+//   site   where this website is, as "http://pool.example"; empty: not known. None: the run is
+//          kept on the user's machine, so no reader could follow a link.
 Json citation_json(const pb::JobRow& run, const std::vector<pb::TaskMarks>& marks,
-                   const std::string& site);
+                   const std::optional<std::string>& site);
 
 }  // namespace muster::web

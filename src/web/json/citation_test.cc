@@ -27,6 +27,15 @@ TEST(CitationTest, ReportsTheVotesAndClassesThatTheItemsHad) {
   EXPECT_THAT(cited(run), HasSubstr(", at least 1 vote per item (2 on 7 of 10 items),"));
 }
 
+TEST(CitationTest, ALocalRunHasNoLinkAndClaimsNoPool) {
+  pb::JobRow run;
+  const Json local = citation_json(run, {}, std::nullopt);
+  EXPECT_THAT(local.at("text").get<std::string>(), HasSubstr("; computed with muster, "));
+  EXPECT_THAT(local.dump(), testing::Not(testing::ContainsRegex("url|/jobs/|pool")));
+  run.set_is_imported(true);
+  EXPECT_THAT(citation_json(run, {}, std::nullopt).dump(), testing::Not(HasSubstr("computed")));
+}
+
 TEST(CitationTest, AFolderIsNotCitedAsAHubModel) {
   pb::JobRow run;
   run.mutable_model()->set_name("gpt2");

@@ -42,7 +42,7 @@
     </details>
   {/if}
 {/if}
-{#if detail.state === 'done' && !detail.uploaded && !session.is_local}
+{#if detail.state === 'done' && (!detail.uploaded || session.is_local)}
   <details ontoggle={ask}>
     <summary>Cite</summary>
     {#if cite}
