@@ -21,6 +21,8 @@ function route(path: string, load: Load): Route {
 const kRoutes: Route[] = [
   route('/', () => import('./pages/Start.svelte')),
   route('/leaderboard', () => import('./pages/Leaderboard.svelte')),
+  route('/leaderboard/own', () => import('./pages/LabBoard.svelte')),
+  route('/leaderboard/own/:board', () => import('./pages/LabBoard.svelte')),
   route('/models/:organisation/:name', () => import('./pages/Model.svelte')),
   route('/compare', () => import('./pages/Compare.svelte')),
   route('/jobs', () => import('./pages/Jobs.svelte')),

@@ -5,6 +5,7 @@ import * as fx from './fixtures.ts';
 import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
 import { checkpoint_table, model_sweeps, ranking } from './answers_sweeps.ts';
+import { board_detail, board_list } from './answers_boards.ts';
 import { account } from './answers_account.ts';
 
 export interface Reply { status: number; body?: unknown; type?: string; headers?: Record<string, string> }
@@ -140,6 +141,8 @@ const kAnswers: Record<string, Ask> = {
   getLeaderboard: (_p, q, _b, s) => leaderboard(q, s, false),
   getLeaderboardJson: (_p, q, _b, s) => leaderboard(q, s, true),
   getLeaderboardCsv: () => ({ status: 200, type: 'text/csv', body: 'rank_best,rank_worst,model\r\n1,3,org/model-a\r\n' }),
+  listBoards: (_p, q, _b, s) => board_list(q, s),
+  getBoard: (p, _q, _b, s) => board_detail(p['id'], s),
   listModels: (_p, q, _b, s) => model_page(q, s),
   getModel: (p, q, _b, s) => model_detail(p, q, s),
   getModelSweeps: (p, q) => model_sweeps(p, q),

@@ -13,6 +13,7 @@ Routes api_routes(const ApiSources& sources) {
   add_item_routes(routes, sources);
   add_compare_routes(routes, sources);
   add_board_routes(routes, sources);
+  add_lab_board_routes(routes, sources);
   add_checkpoint_routes(routes, sources);
   add_experiment_routes(routes, sources);
   add_ranking_routes(routes, sources);

@@ -50,6 +50,7 @@ void add_machine_routes(Routes& routes, const ApiSources& sources);
 void add_item_routes(Routes& routes, const ApiSources& sources);
 void add_compare_routes(Routes& routes, const ApiSources& sources);
 void add_board_routes(Routes& routes, const ApiSources& sources);
+void add_lab_board_routes(Routes& routes, const ApiSources& sources);
 void add_checkpoint_routes(Routes& routes, const ApiSources& sources);
 void add_experiment_routes(Routes& routes, const ApiSources& sources);
 void add_ranking_routes(Routes& routes, const ApiSources& sources);

@@ -4,6 +4,7 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <thread>
 #include <vector>
@@ -348,6 +349,91 @@ TEST_P(AudiencesTest, LabelsQuotePromptsOnlyForTheOwnerAndOperators) {
     EXPECT_EQ(sent.shows_private_options(), reads);
   }
 }
+
+// Ada's and Sam's runs of one file, beside a private run of Ada's.
+class BoardAudiencesTest : public AudiencesTest {
+ protected:
+  void SetUp() override {
+    AudiencesTest::SetUp();
+    const std::string file = "request { manifest: 'm' prompt_template: 'recipe' } ";
+    save_route(kFirst,
+               file + "request { lm_eval { system_instruction: 'password' } } " +
+                   "model { path: '/home/hidden/step-1' name: 'step-1' } " +
+                   "submitters { researcher: 'Ada' name: 'nickname' }",
+               false);
+    save_route(kSecond, "request { manifest: 'm' } researcher: 'Sam'", false);
+    save_route("cc00000000000000", file + "request { is_private: true }", false);
+  }
+
+  [[nodiscard]] Said read(const Reader& reader, const std::string& path) const {
+    const std::string from = "X-Forwarded-For: 192.0.2." + std::to_string(int{reader.letter});
+    return ask("GET", path, reader.fields + from + "\r\n");
+  }
+};
+
+TEST_P(BoardAudiencesTest, ABoardShowsOnlyWhatItsReaderSeesOfEachRun) {
+  const std::vector<Reader> members = {join("Sam"), join("Gil"), join("Ada"), join("Olga", true)};
+  const std::string id = read(members[0], "/boards").json().at("items").at(0).at("id");
+  const std::string key = std::string(kLinkKeysField) + ": " + wire::link_key("link", kFirst);
+  for (const std::string& path : {std::string("/boards"), "/boards/" + id}) {
+    EXPECT_EQ(read({'V', "", {}}, path).status, 401);
+    EXPECT_EQ(read({'K', key + "\r\n", {}}, path).status, 401);
+    for (const Reader& reader : members) {
+      SCOPED_TRACE(path + " for " + reader.letter);
+      const bool is_owner = has("AO", std::string(1, reader.letter));
+      const std::string text = read(reader, path).body;
+      EXPECT_TRUE(has(text, kFirst) && has(text, kSecond)) << text;
+      EXPECT_FALSE(has(text, "secret"));
+      for (const char* own : {"cc000000", "org/cc", "nickname"})
+        EXPECT_EQ(has(text, own), is_owner);
+      for (const char* own : {"recipe", "password"})
+        EXPECT_EQ(has(text, own), is_owner && path != "/boards") << own;
+      EXPECT_TRUE(is_owner || !has(text, "hidden"));
+    }
+  }
+  const Json sams = read(members[0], "/boards/" + id).json();
+  EXPECT_TRUE(has(sams.dump(), wire::hidden_prompt("recipe")));
+  EXPECT_EQ(sams.at("board").at("runs").at(0).at("rank").at("of"), 2);
+  EXPECT_EQ(board_of(0, "show=all").at("items").size(), 0U);
+}
+
+TEST_P(BoardAudiencesTest, OnlyAReaderOfBothRunsLearnsThatTwoPromptsAskTheSameQuestions) {
+  for (const std::string lead : {"A: ", "B: "}) {
+    eval::Document document = secret_question();
+    document.context = lead + document.context;
+    document.doc = {{"context", document.context}, {"choices", document.choices}, {"gold", 1}};
+    Answered own{task_with("piqa", {document}), likelihoods({-2, -1}), {}};
+    own.task.config = {{"doc_to_text", "context"}, {"doc_to_target", "gold"}};
+    pb::JobRow row = upload(std::string(15, 'd') + (lead == "A: " ? "1" : "2"));
+    row.mutable_request()->set_prompt_template(lead + "{question}");
+    save(row, {own});
+  }
+  const auto boards = [&](const Reader& reader) {
+    const Json items = read(reader, "/boards").json().at("items");
+    return std::ranges::count_if(items, [](const Json& one) { return one.at("task") == "piqa"; });
+  };
+  EXPECT_EQ(boards(join("Ada")), 1);
+  EXPECT_EQ(boards(join("Sam")), 2);
+}
+
+TEST_P(BoardAudiencesTest, TheHubNameOfSharedWeightsIsForResearchers) {
+  const std::string job = "ee00000000000000";
+  save_route(job, "model { name: 'tiny' path: '/hub/acme/tiny' shared {} }", false);
+  EXPECT_EQ(board_of(1, "task=gsm8k").at("items").size(), 1U);
+  add("Len", io::PersonRole::kLender);
+  for (const Reader& reader :
+       {join("Sam"), Reader{'V', "", {}}, {'L', sign_in("Len").fields(), {}}}) {
+    for (const std::string& path :
+         {std::string("/leaderboard?task=gsm8k"), std::string("/jobs"), "/jobs/" + job}) {
+      const std::string text = read(reader, path).body;
+      EXPECT_EQ(has(text, "copy of acme/tiny (c1)"), reader.letter == 'S') << path;
+      EXPECT_EQ(has(text, "acme"), reader.letter == 'S') << path;
+    }
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Databases, BoardAudiencesTest, testing::Values(io::Kind::kSqlite),
+                         io::name_of_kind);
 
 TEST_P(AudiencesTest, TheFailureOfAGgufTemplateOnTheHubQuotesNothing) {
   pb::JobRow row = done_run(kFirst);

@@ -148,6 +148,8 @@ const std::vector<std::string_view>& page_addresses() {
   static const std::vector<std::string_view> all{
       "/",
       "/leaderboard",
+      "/leaderboard/own",
+      "/leaderboard/own/:board",
       "/models/:organisation/:name",
       "/compare",
       "/experiments",

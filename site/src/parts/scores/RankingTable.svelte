@@ -9,8 +9,9 @@
   import DivergencePlot from './DivergencePlot.svelte';
   import Interval from './Interval.svelte';
   type Column = Schemas['RankedColumn'];
-  // `name` shows the run of a row.
-  let { ranked, name }: { ranked: Schemas['RankedTask']; name: Snippet<[Schemas['RankedRow']]> } = $props();
+  // `name` shows the run of a row, and `rank` adds a column before it.
+  type OfRow = Snippet<[Schemas['RankedRow']]>;
+  let { ranked, name, rank }: { ranked: Schemas['RankedTask']; name: OfRow; rank?: OfRow } = $props();
 
   const rows = $derived(ranked.rows);
   const has_sizes = $derived(rows.some((row) => row.bytes !== null));
@@ -33,6 +34,7 @@
   <caption class="second small-text">By <bdi>{ranked.measure}</bdi>{counts_differ ? '' : `, on ${ranked.extent}`}</caption>
   <thead>
     <tr>
+      {#if rank}<th scope="col" class="rank">Rank</th>{/if}
       <th scope="col">Run</th>
       {#if has_sizes}<th scope="col" class="right wide">Size</th>{/if}
       {#if counts_differ}<th scope="col" class="right wide">Items</th>{/if}
@@ -45,6 +47,7 @@
   <tbody>
     {#each rows as row, place (row.index)}
       <tr>
+        {#if rank}<td class="rank">{@render rank(row)}</td>{/if}
         <th scope="row">{@render name(row)}{#if row.variant !== ''}<span class="below second" dir="auto">{#each row.variant.split(/(?<==)/) as part, i (i)}{part}<wbr />{/each}</span>{/if}</th>
         {#if has_sizes}<td class="right wide">{row.bytes === null ? '' : decimal_bytes(row.bytes)}</td>{/if}
         {#if counts_differ}<td class="right wide">{count(row.n)}</td>{/if}
@@ -74,6 +77,7 @@
   .table tbody tr:last-child th { border-bottom: 0 }
   .table .plot { width: 20%; padding-inline: 0.75rem 1.25rem }
   .below { display: block }
+  .table thead .rank, .table tbody .rank { width: 1%; white-space: nowrap }
   @media (max-width: 899px) { .plot { display: none } }
   @media (max-width: 639px) { .wide { display: none } .table td .below, .table thead th { white-space: normal } }
 </style>
