@@ -3,6 +3,7 @@
   import AxisLine from '../parts/scores/AxisLine.svelte';
   import BoardCell from '../parts/scores/BoardCell.svelte';
   import BoardGroup from '../parts/scores/BoardGroup.svelte';
+  import BoardTabs from '../parts/lab/BoardTabs.svelte';
   import BoardTasks from '../parts/scores/BoardTasks.svelte';
   import BoardVariant from '../parts/scores/BoardVariant.svelte';
   import Copy from '../parts/controls/Copy.svelte';
@@ -15,6 +16,7 @@
   import ModelLink from '../parts/scores/ModelLink.svelte';
   import NewRows from '../parts/controls/NewRows.svelte';
   import NotesButton from '../parts/scores/NotesButton.svelte';
+  import NothingRanked from '../parts/lab/NothingRanked.svelte';
   import Pager from '../parts/controls/Pager.svelte';
   import Search from '../parts/controls/Search.svelte';
   import Shown from '../parts/display/Shown.svelte';
@@ -89,6 +91,11 @@
   const by_path = (by: string | null) => with_query({ by, metric: null, filter: null, pin: null });
   const by_muster = $derived(board.data?.columns.some(is_of_scorer) ?? false);
   const is_group = $derived(catalog.some((row) => row.name === shown_tasks[0] && row.children.length > 0));
+  // The default columns are those with the most full runs, so no other has a rank either.
+  const is_unranked = $derived(board.data !== null && (board.data.models === 0 || (!view.task && !view.settings && board.data.columns.every((column) => column.ranked === 0))));
+  const is_bare = $derived(is_unranked && board.data?.items.length === 0 && !view.q && !view.task);
+  // A default column that no model has is left out.
+  const others = $derived((board.data?.columns ?? []).map((column, c) => ({ column, c })).filter(({ column, c }) => c > 0 && (view.task || column.ranked > 0 || board.data?.items.some((row) => row.cells[c]))));
   const has_partial = $derived(board.data?.items.some((row) => row.cells[0]?.partial) ?? false);
   const has_unknown = $derived(board.data?.items.some((row) => row.cells[0] && row.cells[0].value !== null && !row.cells[0].interval) ?? false);
 </script>
@@ -102,7 +109,9 @@
     <a class="button small" href={file('csv')} download>CSV</a><a class="button small" href={file('json')} download>JSON</a>
   </span>
 </div>
-<div class="row no-print">
+<BoardTabs at="public" />
+{#if is_unranked}<NothingRanked />{/if}
+<div class="row no-print" hidden={is_bare}>
   <Search label="Search models" />
   <BoardTasks rows={catalog} shown={shown_tasks} {more} {room} />
   {#if board.data?.columns.length}<BoardVariant board={board.data} />{/if}
@@ -120,7 +129,7 @@
   <span class="metric second">{metric_and_shots(column)}</span><span class="metric second">{column.higher_is_better ? 'higher is better' : 'lower is better'}</span>
 {/snippet}
 
-<section class="card" aria-label="Models">
+<section class="card" aria-label="Models" hidden={is_bare}>
   <Shown of={board} what="The leaderboard" bars={10}>
     {#snippet children(data)}
       {@const first = data.columns[0]}
@@ -129,14 +138,10 @@
       {/if}
       {#if data.items.length === 0}
         {@const of_which = `${view.show ? '' : 'all items of '}${shown_tasks.join(' or ')}`}
-        {#if data.models === 0 && session.is_local}<Empty says="Only public benchmarks are ranked. The scores on your own files are in the table of checkpoints."><a class="button" href="/">Checkpoints</a></Empty>
-        {:else if data.models === 0}<Empty says="There are no results yet."><SubmitLink /></Empty>
-        {:else}
-          <Empty says={view.q ? `No model matching “${view.q}” has been evaluated on ${of_which}.` : `No model has been evaluated on ${of_which} yet.`}>
-            {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<SubmitLink />{/if}
-            {#if !view.show}<a class="button" href={with_query({ show: 'all' })}>Include partial runs</a>{/if}
-          </Empty>
-        {/if}
+        <Empty says={view.q ? `No model matching “${view.q}” has been evaluated on ${of_which}.` : `No model has been evaluated on ${of_which} yet.`}>
+          {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<SubmitLink />{/if}
+          {#if !view.show}<a class="button" href={with_query({ show: 'all' })}>Include partial runs</a>{/if}
+        </Empty>
       {:else if first}
         {#each data.columns as column, c (column.task)}
           {#if column.settings}<p class={['small-text', c > 0 && 'other']}><strong>{column.task}</strong> with <bdi>{column.settings.label}</bdi></p>{/if}
@@ -150,7 +155,7 @@
               <th class="plot"><span class="visually-hidden">Confidence interval</span>{#if first.axis}<AxisLine axis={first.axis} most={5} />{/if}</th>
               <th class="right n"><Definition term="n" text="n" /></th>
               {#each more as column (column)}<th class="right more"><Definition term={column} text={kDefinitions[column][0]} /></th>{/each}
-              {#each data.columns.slice(1) as column (column.task)}
+              {#each others as { column } (column.task)}
                 <th class="right other"><a href={sorted_by(column.task)} title="Sort by {column.task}"><Underscored text={column.task} /></a>{@render about(column)}</th>
               {/each}
               {#if data.pinned}<th class="versus">Versus baseline</th>{/if}
@@ -179,8 +184,8 @@
                 </td>
                 <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}`}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{:else}{kNone}{/if}</td>
                 {#each more as column (column)}{@const text = text_in(column, row)}<td class="right more"><span class="cut" title={text}>{text.replace('approximate-', '')}</span></td>{/each}
-                {#each data.columns.slice(1) as column, c (column.task)}
-                  <td class="right other"><BoardCell cell={row.cells[c + 1] ?? null} {column} /></td>
+                {#each others as { column, c } (column.task)}
+                  <td class="right other"><BoardCell cell={row.cells[c] ?? null} {column} /></td>
                 {/each}
                 {#if data.pinned}<td class={['versus', row.versus?.verdict === 'unclear' && 'second']}>{row.versus ? versus(row.versus) : ''}</td>{/if}
               </tr>

@@ -1,5 +1,6 @@
 <script lang="ts">
   // What is the pool doing now? A sentence, the map, what was just settled, what runs.
+  import BoardLeaders from '../parts/lab/BoardLeaders.svelte';
   import Empty from '../parts/display/Empty.svelte';
   import Copy from '../parts/controls/Copy.svelte';
   import JobRows from '../parts/jobs/JobRows.svelte';
@@ -12,6 +13,7 @@
   import Shape from '../parts/display/Shape.svelte';
   import StorageNotices from '../parts/operator/StorageNotices.svelte';
   import ScoresIn from '../parts/scores/ScoresIn.svelte';
+  import { kOwnBoards } from '../parts/lab/boards.ts';
   import { GET, type Schemas } from '../lib/api.ts';
   import { is_behind, lacks_machine, with_job_event, with_machine_event, with_rate } from '../lib/events.ts';
   import { count, rate } from '../lib/format.ts';
@@ -19,6 +21,7 @@
   import { with_machine } from '../lib/machine_map.ts';
   import { now } from '../lib/now.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { session } from '../lib/session.svelte.ts';
   import { since } from '../lib/time.ts';
   import { counted } from '../lib/format.ts';
   import { left_out_sentence, pool_sentence } from '../lib/words.ts';
@@ -30,7 +33,8 @@
   const going = resource((signal) => GET('/jobs', { params: { query: { state: ['running', 'waiting'], limit: kMostGoing } }, signal }));
   // They are listed by when they were accepted, and a large one ends long after that.
   const done = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], limit: 20 } }, signal }));
-  const ended_last = (jobs: Schemas['Job'][]) => jobs.filter((job) => !job.uploaded).sort((a, b) => (b.ended_at_ms ?? 0) - (a.ended_at_ms ?? 0)).slice(0, kMostDone);
+  const ended_last = (jobs: Schemas['Job'][]) => jobs.filter((job) => job.scores.length > 0 || job.upload_scores?.length).sort((a, b) => (b.ended_at_ms ?? 0) - (a.ended_at_ms ?? 0)).slice(0, kMostDone);
+  const boards = resource((signal) => GET('/boards', { params: { query: { limit: kMostDone, verdict: 'leading' } }, signal }), { when: () => session.user !== null });
   // A coordinator computes nothing: it is drawn, and not counted.
   const here = $derived(pool.data ? pool.data.machines.connected - pool.data.machines.coordinating : null);
   const away = $derived(pool.data?.machines.away ?? 0);
@@ -66,6 +70,9 @@
     job: (event) => {
       if (is_behind(going.data?.items ?? [], event, kMostGoing, told)) going.again();
       else going.change((page) => with_job_event(page, event));
+      if (event.state !== 'done') return;
+      done.soon();  // An upload has no `result` event.
+      if (session.user) boards.soon();
     },
     silence: (event) => pool.change((data) => ({ ...data, silence: event })),
     settled: (event) => pool.change((data) => ({ ...data, settled: event })),
@@ -152,6 +159,12 @@
     {/if}
   </div>
   <div class="stack">
+    {#if session.user && boards.data?.items.length}
+      <section class="card">
+        <h2 class="row apart">The lab’s questions <a class="small-text all" href={kOwnBoards}>All boards</a></h2>
+        <BoardLeaders boards={boards.data.items} />
+      </section>
+    {/if}
     {#if pool.data?.settled}<SettledCard item={pool.data.settled} />{:else if !pool.data && !pool.problem}<div class="card settled-room"></div>{/if}
     {#if pool.data && pool.data.rates.items_per_s.some((value) => value > 0)}
       <section class="card">
@@ -163,7 +176,9 @@
       <h2>Latest scores</h2>
       <Shown of={done} what="The latest results" bars={2}>
         {#snippet children(page)}
-          {#if page.items.length > 0}<ScoresIn jobs={ended_last(page.items)} />
+          {@const jobs = ended_last(page.items)}
+          {#if jobs.length > 0}<ScoresIn {jobs} />
+          {:else if page.items.length > 0}<p class="second"><a href="/jobs?state=done">The latest runs</a> have answers, but no scores.</p>
           {:else}<p class="second">There are no results yet. <a href="/submit">Run an evaluation</a></p>{/if}
         {/snippet}
       </Shown>
@@ -184,6 +199,7 @@
   .settled-room { height: 17.5rem }
   .rates-room { height: 10.25rem }
   .running-room { min-height: 15rem }
+  .all { font-weight: 400 }
   .now { font-size: var(--size-24) }
   .more { margin-top: 0.75rem }
   @media (max-width: 1023px) { .grid { grid-template-columns: minmax(0, 1fr) } }
