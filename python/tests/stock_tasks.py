@@ -59,6 +59,7 @@ def _rows(n):
         "Idavidrein/gpqa:gpqa_diamond": [
             {"Question": question, "Correct Answer": right} | {f"Incorrect Answer {i + 1}": wrong[i] for i in range(3)}
         ],
+        "Maxwell-Jia/AIME_2024:default": [{"Problem": question, "Answer": n + 1}],
         "math-ai/aime25:default": [{"problem": question, "answer": right}],
         "HuggingFaceH4/MATH-500:default": [
             {"problem": question, "solution": rf"$\boxed{{\frac{{{2 * n + 2}}}{{2}}}}$"}

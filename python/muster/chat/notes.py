@@ -131,19 +131,26 @@ def notes_on_adapter(used: str, of_adapter: str | None) -> list[str]:
     return [f"the adapter has its own chat template, which is not used, {remedy}"] if differs else []
 
 
-def notes_on_marker(marker: str | int | None, prompt: str, look_up: TokenLookup) -> list[str]:
-    """src/eval/thinking.cc expects to see the opening of a marker such as </think>, unless the prompt ends with it."""
+def hidden_thinking_end(marker: str | int | None, prompt: str, look_up: TokenLookup) -> int | None:
+    """The marker's id, if only that reveals unfinished thinking.
+
+    src/eval/thinking.cc expects to see the opening of a marker such as </think>, unless the prompt ends with it.
+    """
     if not isinstance(marker, str) or not re.fullmatch(r"</[^<>/]+>", marker):
-        return []
+        return None
     opening = marker.replace("/", "")
     if prompt.rstrip().endswith((opening, marker)):
-        return []
+        return None
     start, end = look_up(opening), look_up(marker)
-    if not (start and start.is_special and end):
+    return end.id if start and start.is_special and end else None
+
+
+def notes_on_marker(marker: str | int | None, prompt: str, look_up: TokenLookup) -> list[str]:
+    if (end_id := hidden_thinking_end(marker, prompt, look_up)) is None:
         return []
     return [
-        f"{opening} is a special token, which a stored text omits, so unfinished thinking counts as an answer; "
-        f"pass think_end_token={end.id} instead"
+        f"{str(marker).replace('/', '')} is a special token, which a stored text omits, so unfinished thinking counts "
+        f"as an answer; pass think_end_token={end_id} instead"
     ]
 
 

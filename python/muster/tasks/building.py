@@ -13,6 +13,7 @@ from muster.chat.prompt import Messages
 from muster.chat.tokens import TurnEnd
 from muster.tasks import sandbox
 from muster.tasks.answers import is_sampled
+from muster.tasks.chat_tasks import is_chat_task, parent_settings
 from muster.tasks.errors import Code, TaskError, python_command
 from muster.tasks.request import Request
 from muster.tasks.selection import Selection
@@ -44,14 +45,20 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
     with items_file.open("wb") as output:
         for name, task in tasks:
             with selection.failures_of(name):
-                turn_end = None
+                settings, turn_end, think_end = selection.tasks[name].settings, None, None
                 if template and any(one.request_type == "generate_until" for one in task.instances):
                     turn_end = template.turn_end
                     selection.notes[name] += template.generation_notes()
-                output.writelines(item.line for item in _items(task, request.sampling_seed, turn_end))
+                if is_chat_task(settings) and template and not request.think_end_token:
+                    think_end = template.think_end_token()
+                if is_chat_task(settings) and not (template or request.sends_messages):
+                    selection.notes[name].append("it is written for chat models, and ran without the chat template")
+                output.writelines(item.line for item in _items(task, request.sampling_seed, turn_end, think_end))
                 if "punkt_tab" in selection.code[name].words:
                     _check_sentence_data(name, task)
                 descriptions.append(_describe(name, task, selection))
+                if is_chat_task(settings):
+                    descriptions[-1]["config"] |= parent_settings(settings, request, is_sampled(task.instances[0]))
             if output.tell() > _MAX_FILE_BYTES:
                 raise TaskError(Code.INVALID, "the requests exceed 16 GiB; split the tasks into jobs, or add --limit")
     # Other users can read the configuration, but not the directory or the GGUF file.
@@ -70,9 +77,9 @@ def _describe(name: str, task: Any, selection: Selection) -> dict[str, Any]:
     return describe_task(task) | {"gated": gated, "note": "; ".join(notes), "config": _config(task)}
 
 
-def _items(task: Any, seed: int, turn_end: TurnEnd | None) -> Iterator[items.Item]:
+def _items(task: Any, seed: int, turn_end: TurnEnd | None, think_end: str | int | None) -> Iterator[items.Item]:
     """In the order of the task's instances."""
-    builder = items.ItemBuilder({task.config.task: task}, shorten=lambda *_: None, turn_end=turn_end)
+    builder = items.ItemBuilder({task.config.task: task}, lambda *_: None, think_end_token=think_end, turn_end=turn_end)
     # Equal sampled requests are numbered across documents. Otherwise only one document's lines are in memory.
     samples = any(map(is_sampled, task.instances))
     for (kind, _), run in itertools.groupby(task.instances, key=lambda one: (one.request_type, samples or one.doc_id)):

@@ -12,6 +12,7 @@ from lm_eval.api.task import ConfigurableTask
 
 from muster import lm_eval_adapter
 from muster.own_task_index import OwnIndex
+from muster.tasks.chat_tasks import CHAT_TASKS, with_data_set
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.index_cache import stock_index
 from muster.tasks.request import Request
@@ -47,7 +48,8 @@ class Catalog:
 
     def __init__(self, request: Request) -> None:
         self._request = request
-        self._index = stock_index()
+        self._stock = stock_index()
+        self._index = dict(self._stock)
         self._own: OwnIndex | None = None
         if request.include_path:
             if request.stock_only:
@@ -60,7 +62,9 @@ class Catalog:
             raise TaskError(Code.UNSUPPORTED, "a coordinator does not read --metadata", needs_client=True)
         # lm-eval passes the model's arguments to tasks that build their documents with its tokenizer.
         metadata = {} if request.stock_only else {"pretrained": request.tokenizer.name} | request.metadata
-        self._loader = lm_eval_adapter.TaskLoader(self._index, metadata, self._check_file)
+        # They stay out of the index, so that a pattern selects what it selects in lm-eval.
+        chat_entries = {name: lm_eval_adapter.IndexEntry("TASK", str(file), []) for name, file in CHAT_TASKS.items()}
+        self._loader = lm_eval_adapter.TaskLoader(chat_entries | self._index, metadata, self._check_file)
 
     def names(self) -> dict[str, list[str]]:
         kinds = {"tasks": ("TASK", "PY_TASK"), "groups": ("GROUP",), "tags": ("TAG",)}
@@ -71,6 +75,7 @@ class Catalog:
         planned: dict[str, PlannedTask] = {}
 
         def add(config: dict[str, Any]) -> PlannedTask:
+            config = with_data_set(config, self._read_stock)
             # lm-eval takes a group's unknown member for a task that the group defines itself.
             group, _, member = config["task"].rpartition("::")
             if group and not (config.get("dataset_path") or config.get("custom_dataset")):
@@ -116,10 +121,13 @@ class Catalog:
         """Runs the tasks' code and reads their data. `adjust` can change the settings of each task."""
         return self._loader.load(
             self._matches(),
-            create=lambda settings: ConfigurableTask(config=adjust(settings)),
+            create=lambda settings: ConfigurableTask(config=adjust(with_data_set(settings, self._read_stock))),
             around=lambda name: failures_of(f"task {name}"),
             skipped={task.task_name: task for task in skipped},
         )
+
+    def _read_stock(self, name: str) -> dict[str, Any]:
+        return lm_eval_adapter.read_settings(str(self._stock[name].file))
 
     def _check_file(self, file: str) -> None:
         if self._own and (error := self._own.error_of(file)):
@@ -132,13 +140,13 @@ class Catalog:
             return {task.task_name for task in plan["groups"][word].get_all_tasks()}
         names: set[str] = set()
         for name in self._named_by(word):
-            is_task = self._index[name].kind in ("TASK", "PY_TASK")
+            is_task = name not in self._index or self._index[name].kind in ("TASK", "PY_TASK")
             names |= {name} if is_task else set(self._loader.plan([name], PlannedTask)["tasks"])
         return names
 
     def _named_by(self, pattern: str) -> list[str]:
         """A name may differ in letter case, if that leaves no choice."""
-        if pattern in self._index:
+        if pattern in self._index or pattern in CHAT_TASKS:
             return [pattern]
         if matches := sorted(fnmatch.filter(self._index, pattern)):
             return matches
@@ -164,6 +172,6 @@ class Catalog:
             return problem
         if name.endswith(".yaml"):
             return "pass the file's folder as --include_path, and the task's name as --tasks"
-        known = {other.lower(): other for other in self._index}
+        known = {other.lower(): other for other in (*self._index, *CHAT_TASKS)}
         similar = difflib.get_close_matches(name[:200].lower(), known, n=1)
         return f"did you mean {known[similar[0]]}?" if similar else "'muster ls WORD' searches the tasks"

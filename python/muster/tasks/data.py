@@ -5,6 +5,7 @@ import copy
 import functools
 import os
 import re
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,9 @@ _ALWAYS_GATED = ("Idavidrein/gpqa",)  # Even in a copy that lacks its README.
 
 
 class DataSets:
-    def __init__(self, request: Request, scratch: Path) -> None:
+    def __init__(self, request: Request, scratch: Path, advise: Callable[[str], str]) -> None:
+        """`advise` gives a sentence, or "", on what to do without the data set of this path."""
+        self._advise = advise
         self._request = request
         self._scratch = scratch
         self._load_dataset = datasets.load_dataset
@@ -70,7 +73,7 @@ class DataSets:
         if not cached.is_dir():
             dependencies.add_unknown()
             if isinstance(found := _look_up(path), Exception):
-                raise _unreadable(path, found)
+                raise _unreadable(path, found, self._advise(path))
 
     def is_gated(self, path: str) -> bool:
         """A private data set counts as gated, and so does one whose state cannot be determined."""
@@ -118,7 +121,7 @@ class DataSets:
         except Exception as error:
             is_remote = not folder and path not in _FILE_FORMATS and not os.path.isdir(path)
             if is_remote and isinstance(found := _look_up(path), Exception):
-                raise _unreadable(path, found) from error
+                raise _unreadable(path, found, self._advise(path)) from error
             code = Code.TRY_LATER if isinstance(error, ConnectionError | TimeoutError) else Code.FAILED
             cause = str(error.__cause__ or error)
             if folder:  # A job's reason is public.
@@ -162,7 +165,7 @@ def _look_up(path: str) -> bool | Exception:
     return bool(info.gated or info.private)
 
 
-def _unreadable(path: str, error: Exception) -> TaskError:
+def _unreadable(path: str, error: Exception, advice: str) -> TaskError:
     if isinstance(error, huggingface_hub.errors.GatedRepoError):
         code, problem = Code.NOT_FOUND, "is gated; accept its terms on the Hugging Face Hub and set HF_TOKEN, or"
     elif is_refusal(error):
@@ -172,7 +175,9 @@ def _unreadable(path: str, error: Exception) -> TaskError:
     else:
         code, problem = Code.TRY_LATER, "cannot be downloaded, because the Hugging Face Hub does not answer; retry, or"
     message = f"the data set {path} {problem} put a copy into the folder {path} of --data_dir or MUSTER_DATA_DIR"
-    return TaskError(code, message, needs_client=True)
+    if path in _ALWAYS_GATED and not isinstance(error, huggingface_hub.errors.GatedRepoError):
+        message += ". A download requires that you accept its terms on the Hub and set HF_TOKEN"
+    return TaskError(code, f"{message}. {advice}" if advice else message, needs_client=True)
 
 
 def _rows_in_cards(folder: Path, path: str, name: str | None, split: str) -> int | None:

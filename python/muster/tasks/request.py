@@ -34,6 +34,7 @@ class Request:
     fewshot_seed: int = 1234
     sampling_seed: int = 1234
     repeats: int = 1
+    single_sample: bool = False
     gen_kwargs: dict[str, Any] = field(default_factory=dict)
     apply_chat_template: bool = False
     template_name: str = ""

@@ -17,6 +17,7 @@ from muster import lm_eval_adapter
 from muster.option_tables import TOKEN_LIMITS
 from muster.tasks import code_eval, guards, process, tiny
 from muster.tasks.catalog import Catalog, PlannedTask
+from muster.tasks.chat_tasks import advice_without
 from muster.tasks.data import DataSets, is_offline
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
@@ -39,7 +40,8 @@ class Selection:
         self._shots = self._catalog.shots(plan)
         self.code: dict[str, TaskCode] = {}
         self.notes = {pool_task_name(name): notes for name, notes in self._catalog.notes(plan).items()}
-        self.data = DataSets(request, scratch)
+        settings = [task.settings for task in self.tasks.values()]
+        self.data = DataSets(request, scratch, lambda path: advice_without(path, settings))
         for name, task in self.tasks.items():
             with failures_of(f"task {name}"):
                 self.code[name] = inspect_task(task.settings, {"pretrained", *request.metadata})

@@ -11,10 +11,10 @@ import lm_eval
 
 from muster.chat.dependencies import dependencies
 from muster.chat.tokens import control_tokens
+from muster.tasks.chat_tasks import CHAT_FOLDER
 from muster.tasks.request import Request
 from muster.tasks.template import ChatTemplate, render_conversations
 from muster.tasks.tokenizer_files import TokenizerFiles
-from muster.thinking import thinking_named_in
 
 Reply = dict[str, Any]
 
@@ -31,6 +31,7 @@ def _resolve(request: Request, folder: Path, scratch: Path) -> Reply:
 
     if request.stock_only:
         dependencies.watch(STOCK_FOLDER)
+        dependencies.watch(CHAT_FOLDER)
     else:  # A user's own task can read anything.
         dependencies.add_unknown()
     selection = Selection(request, scratch)
@@ -62,11 +63,10 @@ def _score(request: Request, folder: Path, scratch: Path) -> Reply:
 def _render(request: Request, folder: Path, scratch: Path) -> Reply:
     reply: Reply = {"version": lm_eval.__version__, **render_conversations(request)}
     if request.describes_markers:
-        template = ChatTemplate(request).text
+        template = ChatTemplate(request)
         added = TokenizerFiles(request.tokenizer, request.stock_only).added_tokens()
-        thinking = thinking_named_in(template) or thinking_named_in(added)
-        reply["special_tokens"] = control_tokens(" ".join([template, *reply["prompts"]]), added)
-        reply["think_end"] = thinking.end if thinking else ""
+        reply["special_tokens"] = control_tokens(" ".join([template.text, *reply["prompts"]]), added)
+        reply["think_end"] = template.thinking.end if template.thinking else ""
     return reply
 
 

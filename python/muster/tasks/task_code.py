@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from muster.tasks.chat_tasks import is_chat_task
 from muster.tasks.index_cache import STOCK_FOLDER
 
 # slr_bench passes generated rules to the Prolog interpreter swipl, and acpbench runs a planner.
@@ -55,7 +56,8 @@ def inspect_task(settings: dict[str, Any], user_keys: Collection[str]) -> TaskCo
             own_words, imported = _scan(path)
             words |= own_words
             pending += imported
-    is_stock = Path(settings["metadata"].get("config_source", STOCK_FOLDER)).is_relative_to(STOCK_FOLDER)
+    source = Path(settings["metadata"].get("config_source", STOCK_FOLDER))
+    is_stock = source.is_relative_to(STOCK_FOLDER) or is_chat_task(settings)
     is_marked = settings.get("unsafe_code", False) is not False or "code_eval" in words
     has_hub_metric = any(metric.get("hf_evaluate") for metric in settings.get("metric_list") or ())
     return TaskCode(

@@ -13,15 +13,17 @@ from jinja2.exceptions import SecurityError
 from muster.chat.dependencies import dependencies
 from muster.chat.gguf_metadata import GgufMetadata
 from muster.chat.gguf_tokenizer import build_gguf_tokenizer
-from muster.chat.notes import TemplateNotes, notes_on_adapter, notes_on_marker
+from muster.chat.notes import TemplateNotes, hidden_thinking_end, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.quick_import import import_only_chat_templates
 from muster.chat.tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
 from muster.tasks import process
+from muster.tasks.chat_tasks import CHAT_TASKS
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
 from muster.tasks.request import Request, TokenizerSource
 from muster.tasks.tokenizer_files import TokenizerFiles
+from muster.thinking import Thinking, thinking_named_in
 
 # For one conversation, and again for each full _LENGTH_UNIT of its characters.
 MAX_CPU_SECONDS = 3.0
@@ -53,6 +55,8 @@ class ChatTemplate:
             raise TaskError(Code.INVALID, f"{name} has no chat template named '{request.template_name}'")
         if not text:
             remedy = "remove --apply_chat_template, or give one as chat_template in chat_template_args"
+            if CHAT_TASKS.keys() & set(request.tasks):
+                remedy = "these tasks are for chat models, so for a base model run --tasks muster_finetune"
             if self._adapter_template:
                 remedy = "to use the adapter's, also name the adapter as tokenizer= in --model_args"
             raise TaskError(Code.INVALID, f"{name} has no chat template; {remedy}")
@@ -84,6 +88,21 @@ class ChatTemplate:
         """Further notes for a task that generates text."""
         on_marker = notes_on_marker(self._request.think_end_token, self._last_prompt, self._look_up)
         return on_marker + ([self.turn_end.note] if self.turn_end else [])
+
+    @functools.cached_property
+    def thinking(self) -> Thinking | None:
+        """The format that the template or else the tokenizer names. It may download the tokenizer's vocabulary."""
+        if named := thinking_named_in(self.text):
+            return named
+        return thinking_named_in(TokenizerFiles(self._request.tokenizer, self._request.stock_only).added_tokens())
+
+    def think_end_token(self) -> str | int | None:
+        """What ends the thinking after the last prompt, if the user has named nothing."""
+        if self.thinking:
+            hidden = hidden_thinking_end(self.thinking.end, self._last_prompt, self._look_up)
+            return self.thinking.end if hidden is None else hidden
+        # A fine-tune can have learned to think in plain text. Awaiting that would suspend a stop string, though.
+        return None if self.turn_end and self.turn_end.id is None else "</think>"
 
     @functools.cached_property
     def turn_end(self) -> TurnEnd | None:
