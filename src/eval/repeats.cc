@@ -1,5 +1,6 @@
 #include "eval/repeats.h"
 
+#include <algorithm>
 #include <map>
 
 namespace muster::eval {
@@ -27,7 +28,14 @@ Status check_can_repeat(const ItemList& items) {
               "do_sample=True,temperature=0.6");
 }
 
+uint32_t own_samples(const Json& config) {
+  constexpr int64_t kMaxOwnSamples = 1024;  // As wire::kMaxRepeats.
+  return static_cast<uint32_t>(
+      std::clamp<int64_t>(get_int(config, kSamplesKey).value_or(1), 1, kMaxOwnSamples));
+}
+
 uint32_t samples_per_document(const TaskData& task, uint32_t repeats) {
+  if (repeats <= 1) repeats = own_samples(task.config);
   for (size_t i = 0; repeats > 1 && i < task.items.size(); ++i) {
     if (item_generates(task.items.read(i, Detail::kScoring))) return repeats;
   }
@@ -35,11 +43,12 @@ uint32_t samples_per_document(const TaskData& task, uint32_t repeats) {
 }
 
 Status add_samples(uint32_t repeats, TaskData& task) {
-  if (samples_per_document(task, repeats) == 1) return {};
+  const uint32_t samples = samples_per_document(task, repeats);
+  if (samples == 1) return {};
   if (const Status possible = check_can_repeat(task.items); !possible) {
     return fail(possible.error().in(task.task));
   }
-  task.items = task.items.repeated(repeats);
+  task.items = task.items.repeated(samples);
   return {};
 }
 

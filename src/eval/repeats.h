@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
 #include "eval/task_data.h"
 
@@ -13,7 +14,10 @@
 namespace muster::eval {
 
 // The samples that each document of the task has in a job with this --repeats; at least 1.
+// Without that flag, a task may have a number of its own.
 uint32_t samples_per_document(const TaskData& task, uint32_t repeats);
+// The number in a task's `config`, or 1.
+uint32_t own_samples(const Json& config);
 
 // kUnsupported: an item is greedy or does not generate, or a document has several items.
 Status check_can_repeat(const ItemList& items);

@@ -15,8 +15,10 @@ struct IrtParameters;
 
 // A key of TaskData::config for a user's file: a hash of its prompts before the chat template.
 inline constexpr char kConversationsHash[] = "conversations_hash";
-// Another, if the file's task file names a scorer: that name.
+// Another, if a task file names a scorer: that name.
 inline constexpr char kScorerKey[] = "scorer";
+// Of a chat task in a job without --repeats: its own number of samples.
+inline constexpr char kSamplesKey[] = "samples";
 
 // One task of a job with its items. It is the same whether it was built from a built-in task, read
 // from a user's file, or read back from pages.

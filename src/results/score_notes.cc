@@ -11,6 +11,7 @@
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
+#include "wire/results/sampling_notes.h"
 #include "wire/results/task_notes.h"
 #include "wire/route.h"
 
@@ -60,6 +61,8 @@ void keep_own_warnings(const wire::Notes& of_job, pb::TaskResult& task) {
 std::vector<std::string> run_notes(const pb::JobRow& run) {
   std::vector<std::string> notes = wire::result_notes(wire::scores_of(run));
   add_subset_intervals(wire::scores_of(run), notes);
+  const std::vector<std::string> protocol = wire::protocol_lines(run);
+  notes.insert(notes.begin(), protocol.begin(), protocol.end());
   const std::vector<std::string> unfinished = wire::unfinished_tasks(run);
   if (run.has_result() || unfinished.empty()) return notes;
   const std::string others =

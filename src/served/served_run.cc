@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "eval/tasks/task_sets.h"
 #include "eval/thinking.h"
 #include "host/imports/item_chunks.h"
 #include "host/scores/built_in_scorer.h"
@@ -176,7 +177,9 @@ class RunBuilder {
     add_served_note(share_of(too_long, result, "texts have more tokens than max_gen_toks allows"),
                     result);
     const pb::Generation& sent = result.generation();
-    if (sent.do_sample() && (!sent.has_top_p() || !sent.has_top_k()))
+    // wire::protocol_lines() has the sampling of a chat task.
+    if (sent.do_sample() && (!sent.has_top_p() || !sent.has_top_k()) &&
+        !eval::is_chat_task(task.task))
       add_served_note("top_p, top_k and min_p are the server's own unless you set them", result);
     const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
     const Json messages = parse_json(first.context, first.context.size()).value_or(Json::array());

@@ -125,6 +125,11 @@ inline constexpr JobOption kJobOptions[] = {
      .value_name = "K",
      .id_label = "repeats ",
      .is_in_api = true},
+    // --repeats 1 sets it, for tasks that would take more samples.
+    {.field = "single_sample",
+     .type = JobOption::Type::kSwitch,
+     .scope = JobOption::Scope::kGeneration,
+     .phrase = "1 sample"},
     // The pool sets it when it resolves the tasks.
     {.field = "version",
      .key = "lm_eval_version",

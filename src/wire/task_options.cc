@@ -89,6 +89,24 @@ std::optional<bool> enables_thinking(const pb::JobRequest& request) {
   return value ? std::optional(*value) : std::nullopt;
 }
 
+bool lacks_think_end(const pb::JobRequest& request) {
+  const auto& tasks = request.tasks();
+  return enables_thinking(request).value_or(false) && request.think_end_token().empty() &&
+         (tasks.empty() || !std::all_of(tasks.begin(), tasks.end(), eval::is_chat_task));
+}
+
+bool has_chat_task(const pb::JobRequest& request) {
+  return route_of(request).uses_lm_eval &&
+         std::any_of(request.tasks().begin(), request.tasks().end(), eval::is_chat_task);
+}
+
+void apply_task_set(const eval::TaskSet& set, GivenSettings given, pb::JobRequest& request) {
+  if (set.subset > 0 && !given.limit && !request.has_subset()) request.set_subset(set.subset);
+  if (!set.is_chat) return;
+  request.mutable_lm_eval()->set_apply_chat_template(true);
+  request.mutable_lm_eval()->set_single_sample(given.one_sample);
+}
+
 bool needs_data(const pb::JobRequest& request) {
   const eval::TaskOptions options = task_options(request);
   return any_built_in_task(

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "eval/tasks/task.h"
+#include "eval/tasks/task_sets.h"
 #include "wire/pb.h"
 
 // What a job's request means for its tasks. Task names that are not built in are skipped.
@@ -31,6 +32,22 @@ inline constexpr std::chrono::seconds kMaxResolveWait{3600};
 
 // enable_thinking among the arguments of the chat template, if it is given.
 std::optional<bool> enables_thinking(const pb::JobRequest& request);
+
+// Whether enable_thinking is true, and nothing would tell where the thinking ends.
+bool lacks_think_end(const pb::JobRequest& request);
+
+// Whether lm-eval builds one of eval::chat_tasks() for the job.
+bool has_chat_task(const pb::JobRequest& request);
+
+// What a user has given, as far as a request would not show it.
+struct GivenSettings {
+  bool limit = false;
+  bool one_sample = false;  // --repeats 1.
+};
+
+// Gives the request the settings of a set. Apply the user's own afterwards, so that they override
+// these. A subset that the request already has stays.
+void apply_task_set(const eval::TaskSet& set, GivenSettings given, pb::JobRequest& request);
 
 // Whether a coordinator needs data from the Hub or from --data_dir to build the job's requests.
 bool needs_data(const pb::JobRequest& request);

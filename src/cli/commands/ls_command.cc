@@ -15,6 +15,7 @@
 #include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 
 namespace muster::cli {
 namespace {
@@ -29,7 +30,8 @@ struct TaskListing {
   std::vector<const eval::Group*> groups;
   std::vector<const eval::Task*> tasks;
   std::vector<std::pair<std::string, std::string>> of_lm_eval;  // The kind and the name.
-  bool has_divergence = false;  // It is no task of lm-eval, so it has no line of JSON.
+  // On kl_divergence and the sets. They are no tasks of lm-eval, so they have no lines of JSON.
+  std::vector<std::string> sentences;
 };
 
 void print_groups_table(const TaskListing& listing) {
@@ -60,13 +62,9 @@ void print_listing(const TaskListing& listing) {
   if (!listing.groups.empty() && !listing.tasks.empty()) std::printf("\n");
   if (!listing.tasks.empty()) print_tasks_table(listing);
   const bool has_table = !listing.groups.empty() || !listing.tasks.empty();
-  if (listing.has_divergence) {
-    std::printf(
-        "%s%s measures how far each further model is from the first, such as a GGUF file from its "
-        "original.\n",
-        has_table ? "\n" : "", eval::kDivergenceTask);
-  }
-  if ((has_table || listing.has_divergence) && !listing.of_lm_eval.empty())
+  if (has_table && !listing.sentences.empty()) std::printf("\n");
+  for (const std::string& sentence : listing.sentences) std::puts(sentence.c_str());
+  if ((has_table || !listing.sentences.empty()) && !listing.of_lm_eval.empty())
     std::printf("\nlm-eval also has:\n");
   for (const auto& entry : listing.of_lm_eval) std::puts(printable(entry.second).c_str());
 }
@@ -97,9 +95,25 @@ Status print_listing_json(const TaskListing& listing) {
   return {};
 }
 
+std::vector<std::string> matching_sentences(const std::string& word) {
+  std::vector<std::string> sentences;
+  if (contains_loosely(eval::kDivergenceTask, word)) {
+    sentences.push_back(std::string(eval::kDivergenceTask) +
+                        " measures how far each further model is from the first, such as a GGUF "
+                        "file from its original.");
+  }
+  for (const eval::TaskSet& set : eval::task_sets()) {
+    const std::string tasks = CLI::detail::join(set.tasks, ", ");
+    if (!contains_loosely(set.name, word) && !(set.is_chat && contains_loosely(tasks, word)))
+      continue;
+    sentences.push_back(set.name + ": " + set.summary + ". It runs " + tasks + ".");
+  }
+  return sentences;
+}
+
 void add_built_in_matches(const ListOptions& options, TaskListing& listing) {
-  listing.has_divergence = !options.json && options.what == "tasks" &&
-                           contains_loosely(eval::kDivergenceTask, options.word);
+  if (!options.json && options.what == "tasks")
+    listing.sentences = matching_sentences(options.word);
   for (const eval::Group& group : eval::groups()) {
     if (options.what != "subtasks" && contains_loosely(group.name, options.word))
       listing.groups.push_back(&group);
@@ -141,7 +155,7 @@ Status list_catalog(ListOptions options) {
     if (!searched) print_run_note("searched only the built-in tasks: " + searched.error().message);
   }
   if (listing.groups.empty() && listing.tasks.empty() && listing.of_lm_eval.empty() &&
-      !listing.has_divergence && !options.word.empty()) {
+      listing.sentences.empty() && !options.word.empty()) {
     return fail(Code::kNotFound, "no task matches '" + options.word + "'; try a shorter word");
   }
   if (options.json) return print_listing_json(listing);

@@ -15,6 +15,7 @@
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 
 namespace muster::cli {
 namespace {
@@ -200,7 +201,8 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
     const ChatFlags& chat = flags.chat;
     const bool is_plain = flags.llm_name.empty() && flags.model_args.empty() &&
                           flags.metadata.empty() && chat.options.empty() &&
-                          chat.local.include_path.empty();
+                          chat.local.include_path.empty() &&
+                          std::ranges::none_of(options->run.tasks, eval::belongs_to_task_set);
     return is_plain ? print_requests(*options) : print_model_requests(*options);
   };
 }

@@ -8,6 +8,7 @@
 #include "client/directory_pin.h"
 #include "client/model_shorthand.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 
 namespace muster::cli {
 namespace {
@@ -43,7 +44,8 @@ void rewrite_lm_eval_grading(std::vector<std::string>& words) {
 bool is_task_argument(const std::string& word) {
   std::error_code error;
   const bool is_file = std::filesystem::is_regular_file(expanded(word), error);
-  return is_file ? !client::is_gguf_file(word) : eval::select_tasks({word}).has_value();
+  if (is_file) return !client::is_gguf_file(word);
+  return eval::select_tasks({word}).has_value() || eval::belongs_to_task_set(word);
 }
 
 // `muster run [--local] MODEL...` means --llm_name MODEL..., unless a word could also be a task.

@@ -18,6 +18,7 @@
 #include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 #include "results/column_scores.h"
 #include "wire/model/model_label.h"
 #include "wire/task_options.h"
@@ -120,6 +121,26 @@ Result<RunPlan> plan_lm_eval_tasks(const RunFlags& flags, std::vector<std::strin
   return plan;
 }
 
+// The flags of a command that names only this set. Those that the user gave are read later.
+RunFlags with_task_set(const eval::TaskSet& set, RunFlags flags) {
+  const auto& typed = flags.lm_eval.chat.options;
+  unsigned repeats = 0;
+  if (typed.contains("repeats")) CLI::detail::lexical_cast(typed.at("repeats"), repeats);
+  wire::apply_task_set(set, {.limit = flags.run.limit.has_value(), .one_sample = repeats == 1},
+                       flags.run.options);
+  flags.run.tasks = set.tasks;
+  return flags;
+}
+
+Result<RunPlan> plan_task_set(const RunFlags& shared, const eval::TaskSet& set, RunPlan plan) {
+  RunFlags flags = with_task_set(set, shared);
+  MUSTER_TRY_STATUS(apply_lm_eval_flags(flags.lm_eval, flags.run));
+  plan.run = flags.run;
+  if (set.is_chat || plan.run.lm_eval || flags.needs_lm_eval)
+    return plan_lm_eval_tasks(flags, set.tasks, std::move(plan));
+  return plan_built_in_tasks(flags, set.tasks, std::move(plan));
+}
+
 // Only the columns that the user has named leave this machine.
 eval::files::ColumnUse column_use_of(const RunFlags& flags) {
   std::vector<std::string> named = flags.benchmark.use.named;
@@ -174,6 +195,22 @@ Result<RunPlan> plan_divergence(const RunFlags& flags, const std::vector<std::st
   return plan;
 }
 
+// A set's job is built like another job of the command, and each refuses the names of the other.
+void drop_shots_of_other_plans(const std::vector<RunPlan>& plans, RunPlan& plan) {
+  eval::NamedShots shots = wire::named_shots(plan.run.options).value_or(eval::NamedShots());
+  const auto dropped = std::erase_if(shots, [&](const auto& entry) {
+    const auto is_named = [&](const RunPlan& one) {
+      const auto& words = one.run.tasks;
+      const auto selection = eval::select_tasks(words).value_or(eval::Selection{.tasks = words});
+      return one.run.lm_eval == plan.run.lm_eval &&
+             (std::ranges::count(words, entry.first) > 0 ||
+              eval::selects_any(entry.first, selection.tasks));
+    };
+    return !is_named(plan) && std::ranges::any_of(plans, is_named);
+  });
+  if (dropped > 0) plan.run.options.set_task_fewshot(shots.empty() ? "" : Json(shots).dump());
+}
+
 Status assign_task_fewshot(const client::RunOptions& run, TaskSources sources,
                            std::vector<RunPlan>& plans) {
   for (const RunPlan& plan : plans) {
@@ -184,6 +221,7 @@ Status assign_task_fewshot(const client::RunOptions& run, TaskSources sources,
     plan.run.options.set_task_fewshot(plan.run.lm_eval ? shots.lm_eval : shots.built_in);
     if (!plan.files.empty()) plan.run.options.clear_task_fewshot();
   }
+  for (RunPlan& plan : plans) drop_shots_of_other_plans(plans, plan);
   return {};
 }
 
@@ -227,6 +265,10 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   }
   RunPlan plan;
   MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.run, flags.scorer.judge_args));
+  std::vector<std::string> named = flags.run.tasks;
+  MUSTER_TRY(const auto sets, eval::take_task_sets(named));
+  // The notes on the flags must then be those of the set's job.
+  if (named.empty() && sets.size() == 1) flags = with_task_set(sets.front(), std::move(flags));
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   if (plan.served) {
     MUSTER_TRY_STATUS(set_template_args(plan.run.options.lm_eval().template_args(), *plan.served));
@@ -251,7 +293,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
   plan.scorer.add_column_use(flags.benchmark.use);
-  MUSTER_TRY(TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
+  MUSTER_TRY(TaskWords words, split_task_words(named, flags.benchmark));
   const std::vector<std::string> others =
       take_lm_eval_words(plan.run.lm_eval || flags.needs_lm_eval, words.built_in);
   std::vector<RunPlan> plans;
@@ -262,6 +304,12 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     MUSTER_TRY(plans.emplace_back(), plan_lm_eval_tasks(flags, others, plan));
   } else if (!flags.lm_eval.metadata.empty()) {
     print_run_note("--metadata has no effect: no built-in task reads metadata");
+  }
+  TaskSources sources{words.built_in, others, words.files};
+  for (const eval::TaskSet& set : sets) {
+    MUSTER_TRY(plans.emplace_back(), plan_task_set(flags, set, plan));
+    auto& source = plans.back().run.lm_eval ? sources.lm_eval : sources.built_in;
+    source.insert(source.end(), set.tasks.begin(), set.tasks.end());
   }
   if (!words.files.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
@@ -277,7 +325,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
       print_run_note("a KL divergence uses neither a chat template nor few-shot examples");
     MUSTER_TRY(plans.emplace_back(), plan_divergence(flags, words.divergence, plan));
   }
-  MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, {words.built_in, others, words.files}, plans));
+  MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, std::move(sources), plans));
   drop_unused_generation_options(plans);
   for (size_t part = 0; part < plans.size(); ++part) plans[part].part = part;
   for (const RunPlan& one : plans) {

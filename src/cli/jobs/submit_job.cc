@@ -14,6 +14,7 @@
 #include "client/template_files.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 #include "wire/bounds.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
@@ -51,11 +52,13 @@ Status attach_template(client::PoolClient& pool, const RunPlan& plan, pb::JobReq
 
 // Without lm-eval, an unknown name may also be a typing error.
 Status check_can_build_here(const RunPlan& plan, const std::string& reason) {
-  const auto unknown = std::ranges::find_if(
-      plan.run.tasks, [](const std::string& word) { return !eval::select_tasks({word}); });
+  const auto unknown = std::ranges::find_if(plan.run.tasks, [](const std::string& word) {
+    return !eval::select_tasks({word}) && !eval::is_chat_task(word);
+  });
+  const bool has_chat_task = std::ranges::any_of(plan.run.tasks, eval::is_chat_task);
   const std::string need =
       unknown == plan.run.tasks.end()
-          ? "these flags need lm-eval"
+          ? std::string(has_chat_task ? "these tasks" : "these flags") + " need lm-eval"
           : unknown_task_message(*unknown, Json()) +
                 " ('muster ls WORD' searches the tasks). Tasks that are not built in need lm-eval";
   return client::check_has_lm_eval(runs_locally() ? need : need + ", but " + reason);
@@ -177,7 +180,7 @@ Status check_task_names_offline(const RunPlan& plan) {
   for (const std::string& word : plan.run.tasks) {
     const bool is_unknown = names ? !matches_listed_name(word, *names)
                                   : !eval::is_task_pattern(word) && eval::is_misspelled_task(word);
-    if (is_unknown && !eval::select_tasks({word}))
+    if (is_unknown && !eval::select_tasks({word}) && !eval::is_chat_task(word))
       return fail(Code::kUnsupported, unknown_task_message(word, names.value_or(Json())));
   }
   return {};

@@ -8,6 +8,7 @@
 #include "eval/tasks/lm_eval_names.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 
 namespace muster::cli {
 namespace {
@@ -18,6 +19,8 @@ std::vector<std::string> known_task_names(const Json& listed) {
   std::vector<std::string> names;
   for (const eval::Task& task : eval::tasks()) names.push_back(task.name);
   for (const eval::Group& group : eval::groups()) names.push_back(group.name);
+  for (const eval::TaskSet& set : eval::task_sets()) names.push_back(set.name);
+  names.insert(names.end(), eval::chat_tasks().begin(), eval::chat_tasks().end());
   for (const char* kind : {"tasks", "groups", "tags"}) {
     for (const Json& name : get_or_null(listed, kind)) {
       if (name.is_string()) names.push_back(name.get<std::string>());

@@ -11,6 +11,7 @@
 #include "client/model_shorthand.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 
 namespace muster::cli {
 namespace {
@@ -98,7 +99,7 @@ std::string spelling_of_argument(const CLI::App& command, const std::string& wor
   const bool has_model = command.count("--llm_name") > 0 || command.count("--model_args") > 0;
   std::error_code error;
   const bool is_task =
-      eval::select_tasks({word}) ||
+      eval::select_tasks({word}) || eval::belongs_to_task_set(word) ||
       (std::filesystem::is_regular_file(expanded(word), error) && !client::is_gguf_file(word));
   if (!has_model && !is_task) return "--llm_name " + shell_word(word);
   return takes_flag(command, "--tasks") ? "--tasks " + shell_word(word) : "";

@@ -14,6 +14,7 @@
 #include "eval/generation_settings.h"
 #include "eval/irt.h"
 #include "eval/tasks/task.h"
+#include "eval/tasks/task_sets.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/generation_limits.h"
 #include "wire/model/generation_needs.h"
@@ -54,6 +55,14 @@ void complete_generation(const eval::Generation& model, eval::Generation& asked)
   if (samples) return;
   asked.seed = 0;
   asked.repeat = 0;
+}
+
+// A GGUF file's recommended sampling applies only to the chat tasks, which ask for the model's own.
+eval::Generation generation_defaults_for(const std::string& task, const pb::ModelPin& model) {
+  pb::Generation defaults;
+  if (eval::is_chat_task(task)) defaults = model.recommended_sampling();
+  defaults.MergeFrom(model.generation());
+  return wire::from_message(defaults);
 }
 
 // The parameters were fitted to whole runs, and those of HellaSwag to runs with examples.
@@ -121,8 +130,8 @@ Status check_bundle_for(const pb::JobRequest& request) {
 }
 
 Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& tasks) {
-  const eval::Generation defaults = wire::from_message(model.generation());
   for (roles::FrozenTask& task : tasks) {
+    const eval::Generation defaults = generation_defaults_for(task.task, model);
     const eval::ItemList completed = task.items.with_generation(
         [defaults](size_t, eval::Generation& asked) { complete_generation(defaults, asked); });
     for (size_t i = 0; i < completed.size(); i += completed.samples()) {

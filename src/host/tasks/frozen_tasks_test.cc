@@ -94,6 +94,19 @@ TEST(FrozenTasks, GenerationTakesAbsentSettingsFromTheModelAndThenFromTransforme
   EXPECT_EQ(completed(model, {.max_tokens = 8, .top_k = 5, .seed = 7, .repeat = 1}), expected);
 }
 
+TEST(FrozenTasks, OnlyAChatTaskSamplesAsAGgufFileRecommends) {
+  pb::ModelPin model;
+  model.mutable_recommended_sampling()->set_temperature(0.6);
+  roles::FrozenTasks tasks{{.task = "muster_aime25"}, {.task = "aime25"}};
+  for (roles::FrozenTask& task : tasks) {
+    task.items.push_back(
+        {.requests = {{.kind = eval::Kind::kGenerate, .generation = {.do_sample = true}}}});
+  }
+  ASSERT_TRUE(apply_generation_defaults(model, tasks));
+  EXPECT_EQ(tasks[0].items[0].requests[0].generation.temperature, 0.6);
+  EXPECT_EQ(tasks[1].items[0].requests[0].generation.temperature, 1);
+}
+
 TEST(FrozenTasks, ATemplatesEndOfTurnJoinsTheModelsEndTokens) {
   pb::ModelPin model;
   for (const uint32_t token : {2U, 9U}) model.mutable_generation()->add_end_tokens(token);

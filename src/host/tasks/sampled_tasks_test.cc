@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 namespace muster::host {
 namespace {
@@ -25,6 +26,40 @@ TEST(ChatTokenLimit, RisesOnlyWhereItCutsNoPrompt) {
   EXPECT_EQ(limit(512, 1, none), 256U);
   EXPECT_EQ(limit(0, 1, none), 256U);
   EXPECT_EQ(limit(2048, 1, {{"max_new_tokens", 256}}), 256U);
+}
+
+std::vector<eval::TaskData> chat_and_stock_task() {
+  std::vector<eval::TaskData> tasks{{.task = "muster_aime25"}, {.task = "aime25"}};
+  tasks.front().config[eval::kSamplesKey] = 16;
+  for (eval::TaskData& task : tasks) {
+    task.items.push_back({.requests = {{.kind = eval::Kind::kGenerate,
+                                        .generation = {.max_tokens = 32768, .do_sample = true}}}});
+  }
+  return tasks;
+}
+
+TEST(ChatTasks, HaveTheirOwnSamplesUnlessTheJobHasRepeats) {
+  for (const uint32_t repeats : {0U, 3U}) {
+    pb::JobRequest request;
+    request.set_repeats(repeats);
+    std::vector<eval::TaskData> tasks = chat_and_stock_task();
+    ASSERT_TRUE(apply_thinking_and_repeats(request, tasks));
+    EXPECT_EQ(tasks.front().items.size(), repeats == 0 ? 16U : 3U);
+    EXPECT_EQ(tasks.back().items.size(), repeats == 0 ? 1U : 3U);
+  }
+}
+
+TEST(ChatTasks, LeaveRoomForThePromptInAServersContext) {
+  const auto limit = [](int64_t context_length) {
+    std::vector<eval::TaskData> tasks = chat_and_stock_task();
+    fit_chat_tasks(context_length, tasks);
+    EXPECT_EQ(tasks.back().items.front().requests.front().generation.max_tokens, 32768U);
+    return tasks.front().items.front().requests.front().generation.max_tokens;
+  };
+  EXPECT_EQ(limit(0), 32768U);
+  EXPECT_EQ(limit(4096), 2048U);
+  EXPECT_EQ(limit(32768), 28672U);
+  EXPECT_EQ(limit(40960), 32768U);
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ Status check_chat_options(const pb::JobRequest& request) {
   if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {
     return fail(args.error().in("chat_template_args"));
   }
-  if (wire::enables_thinking(request).value_or(false) && request.think_end_token().empty()) {
+  if (wire::lacks_think_end(request)) {
     return fail(
         Code::kUnsupported,
         "enable_thinking=True requires think_end_token, such as think_end_token='</think>'");

@@ -26,10 +26,13 @@ constexpr OrdinaryRange kOrdinaryRanges[] = {{"temperature", 0, 1, 0.7},
 
 // Settings without a value are left to the server. The repetition penalty of Ollama and LM Studio
 // would change even greedy texts, so the servers of llama.cpp are told that there is none.
+// Sampling without a temperature asks for the server's own settings, including that penalty.
 Json numeric_fields(Dialect dialect, const eval::Request& request) {
   const eval::Generation& generation = request.generation;
   const bool samples = generation.do_sample.value_or(false);
+  const bool takes_defaults = samples && !generation.temperature;
   Json fields{{"temperature", 0}, {"seed", served_seed(request)}};
+  if (takes_defaults) fields.erase("temperature");
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
     if (samples || !setting.is_for_sampling) setting.write(generation, fields);
   }
@@ -37,7 +40,8 @@ Json numeric_fields(Dialect dialect, const eval::Request& request) {
   if (dialect == Dialect::kVllm && get_or_null(fields, "top_k") == 0) fields["top_k"] = -1;
   if (dialect != Dialect::kOpenAi && dialect != Dialect::kVllm) {
     fields.erase("repetition_penalty");
-    fields["repeat_penalty"] = generation.repetition_penalty.value_or(1);
+    if (generation.repetition_penalty || !takes_defaults)
+      fields["repeat_penalty"] = generation.repetition_penalty.value_or(1);
   }
   return fields;
 }

@@ -262,10 +262,21 @@ TEST(ChatRequest, NamesEachSettingAsTheServerDoes) {
 TEST(ChatRequest, LmStudioGetsNoPenaltyAndSglangItsOwnTopK) {
   eval::Request request;
   request.generation.do_sample = true;
+  request.generation.temperature = 0.6;
   request.generation.top_k = 0;
   EXPECT_EQ(chat_body({}, Dialect::kLmStudio, request, {})["repeat_penalty"], 1);
   EXPECT_EQ(chat_body({}, Dialect::kVllm, request, {})["top_k"], -1);
   EXPECT_EQ(chat_body({}, Dialect::kOpenAi, request, {})["top_k"], 0);
+}
+
+TEST(ChatRequest, SamplingWithoutATemperatureIsTheServersOwn) {
+  eval::Request request;
+  request.generation.do_sample = true;
+  for (const Dialect dialect : {Dialect::kOpenAi, Dialect::kOllama, Dialect::kLlamaServer}) {
+    const std::string body = chat_body({}, dialect, request, {}).dump();
+    EXPECT_EQ(body.find("temperature"), std::string::npos) << body;
+    EXPECT_EQ(body.find("penalty"), std::string::npos) << body;
+  }
 }
 
 TEST(ChatRequest, OllamaGetsOpenAisFieldsInItsOwnForm) {

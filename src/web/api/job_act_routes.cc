@@ -7,6 +7,7 @@
 #include "eval/model_size.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 #include "results/run_settings.h"
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
@@ -34,6 +35,24 @@ constexpr Rate kSubmits{"submit by", 30.0 / 60, 30};
 constexpr Length kTaskText{1, kMostTask};
 constexpr double kMostLimit = 1'000'000;
 
+// A submission is one job, so a set's settings would apply to any other task too.
+void expand_task_set(Body& body, pb::JobRequest& request) {
+  std::vector<std::string> others(request.tasks().begin(), request.tasks().end());
+  const auto sets = eval::take_task_sets(others);
+  if (sets && sets->empty()) return;
+  if (!sets || sets->size() > 1 || !others.empty()) {
+    const auto& words = request.tasks();
+    body.refuse("tasks", *std::find_if(words.begin(), words.end(), eval::belongs_to_task_set) +
+                             " has settings of its own. Submit the other tasks separately.");
+    return;
+  }
+  const eval::TaskSet& set = sets->front();
+  request.mutable_tasks()->Assign(set.tasks.begin(), set.tasks.end());
+  // read_settings() reports a wrong number.
+  const bool has_one_sample = Body(body).number_if_any("repeats", 1, 1).value_or(0) == 1;
+  wire::apply_task_set(set, {.limit = request.has_limit(), .one_sample = has_one_sample}, request);
+}
+
 // Reads what SubmitRequest and EstimateRequest have in common.
 // `least`: bytes of the model's name, and tasks.
 pb::JobRequest read_request(Body& body, size_t least) {
@@ -55,6 +74,7 @@ pb::JobRequest read_request(Body& body, size_t least) {
   } else if (const auto votes = body.number_if_any("redundancy", 1, wire::kMostRedundancy)) {
     request.set_redundancy(static_cast<uint32_t>(*votes));
   }
+  expand_task_set(body, request);
   read_settings(body, request);
   return request;
 }

@@ -6,6 +6,7 @@
 
 #include "web/json/job_json.h"
 #include "web/paged_runs_stage_for_test.h"
+#include "wire/model/capabilities.h"
 
 namespace muster::web {
 namespace {
@@ -85,6 +86,32 @@ TEST_P(JobFormTest, ASubmissionExpandsGroupsAndFallsBackToNoExamples) {
   EXPECT_EQ(command_of(row),
             "muster run --llm_name org/model --tasks tinyHellaswag --num_fewshot 0");
   EXPECT_EQ(submit_tasks("nothing").status, 422);
+}
+
+TEST_P(JobFormTest, ASetBecomesTasksAndSettingsThatTheUsersOwnOverride) {
+  add("Ada");
+  const Browser ada = sign_in("Ada");
+  const auto submitted = [&](const char* task, const Json& more) {
+    Json body{{"model", "org/model"}, {"tasks", {task}}};
+    body.update(more);
+    const Said said = ask(ada, "POST", "/jobs", body);
+    EXPECT_LT(said.status, 300) << said.body;
+    return submitted_.empty() ? pb::JobRequest() : submitted_.back().request();
+  };
+  const Json plain = Json::object();
+  EXPECT_EQ(submitted("muster_finetune", plain).subset(), 200U);
+  EXPECT_THAT(submitted_.back().request().tasks(), testing::Contains("piqa"));
+  EXPECT_EQ(submitted("muster_finetune", {{"subset", 5}}).subset(), 5U);
+  EXPECT_FALSE(submitted("muster_finetune", {{"limit", 5}}).has_subset());
+  EXPECT_EQ(submitted("muster_chat", {{"enable_thinking", true}}).tasks_size(), 6);
+  pb::JobRow row;
+  *row.mutable_request() = submitted("muster_aime25", {{"repeats", 1}});
+  EXPECT_EQ(command_of(row),
+            "muster run --llm_name org/model --tasks muster_aime25 --apply_chat_template "
+            "--repeats 1");
+  EXPECT_TRUE(wire::needs_of(row).features[pb::FEATURE_CHAT_TASKS]);
+  const Json mixed{{"model", "org/model"}, {"tasks", {"gsm8k", "muster_chat"}}};
+  EXPECT_THAT(ask(ada, "POST", "/jobs", mixed).body, HasSubstr("muster_chat has settings"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Databases, JobFormTest,

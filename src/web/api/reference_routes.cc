@@ -4,6 +4,7 @@
 #include "eval/tasks/lm_eval_names.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/tasks/task_sets.h"
 #include "web/api/api.h"
 #include "web/api/submitted_settings.h"
 #include "web/board/board_view.h"
@@ -76,8 +77,16 @@ Answer list_tasks(const ApiSources& sources, const Request& request) {
   });
   std::sort(items.begin(), items.end(),
             [](const Json& a, const Json& b) { return a["task"] < b["task"]; });
+  Json sets = Json::array();
+  for (const eval::TaskSet& set : eval::task_sets()) {
+    sets.push_back({{"name", set.name},
+                    {"title", set.summary},
+                    {"tasks", set.tasks},
+                    {"needs_lm_eval", set.is_chat}});
+  }
   Reply reply = json_reply({{"items", std::move(items)},
                             {"groups", std::move(groups)},
+                            {"sets", std::move(sets)},
                             {"others", std::move(others)},
                             {"has_lm_eval", has_lm_eval(sources)}});
   set_tag(request, reply);

@@ -94,7 +94,7 @@ void check_settings(const pb::JobRequest& request, Body& body) {
     }
     if (!chat.template_args().empty()) body.refuse(kThinkingField, why);
   }
-  if (wire::enables_thinking(request).value_or(false) && request.think_end_token().empty()) {
+  if (wire::lacks_think_end(request)) {
     body.refuse("think_end_token", "Enter the text that ends the thinking, such as </think>.");
   }
   const auto generation =

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "eval/repeats.h"
 #include "wire/pages/appended_items.h"
 #include "wire/pages/manifest.h"
 #include "wire/pages/pages.h"
@@ -68,6 +69,8 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   if (route.is_reported && !scoring->external) scoring->external = out.scoring.external;
   out.scoring = std::move(*scoring);
   out.samples = std::max(out.samples, samples_asked(request, out.scoring));
+  if (const auto config = parse_json(listed.config(), wire::kMostPageBytes))
+    out.samples = std::max<int64_t>(out.samples, eval::own_samples(*config));
   out.is_gated = out.result.gated() || listed.gated();
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());

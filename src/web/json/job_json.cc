@@ -303,6 +303,9 @@ std::string option_flags(const pb::JobRequest& request) {
     if (value != true)
       flags += (value.is_number() ? " " : "=") + shell_word(wire::plain_text(value));
   }
+  if (wire::has_chat_task(request) && !request.lm_eval().apply_chat_template())
+    switches += " --apply_chat_template=false";
+  if (request.lm_eval().single_sample()) others += " --repeats 1";
   return switches + others;
 }
 

@@ -39,6 +39,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);
   require(pb::FEATURE_LM_EVAL, route_of(request).needs_lm_eval(), needs);
+  require(pb::FEATURE_CHAT_TASKS, has_chat_task(request), needs);
   require(pb::FEATURE_TEMPLATE_FILES, !request.lm_eval().template_files().empty(), needs);
   require(pb::FEATURE_SCORERS, !request.scorer().empty(), needs);
   require(pb::FEATURE_ROUNDED_TARGETS, request.scorer() == "rounded", needs);

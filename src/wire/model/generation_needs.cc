@@ -4,6 +4,7 @@
 
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
+#include "eval/tasks/task_sets.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 #include "wire/token_limit.h"
@@ -43,13 +44,14 @@ bool needs_long_generation(const pb::JobRequest& request) {
 }
 
 uint32_t text_tokens_of(const pb::JobRequest& request) {
-  // The prompts and the tasks' own limits are not known yet.
+  // The prompts and most tasks' own limits are not known yet.
   constexpr int64_t kPromptTokens = 2048;
   if (!has_kind(request, pb::REQUEST_KIND_GENERATE)) return 0;
   const Json kwargs = gen_kwargs_of(request);
   const std::vector<std::string> keys = eval::token_limit_keys(kwargs);
-  const int64_t limit = keys.empty() ? applicable_defaults(request).max_tokens()
-                                     : get_int(kwargs, keys.front().c_str()).value_or(0);
+  const int64_t own =
+      has_chat_task(request) ? eval::kChatTaskTokens : applicable_defaults(request).max_tokens();
+  const int64_t limit = keys.empty() ? own : get_int(kwargs, keys.front().c_str()).value_or(0);
   const int64_t context = request.directory_pin().text_tokens();
   return static_cast<uint32_t>(
       std::min(context, kPromptTokens + std::clamp<int64_t>(limit, 0, context)));

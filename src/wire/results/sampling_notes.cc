@@ -2,15 +2,20 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
+#include "eval/tasks/task_sets.h"
+#include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
+#include "wire/results/partial_result.h"
 
 namespace muster::wire {
 namespace {
@@ -98,13 +103,82 @@ std::string note_on_sampling(const SamplingWords& words, bool are_equal) {
          ", so the repeats add nothing; raise the temperature in --gen_kwargs";
 }
 
+// A marker of a known format is no secret.
+void keep_found_marker(const eval::Generation& asked, eval::Generation& applied) {
+  applied.think_end_id = asked.think_end_id;
+  for (const eval::ThinkingFormat& format : eval::thinking_formats()) {
+    if (asked.think_end == format.end) applied.think_end = format.end;
+  }
+}
+
+std::string protocol_samples(const std::vector<const pb::TaskResult*>& tasks) {
+  std::map<uint32_t, std::string> names;
+  for (const pb::TaskResult* task : tasks) {
+    std::string& list = names[std::max(task->repeats(), 1U)];
+    list.append(list.empty() ? "" : ", ").append(task->task());
+  }
+  if (names.size() == 1) return std::to_string(names.begin()->first);
+  std::string text;
+  for (const auto& [samples, list] : names)
+    text.append(text.empty() ? "" : "; ").append(std::to_string(samples) + " for " + list);
+  return text;
+}
+
+const char* protocol_origin(const eval::GenerationSetting& setting, const pb::JobRow& run) {
+  const auto kwargs = eval::parse_gen_kwargs(run.request().gen_kwargs());
+  if (kwargs && !get_or_null(*kwargs, setting.name).is_null()) return "from --gen_kwargs";
+  const bool is_stated = setting.get(from_message(run.model().generation())) ||
+                         setting.get(from_message(run.model().recommended_sampling()));
+  return is_stated ? "the model's own" : "transformers' default, as the model states none";
+}
+
+// "temperature=0.6 (from --gen_kwargs); top_k=20, top_p=0.95 (the model's own)"
+std::string protocol_sampling(const eval::Generation& applied, const pb::JobRow& run) {
+  if (!applied.do_sample.value_or(false)) return "none, the texts are greedy";
+  std::map<std::string, std::string> by_origin;
+  for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
+    const std::optional<double> value = setting.get(applied);
+    if (!value || *value == setting.neutral) continue;
+    std::string& list = by_origin[protocol_origin(setting, run)];
+    std::ostringstream pair;
+    pair << (list.empty() ? "" : ", ") << setting.name << '=' << *value;
+    list += pair.str();
+  }
+  std::string text;
+  for (const auto& [origin, list] : by_origin)
+    text.append(text.empty() ? "" : "; ").append(list).append(" (").append(origin).append(")");
+  if (!run.model().has_served()) return text;
+  return text.empty() ? "the server's own" : text + "; otherwise the server's own";
+}
+
+std::string protocol_limit(const pb::Generation& applied) {
+  std::string text = std::to_string(applied.max_tokens()) +
+                     " within the model's context. Only the text after any thinking is scored";
+  if (applied.has_think_end_id())
+    return text + ", from token id " + std::to_string(applied.think_end_id());
+  return applied.think_end().empty() ? text : text + ", from " + applied.think_end();
+}
+
 }  // namespace
+
+std::vector<std::string> protocol_lines(const pb::JobRow& run) {
+  std::vector<const pb::TaskResult*> tasks;
+  for (const pb::TaskResult& task : scores_of(run).tasks()) {
+    if (eval::is_chat_task(task.task()) && task.has_generation()) tasks.push_back(&task);
+  }
+  if (tasks.empty()) return {};
+  const pb::Generation& applied = tasks.front()->generation();  // The tasks share their settings.
+  return {"Samples per question: " + protocol_samples(tasks) + ".",
+          "Sampling: " + protocol_sampling(from_message(applied), run) + ".",
+          "Token limit: " + protocol_limit(applied) + "."};
+}
 
 bool add_sampling(const pb::JobRow& row, const TaskAnswers& answers, pb::TaskResult& out) {
   const auto first = std::ranges::find_if(answers.items, &AnswerOutline::generates);
   if (first == answers.items.end()) return false;
-  const eval::Generation applied = applied_settings(
-      answers.asked(static_cast<size_t>(first - answers.items.begin())), row.model());
+  const eval::Generation asked = answers.asked(static_cast<size_t>(first - answers.items.begin()));
+  eval::Generation applied = applied_settings(asked, row.model());
+  if (eval::is_chat_task(out.task())) keep_found_marker(asked, applied);
   *out.mutable_generation() = to_message(applied);
   if (!applied.do_sample.value_or(false)) return false;
   const SamplingWords words = sampling_words(applied, row);

@@ -81,6 +81,27 @@ TEST(AppliedGeneration, LacksWhatTheServerRefused) {
   EXPECT_EQ(result.note(), "");
 }
 
+TEST(Protocol, SaysWhereEachSettingOfAChatTaskComesFrom) {
+  pb::JobRow row;
+  row.set_state(pb::JOB_STATE_DONE);
+  pb::TaskResult& task = *row.mutable_result()->add_tasks() =
+      sampled_result({.do_sample = true, .temperature = 0.7, .top_k = 50, .top_p = 0.9}, "abcd");
+  EXPECT_THAT(protocol_lines(row), testing::IsEmpty());
+  task.set_task("muster_aime25");
+  task.set_repeats(2);
+  row.mutable_model()->mutable_generation()->set_top_p(0.9);
+  row.mutable_request()->set_gen_kwargs(R"({"temperature":0.7})");
+  EXPECT_THAT(protocol_lines(row),
+              testing::ElementsAre(
+                  "Samples per question: 2.",
+                  "Sampling: temperature=0.7 (from --gen_kwargs); top_p=0.9 (the model's own); "
+                  "top_k=50 (transformers' default, as the model states none).",
+                  testing::StartsWith("Token limit: 8 ")));
+  row.mutable_model()->mutable_served();
+  *task.mutable_generation() = sampled_result({.do_sample = true}, "abcd").generation();
+  EXPECT_EQ(protocol_lines(row).at(1), "Sampling: the server's own.");
+}
+
 TEST(AppliedGeneration, IsUnknownForAnImport) {
   pb::JobRow row;
   row.set_is_imported(true);

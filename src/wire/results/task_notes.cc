@@ -9,6 +9,7 @@
 
 #include "base/printable.h"
 #include "eval/generation_settings.h"
+#include "eval/tasks/task_sets.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/document_count.h"
@@ -304,7 +305,8 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
   add_note_lines("", notes_of(result), lines);
   add_partial_notes(result, lines);
   for (const pb::TaskResult& task : counted_entries(result)) {
-    if (task.repeats() > 1) lines.push_back(repeats_line(task));
+    // protocol_lines() has the samples of a chat task.
+    if (task.repeats() > 1 && !eval::is_chat_task(task.task())) lines.push_back(repeats_line(task));
     if (const std::string cuts = note_on_cuts(task); !cuts.empty()) {
       lines.push_back(task.task() + ": " + cuts);
     }
