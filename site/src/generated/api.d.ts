@@ -322,7 +322,7 @@ export interface paths {
         };
         /**
          * Get a citation for a run
-         * @description Returns 409 if the run is not done or is an upload.
+         * @description Returns 409 if the run is not done, or on a pool if it is an upload.
          */
         get: operations["citeRun"];
         put?: never;
@@ -1427,6 +1427,46 @@ export interface paths {
          * @description For those who may read the task's texts. Returns 409 if the task has no score, is too large, or the column has over 200 values.
          */
         get: operations["getColumnScores"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/boards": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the boards of the lab's own questions
+         * @description A board has the uploads of the same questions. The list covers the latest 1,000 finished uploads that the caller may see, and begins with the board of the latest.
+         */
+        get: operations["listBoards"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/boards/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a board of the lab's own questions
+         * @description Each of its first 50 rows is paired with the first of its metric. All pairs share the limits of one comparison, and `warnings` names those that were not compared.
+         */
+        get: operations["getBoard"];
         put?: never;
         post?: never;
         delete?: never;
@@ -3540,6 +3580,16 @@ export interface components {
             items: components["schemas"]["Task"][];
             /** @description The groups, parents first. */
             groups?: components["schemas"]["TaskGroup"][];
+            /** @description The names that stand for tasks and their default settings. */
+            sets?: {
+                name: components["schemas"]["TaskName"];
+                /** @description What it measures. */
+                title: string;
+                /** @description Its tasks. */
+                tasks: components["schemas"]["TaskName"][];
+                /** @description Whether only a coordinator with lm-eval can run it. */
+                needs_lm_eval: boolean;
+            }[];
             /** @description Whether an online coordinator can run any task of lm-eval, and chat templates. */
             has_lm_eval?: boolean;
             /** @description The tasks and groups that are on the leaderboard and are not built in. */
@@ -3695,6 +3745,8 @@ export interface components {
             test: "mcnemar" | "bootstrap" | null;
             /** @description The conclusion as `muster compare` prints it, based on p_adjusted. Null without common items. */
             sentence: string | null;
+            /** @description Only if `sentence` had to be shortened. */
+            whole_sentence?: string;
             /** @description The items that match the filter, ordered by number. */
             items: components["schemas"]["CompareItem"][];
             next: components["schemas"]["Next"];
@@ -4828,6 +4880,8 @@ export interface components {
             prompt?: string;
             /** @description Few-shot examples are turns of the conversation. */
             fewshot_as_multiturn?: boolean;
+            /** @description `repeats` was 1, for tasks that take more samples by default. */
+            single_sample?: boolean;
             /** @description The --metadata with which lm-eval built the tasks. Only the owner and operators see its contents. */
             metadata?: {
                 [key: string]: unknown;
@@ -5109,6 +5163,76 @@ export interface components {
                 /** @description Whether the true value is at least this. */
                 is_lower_bound: boolean;
             }[];
+        };
+        /** @description Boards of the lab's own questions, each with the first three runs of its main table. */
+        BoardList: {
+            /** @description The boards. */
+            items: components["schemas"]["BoardSummary"][];
+            /** @description False if older runs or further boards are left out. */
+            is_complete: boolean;
+        };
+        /** @description A board with its tables. */
+        BoardDetail: {
+            board: components["schemas"]["BoardSummary"];
+            /** @description One table for each metric, the longest first. Its rows have the order of the board's `runs`. */
+            tasks: components["schemas"]["RankedTask"][];
+            /** @description Whether `verdict` can change a score. */
+            has_muster_acc: boolean;
+            /** @description Why a run has no difference. */
+            warnings: string[];
+            /** @description The runs' own warnings. Each begins with the runs that have it. */
+            run_notes: string[];
+        };
+        /** @description The runs of one set of questions. */
+        BoardSummary: {
+            /** @description Identifies the questions. */
+            id: string;
+            task: components["schemas"]["TaskName"];
+            /** @description The number of documents that each run has answered. */
+            n: number;
+            /** @description The number in the whole task. 0 if it is not known. */
+            documents: number;
+            /** @description Whether the documents were drawn at random. */
+            is_subset: boolean;
+            /** @description The metric of the first run, with its filter or scorer. */
+            metric: string;
+            /** @description Whether higher values of that metric are better. */
+            higher_is_better: boolean;
+            /** @description The settings that all runs share. */
+            settings: string[];
+            /** @description The number of rows, including those that `runs` leaves out. */
+            run_count: number;
+            /**
+             * Format: int64
+             * @description When its latest run ended, in Unix milliseconds.
+             */
+            latest_ms: number;
+            /** @description Within a metric, those with a rank come first, and the better score first. */
+            runs: components["schemas"]["BoardRun"][];
+        };
+        /** @description A row of a board. */
+        BoardRun: {
+            job: components["schemas"]["JobId"];
+            run: components["schemas"]["RunNumber"];
+            /** @description The run's name, for its submitters and operators. */
+            name?: string;
+            model: components["schemas"]["ModelRef"];
+            /** @description Whether the run is private, so that other users' boards lack it. */
+            private: boolean;
+            /**
+             * Format: int64
+             * @description When the run ended, in Unix milliseconds.
+             */
+            ended_at_ms: number;
+            /** @description The score. */
+            value: number | null;
+            interval: components["schemas"]["Bounds"];
+            /** @description Its rank among the runs of its metric, or null. */
+            rank: components["schemas"]["Rank"] | null;
+            /** @description Why it has no rank. */
+            not_ranked?: string;
+            /** @description The fewest votes that an item has. */
+            votes: number;
         };
         /** @description A run's score. The figures that compare it are null for the baseline, and where they are not known. */
         RankedRow: {
@@ -10063,6 +10187,68 @@ export interface operations {
             404: components["responses"]["NotFound"];
             409: components["responses"]["Conflict"];
             410: components["responses"]["Gone"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    listBoards: {
+        parameters: {
+            query?: {
+                /** @description Maximum number of rows. */
+                limit?: components["parameters"]["limit"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the boards of the lab's own questions */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BoardList"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getBoard: {
+        parameters: {
+            query?: {
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path: {
+                /** @description The board's id. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a board of the lab's own questions */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BoardDetail"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            404: components["responses"]["NotFound"];
             429: components["responses"]["TooManyRequests"];
             500: components["responses"]["Internal"];
             503: components["responses"]["Unavailable"];

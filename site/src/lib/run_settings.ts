@@ -52,7 +52,7 @@ export function request_fields(settings: Settings): Fields {
   for (const { name, key } of kPromptTexts) if (settings[name] !== '') fields[key] = settings[name];
   if (settings.think_end !== '') fields.think_end_token = settings.think_end;
   if (Object.keys(gen_kwargs).length > 0) fields.gen_kwargs = gen_kwargs;
-  if (Number(settings.repeats) > 1 && !setting_problems(settings).repeats) fields.repeats = Number(settings.repeats);
+  if (Number(settings.repeats) > 0 && !setting_problems(settings).repeats) fields.repeats = Number(settings.repeats);
   const scorer = kScorers.find((name) => name === settings.scorer);
   if (scorer) fields.scorer = scorer;
   return fields;
@@ -65,7 +65,7 @@ export function settings_of_run(run: Schemas['RunSettings']): Settings | null {
   const settings: Settings = {
     ...settings_from(new URLSearchParams(kGenerationNames.map((name) => [name, text(generation[name])]))),
     chat: run.apply_chat_template ? '1' : '', single_turn: run.apply_chat_template && !run.fewshot_as_multiturn ? '1' : '',
-    thinking: text(enable_thinking), think_end: run.think_end_token ?? '', repeats: text(run.repeats), scorer: run.scorer ?? '',
+    thinking: text(enable_thinking), think_end: run.think_end_token ?? '', repeats: run.single_sample ? '1' : text(run.repeats), scorer: run.scorer ?? '',
   };
   for (const { name, key } of kPromptTexts) settings[name] = run[key] ?? '';
   const repeated = generation_arguments(settings);

@@ -8,6 +8,11 @@ test('a link to the form repeats the settings of a run', () => {
   expect(request_fields(settings_from(query))).toEqual({ ...shared, enable_thinking: false, fewshot_as_multiturn: false });
 });
 
+test('one sample is sent, because some tasks take more by default', () => {
+  const settings = settings_of_run({ single_sample: true });
+  expect(settings && request_fields(settings)).toEqual({ repeats: 1 });
+});
+
 test('a run with settings that the form lacks gets no link', () => {
   for (const run of [{ gen_kwargs: { until: ['x'] } }, { gen_kwargs: { temperature: 1 } }, { sampling_seed: 0 }, { apply_chat_template: 'tools' }]) expect(settings_of_run(run)).toBeNull();
 });

@@ -50,6 +50,11 @@ export function catalog_rows(list: Schemas['TaskList']): CatalogRow[] {
   });
 }
 
+// The names that stand for tasks and their settings. Only the form offers them.
+export function set_rows({ sets = [] }: Schemas['TaskList']): CatalogRow[] {
+  return sets.map(({ name, title }) => ({ name, ancestors: [], children: [], title, documents: 0, shots: null, has_score: false, results: 0 }));
+}
+
 // The tasks and groups of lm-eval that are on the leaderboard.
 export function other_rows({ others = [] }: Schemas['TaskList']): CatalogRow[] {
   const by_name = new Map(others.map((other) => [other.name, other])), nested = new Set(others.flatMap((other) => other.children));

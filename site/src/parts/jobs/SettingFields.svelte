@@ -39,7 +39,7 @@
   <summary class="small-text">Generation settings</summary>
   <p class="second small-text">These apply to tasks that generate text. A temperature above 0 turns sampling on, which repeats need.</p>
   <div class="fields">
-    <Field label="Repeats" bind:value={settings.repeats} placeholder="1" inputmode="numeric" problem={problems.repeats ?? refused('repeats')} />
+    <Field label="Repeats" bind:value={settings.repeats} placeholder="default" inputmode="numeric" problem={problems.repeats ?? refused('repeats')} />
     <Field label="End of thinking" bind:value={settings.think_end} placeholder="none" autocapitalize="none" spellcheck="false" problem={refused('think_end_token')} />
     {#each kGenerationFields as [name, label] (name)}<Field {label} bind:value={settings[name]} placeholder="default" problem={problems[name] ?? ''} />{/each}
   </div>

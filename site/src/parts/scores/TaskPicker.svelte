@@ -4,13 +4,13 @@
   import { GET, type Schemas } from '../../lib/api.ts';
   import { counted } from '../../lib/format.ts';
   import { resource } from '../../lib/resource.svelte.ts';
-  import { type CatalogRow, catalog_rows } from '../../lib/task_tree.ts';
+  import { type CatalogRow, catalog_rows, set_rows } from '../../lib/task_tree.ts';
   import Field from '../controls/Field.svelte';
   import TaskList from './TaskList.svelte';
   import { lm_eval_row, lm_eval_rows, right_spelling } from './task_search.ts';
   let { list, chosen = $bindable(), is_wrong }: { list: Schemas['TaskList']; chosen: string[]; is_wrong: boolean } = $props();
 
-  const rows = $derived(catalog_rows(list));
+  const rows = $derived([...set_rows(list), ...catalog_rows(list)]);
   let search = $state(''), asked = $state('');
   $effect(() => {
     const words = search.trim(), timer = setTimeout(() => (asked = words), 200);
@@ -21,7 +21,7 @@
   const unlisted = $derived(asked === '' || !found.data ? 0 : found.data.matching - found.data.items.length);
   let picked = $state.raw<CatalogRow[]>([]);  // Found rows stay listed once they are chosen.
   const searched = $derived([...lm_eval_rows(list), ...(found.data?.items.map(lm_eval_row) ?? []), ...picked].filter((row, i, every) => every.findIndex(({ name }) => name === row.name) === i));
-  const lacks_lm_eval = (row: CatalogRow) => !list.has_lm_eval && searched.includes(row);
+  const lacks_lm_eval = (row: CatalogRow) => !list.has_lm_eval && (searched.includes(row) || (list.sets ?? []).some((set) => set.name === row.name && set.needs_lm_eval));
   const all = $derived([...rows, ...searched]);
   const is_included = (row: CatalogRow) => row.ancestors.some((group) => chosen.includes(group));
   const names_in = (text: string) => text.split(/[\s,]+/).filter((name) => name !== '');
