@@ -33,6 +33,23 @@ TEST(ScoreIntervalTest, OfAShareLiesWithinZeroAndOneAndHasAWidth) {
   EXPECT_TRUE(sampled_interval("judge_avg@4,x", 0.625, 0.239, "judge_pass@4,x").value().is_wilson);
 }
 
+TEST(ScoreIntervalTest, OfASubsetIsForTheFullScore) {
+  pb::TaskResult task;
+  task.set_items(100);
+  pb::Metric& metric = *task.add_metrics();
+  metric.set_name("perplexity");
+  metric.set_value(10);
+  metric.set_stderr(1);
+  task.mutable_subset()->set_drawn(100);
+  const auto margin = [&](int64_t questions) {
+    task.mutable_subset()->set_questions(questions);
+    return interval_of(task, metric).value().wide.high - 10;
+  };
+  EXPECT_NEAR(margin(1'000'000), 1.96, 1e-3);
+  EXPECT_NEAR(margin(133), 1.96 / 2, 1e-3);
+  EXPECT_NEAR(margin(100), 1.96, 1e-3) << "a whole task has the interval of any full run";
+}
+
 TEST(ScoreIntervalTest, OfAnotherMetricIsNotClamped) {
   for (const char* name : {"bleu_avg@4", "mcc", "perplexity"})
     EXPECT_NEAR(sampled_interval(name, 0.625, 0.239).value().wide.high, 1.093, 1e-3) << name;

@@ -15,6 +15,7 @@
 #include "served/chat/reply_notes.h"
 #include "served/chat/reply_text.h"
 #include "wire/results/finished_task.h"
+#include "wire/results/full_run_time.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/notes.h"
@@ -234,6 +235,26 @@ void merge_evaluation(const host::JobEvaluation& evaluation, std::vector<Answere
   *result.mutable_groups() = evaluation.result.groups();
 }
 
+// Equal requests are asked once, so only the first of them costs anything.
+wire::RunWork served_work(const std::vector<eval::TaskData>& tasks, const Collected& collected) {
+  wire::RunWork work{
+      .tasks = {}, .setup_seconds = collected.setup_seconds, .text_slots = collected.slots};
+  std::set<Digest> counted;
+  for (const eval::TaskData& task : tasks) {
+    wire::TaskWork& own = work.tasks.emplace_back(wire::TaskWork{.task = &task});
+    const auto facts = task.items.facts();
+    for (const eval::ItemFacts& item : *facts) {
+      if (!counted.insert(item.digest).second) continue;
+      ++own.cost;
+      const auto timed = collected.seconds.find(item.digest);
+      if (timed == collected.seconds.end()) continue;
+      ++own.computed_cost;
+      own.seconds += timed->second;
+    }
+  }
+  return work;
+}
+
 }  // namespace
 
 ServedRun make_served_run(pb::JobRow row, std::vector<eval::TaskData> tasks,
@@ -253,6 +274,7 @@ ServedRun make_served_run(pb::JobRow row, std::vector<eval::TaskData> tasks,
     if (evaluation) merge_evaluation(*evaluation, answered, result);
     if (!evaluation) made.error = evaluation.error();
     reason = wire::incomplete_reason(result);
+    wire::estimate_full_run(served_work(tasks, answers.collected), result);
   }
   if (made.error) {
     if (row.settled_items() > 0) {

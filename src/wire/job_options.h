@@ -185,6 +185,10 @@ inline constexpr JobOption kJobOptions[] = {
      .comparison = JobOption::Comparison::kInResult,
      .id_label = "scorer ",
      .is_in_api = true},
+    {.field = "subset",
+     .type = JobOption::Type::kNumber,
+     .comparison = JobOption::Comparison::kInResult,
+     .id_label = "subset "},
 };
 
 // A text as it is, and any other value as JSON.

@@ -30,6 +30,7 @@ eval::TaskOptions task_options(const pb::JobRequest& request) {
   eval::TaskOptions options{.default_fewshot = request.default_fewshot(),
                             .gen_kwargs = request.gen_kwargs()};
   if (request.has_limit()) options.limit = request.limit();
+  if (request.has_subset()) options.subset = request.subset();
   if (request.has_num_fewshot()) options.num_fewshot = request.num_fewshot();
   if (request.has_fewshot_seed()) options.fewshot_seed = request.fewshot_seed();
   if (request.has_sampling_seed()) options.sampling_seed = request.sampling_seed();

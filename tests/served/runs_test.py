@@ -43,6 +43,14 @@ class Runs(ServedTest):
         self.assertNotIn("\x1b", compared.stdout)
         self.assertIn("1.0000", self.muster("score", "today", "--scorer", "contains").stdout)
 
+    def test_a_larger_subset_asks_only_its_new_questions(self) -> None:
+        server = self.serve()
+        for count in (2, 5):
+            results = self.results(server.url, "--subset", str(count), args="revision=one")
+            self.assertEqual(len(server.chats), count)
+        self.assertIn("sums: 5 random of 6 questions; with 95% confidence", results["notes"])
+        self.assertIn("use --subset N", self.run_on(server.url, "--limit", "2").stderr)
+
     def test_no_keep_leaves_nothing(self) -> None:
         self.assertIn("1.0000", self.run_on(self.serve().url, "--no_keep").stdout)
         self.assertEqual([file for file in (self.folder / "state").rglob("*") if file.is_file()], [])

@@ -25,6 +25,7 @@ RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "mus
 VERSION = subprocess.check_output([RELEASED, "--version"], text=True)
 IS_FIRST_RELEASE = VERSION.startswith("muster 0.1.")
 HAS_TIMED_PAUSES = not VERSION.startswith(tuple(f"muster 0.{release}." for release in range(1, 6)))
+HAS_SUBSETS = not VERSION.startswith(tuple(f"muster 0.{release}." for release in range(1, 7)))
 HAS_REUSABLE_ANSWERS = not VERSION.startswith(("muster 0.1.", "muster 0.2."))
 IS_BEFORE_RELEASE_4 = VERSION.startswith(("muster 0.1.", "muster 0.2.", "muster 0.3."))
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
@@ -65,6 +66,10 @@ class Upgrade(ReleasedTest):
             asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True,
                                    text=True, env={**os.environ, **self.address()}, check=False)
             self.assert_fails(asked, 78, "too old for private runs")
+        if not HAS_SUBSETS:
+            asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB[:4], "--subset", "3"], text=True,
+                                   capture_output=True, env={**os.environ, **self.address()}, check=False)
+            self.assert_fails(asked, 78, "does not support --subset")
         self.assertEqual(len(self.command_lines("jobs", "--json")), 1)
         self.before, self.machines_before = self.snapshot(self.job, database), self.machines()
         self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")

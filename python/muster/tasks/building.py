@@ -74,7 +74,8 @@ def _describe(name: str, task: Any, selection: Selection) -> dict[str, Any]:
     if selection.code[name].executes_answers and not sandbox.is_isolated():
         notes = [*notes, "generated code runs without isolation, because bubblewrap is missing or does not work"]
     gated = selection.data.is_gated(task.DATASET_PATH or "")
-    return describe_task(task) | {"gated": gated, "note": "; ".join(notes), "config": _config(task)}
+    group = selection.group_of.get(name, "")
+    return describe_task(task) | {"gated": gated, "group": group, "note": "; ".join(notes), "config": _config(task)}
 
 
 def _items(task: Any, seed: int, turn_end: TurnEnd | None, think_end: str | int | None) -> Iterator[items.Item]:

@@ -29,6 +29,7 @@ class Request:
     task_fewshot: dict[str, int] = field(default_factory=dict)
     metadata: dict[str, Any] = field(default_factory=dict)
     limit: float = 0
+    subset: int = 0  # The parent draws it from all items, and needs each task's group for that.
     python_seed: int = 0
     numpy_seed: int = 1234
     fewshot_seed: int = 1234

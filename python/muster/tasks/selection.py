@@ -37,6 +37,7 @@ class Selection:
         plan = self._catalog.plan()
         self.tasks: dict[str, PlannedTask] = {pool_task_name(name): task for name, task in plan["tasks"].items()}
         self.groups = [pool_task_name(name) for name in plan["groups"]]
+        self.group_of = _outermost_groups(plan["groups"])
         self._shots = self._catalog.shots(plan)
         self.code: dict[str, TaskCode] = {}
         self.notes = {pool_task_name(name): notes for name, notes in self._catalog.notes(plan).items()}
@@ -214,6 +215,13 @@ class Selection:
         return {"training_split": None, "num_fewshot": 0}
 
 
+def _outermost_groups(groups: dict[str, Any]) -> dict[str, str]:
+    """For each task of a group, the largest group that has it."""
+    members = {name: [task.task_name for task in group.get_all_tasks()] for name, group in groups.items()}
+    by_size = sorted(members, key=lambda name: len(members[name]))
+    return {pool_task_name(task): pool_task_name(name) for name in by_size for task in members[name]}
+
+
 def _advice_on_generating(words: list[str], task: str, names: dict[str, list[str]]) -> str:
     """Names a task or group that asks the questions of `task` in text. `words` are the names that may stand for it."""
     known = {name for listed in names.values() for name in listed}
@@ -227,7 +235,7 @@ def _advice_on_generating(words: list[str], task: str, names: dict[str, list[str
                 if stem == word.lower():
                     return f"run {name} instead"
                 size = f"{name} generates text, but asks the whole benchmark and not the questions of {word}"
-                return f"{size}; for a short run, add --limit N, which applies to each of its tasks"
+                return f"{size}; for a short run, add --subset N"
     return "run a task that generates text, such as gsm8k"
 
 

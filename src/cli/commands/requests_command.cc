@@ -150,7 +150,7 @@ Status print_requests(const RequestsOptions& options) {
   }
   std::ranges::for_each(files, print_task_requests);
   MUSTER_TRY(const auto texts,
-             load_divergence_tasks(words.divergence, options.benchmark, options.run.limit));
+             load_divergence_tasks(words.divergence, options.benchmark, task_options));
   std::ranges::for_each(texts, print_task_requests);
   return {};
 }

@@ -181,6 +181,14 @@ TEST(LmEvalFlags, TheNarrowestNameSetsATasksShots) {
   EXPECT_TRUE(wire::needs_of(request).features[pb::FEATURE_TASK_OPTIONS]);
 }
 
+TEST(LmEvalFlags, ASubsetIsAPositiveCountWithoutALimitAndNeedsItsFeature) {
+  const pb::JobRequest request = client::job_options_of(parse_with_model("--subset 200").run);
+  EXPECT_EQ(request.subset(), 200U);
+  EXPECT_TRUE(wire::needs_of(request).features[pb::FEATURE_SUBSETS]);
+  for (const std::string value : {"0", "0.1", "-1", "x", "1e3", "4294967297", "5 --limit 5"})
+    EXPECT_THROW(parse_with_model("--subset " + value), CLI::ParseError) << value;
+}
+
 TEST(LmEvalFlags, MalformedShotsAreRefused) {
   for (const std::string value :
        {"x", "1,2", "a=1,a=2", "=1", "a=", "a=-1", "a=1.5", "a=101", "\xff=1"}) {

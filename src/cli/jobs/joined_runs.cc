@@ -7,10 +7,10 @@
 #include "client/template_files.h"
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
+#include "wire/results/full_run_time.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
-#include "wire/runs/full_run_time.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {

@@ -184,12 +184,13 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   return plan;
 }
 
-// The job has no option but --limit, so that every command finds it again.
+// The job has no option but --limit or --subset, so that every command finds it again.
 Result<RunPlan> plan_divergence(const RunFlags& flags, const std::vector<std::string>& words,
                                 RunPlan plan) {
-  MUSTER_TRY(plan.files, load_divergence_tasks(words, flags.benchmark, plan.run.limit));
+  const pb::JobRequest given = std::exchange(plan.run.options, {});
+  if (given.has_subset()) plan.run.options.set_subset(given.subset());
+  MUSTER_TRY(plan.files, load_divergence_tasks(words, flags.benchmark, task_options_of(plan.run)));
   plan.run.tasks.clear();
-  plan.run.options.Clear();
   plan.run.num_fewshot.reset();
   plan.run.lm_eval = false;
   return plan;

@@ -90,7 +90,7 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
                     const SubmitRequest& submit) {
   // A large file is copied only if its items change.
   if (!wire::route_of(pinned).uses_lm_eval && pinned.repeats() == 0 &&
-      pinned.think_end_token().empty()) {
+      pinned.think_end_token().empty() && !pinned.has_subset()) {
     return upload_own_tasks(pool, plan, pinned, plan.files).and_then(submit);
   }
   client::LocalLmEval local = plan.chat.local;

@@ -23,6 +23,7 @@
 #include "results/ranking/summary.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
+#include "wire/results/subset_score.h"
 #include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
 #include "wire/runs/unfinished_run.h"
@@ -305,7 +306,7 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
   if (!interrupt_) interrupt_.emplace(pool_);
   if (has_changed) print_event(job, progress_line(job.row));
   // Once the only job has scored every task, its table follows at once.
-  if (!is_single() || job.row.partial().tasks_size() < job.row.request().tasks_size())
+  if (!is_single() || job.row.partial().tasks_size() < wire::count_asked_tasks(job.row))
     show_early_scores(job);
 }
 
@@ -560,10 +561,12 @@ void Sweep::print_model_results() {
   if (output_.json) return print_model_lines();
   const std::vector<pb::JobRow> runs = ended_runs(jobs_);
   if (!has_scores(runs)) return;
-  std::printf("%s", results_table(joined_run(runs)).c_str());
+  const pb::JobRow joined = joined_run(runs);
+  std::printf("%s", results_table(joined).c_str());
   if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
   std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
   std::fflush(stdout);
+  for (const std::string& advice : partial_run_advice(joined)) view_.say(advice);
   for (const SweepJob& job : jobs_) {
     for (const std::string& advice : grading_advice(pool_, job.row, output_)) view_.say(advice);
     if (const std::string advice = how_to_get_divergence(job.row); !advice.empty()) {
@@ -613,6 +616,9 @@ Status Sweep::print_summary() {
     }
     std::printf("%s%s", ranks.c_str(), grouped_summary_text(rows).c_str());
     std::fflush(stdout);
+    if (const std::vector<pb::JobRow> runs = ended_runs(jobs_); runs.size() == jobs_.size()) {
+      for (const std::string& advice : partial_run_advice(joined_run(runs))) view_.say(advice);
+    }
     if (const std::string advice = how_to_compare_answers(jobs_); !advice.empty()) {
       view_.say(advice);
       invocation().has_named_next_step = true;

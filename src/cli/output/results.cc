@@ -12,11 +12,11 @@
 #include "results/results_file.h"
 #include "results/run_settings.h"
 #include "results/score_notes.h"
+#include "wire/results/full_run_time.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
-#include "wire/runs/full_run_time.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {

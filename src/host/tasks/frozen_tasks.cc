@@ -69,6 +69,7 @@ eval::Generation generation_defaults_for(const std::string& task, const pb::Mode
 bool can_have_estimate(const roles::FrozenTask& task) {
   if (task.scoring.irt_scenario.empty()) return false;
   if (task.task == "tinyHellaswag" && task.num_fewshot == 0) return false;
+  if (task.subset && task.subset->drawn < task.subset->questions) return false;
   return !task.items.empty() && task.items.back().doc_id + 1 == task.documents;
 }
 

@@ -69,7 +69,8 @@ Status apply_thinking_and_repeats(const pb::JobRequest& request,
     MUSTER_TRY_STATUS(eval::add_samples(request.repeats(), task));
     items += task.items.size();
   }
-  return wire::check_item_count(items);
+  // A subset is taken later, and packing its pages counts what is left.
+  return request.has_subset() ? Status() : wire::check_item_count(items);
 }
 
 void raise_chat_token_limit(int64_t context_length, eval::TaskData& file) {

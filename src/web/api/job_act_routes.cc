@@ -34,6 +34,7 @@ namespace {
 constexpr Rate kSubmits{"submit by", 30.0 / 60, 30};
 constexpr Length kTaskText{1, kMostTask};
 constexpr double kMostLimit = 1'000'000;
+constexpr int64_t kMaxSubset = 999'999'999;
 
 // A submission is one job, so a set's settings would apply to any other task too.
 void expand_task_set(Body& body, pb::JobRequest& request) {
@@ -62,6 +63,10 @@ pb::JobRequest read_request(Body& body, size_t least) {
     request.add_tasks(task);
   }
   if (const auto limit = body.positive_if_any("limit", kMostLimit)) request.set_limit(*limit);
+  if (const auto subset = body.number_if_any("subset", 1, kMaxSubset)) {
+    request.set_subset(static_cast<uint32_t>(*subset));
+    if (request.has_limit()) body.refuse("subset", "Enter either a subset or a limit.");
+  }
   if (const auto shots = body.number_if_any("num_fewshot", 0, wire::kMostShots)) {
     request.set_num_fewshot(static_cast<int32_t>(*shots));
   }
@@ -146,10 +151,10 @@ std::string key_of(const Caller& caller, std::string_view key) {
 }
 
 Answer submit(const ApiSources& sources, const Request& request, const Caller& caller) {
-  MUSTER_ANSWER(Body body,
-                Body::read(request, with_setting_fields({"model", "tasks", "limit", "num_fewshot",
-                                                         "default_fewshot", "redundancy", "force",
-                                                         "private", "name"})));
+  MUSTER_ANSWER(Body body, Body::read(request, with_setting_fields({"model", "tasks", "limit",
+                                                                    "subset", "num_fewshot",
+                                                                    "default_fewshot", "redundancy",
+                                                                    "force", "private", "name"})));
   pb::Submit asked;
   asked.set_name(read_own_run_name(body));
   *asked.mutable_request() = read_request(body, 1);
@@ -297,7 +302,8 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
                 are_equal(other.groups(), request.groups()) && shots_of(other) == shots_of(request);
   return same_tasks && settings == results::run_settings(request) &&
          other.is_private() == request.is_private() && other.has_limit() == request.has_limit() &&
-         other.limit() == request.limit() && other.has_num_fewshot() == request.has_num_fewshot() &&
+         other.limit() == request.limit() && other.subset() == request.subset() &&
+         other.has_num_fewshot() == request.has_num_fewshot() &&
          other.num_fewshot() == request.num_fewshot() && other.scorer() == request.scorer() &&
          other.task_fewshot() == request.task_fewshot() && votes(other) == votes(request);
 }
@@ -363,7 +369,7 @@ std::string command_for(pb::JobRequest request) {
 Answer estimate(const ApiSources& sources, const Request& request, const Caller& caller) {
   MUSTER_ANSWER(
       Body body,
-      Body::read(request, with_setting_fields({"model", "tasks", "limit", "num_fewshot",
+      Body::read(request, with_setting_fields({"model", "tasks", "limit", "subset", "num_fewshot",
                                                "default_fewshot", "redundancy", "private"})));
   pb::JobRequest asked = read_request(body, 0);
   MUSTER_ANSWER_CHECK(body);

@@ -16,6 +16,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
+#include "wire/results/subset_score.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/visibility.h"
@@ -45,6 +46,7 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
             .note = wire::whole_note(task),
             .samples = task.items()};
   if (metric.has_stderr() && std::isfinite(metric.stderr())) cell.stderr_value = metric.stderr();
+  cell.is_subset = wire::is_subset(task);
   return cell;
 }
 

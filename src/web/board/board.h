@@ -53,6 +53,7 @@ struct Cell {
   std::string note;
   int64_t samples = 0;  // `items` counts each document once, and this each of its samples.
   std::shared_ptr<const std::vector<std::string>> notes;  // results::score_notes(). May be null.
+  bool is_subset = false;
 
   // Of a part of the benchmark only: it is shown apart, and has no rank.
   [[nodiscard]] bool is_partial() const { return items < documents; }

@@ -15,6 +15,7 @@
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/task_options.h"
+#include "wire/task_selection.h"
 
 namespace muster::web {
 namespace {
@@ -30,11 +31,30 @@ int64_t samples_asked(const pb::JobRequest& request, const eval::Scoring& scorin
   return output_type(scoring) == Output::kGenerate ? std::max<int64_t>(1, request.repeats()) : 1;
 }
 
+// A subset's numbers are known only once it is drawn. Until then, a group's tasks get their shares
+// by their published sizes.
+int64_t documents_asked(const pb::JobRequest& request, const eval::Task& task) {
+  if (!request.has_subset())
+    return eval::limited(task.documents, wire::task_options(request).limit);
+  const auto groups = wire::built_in_groups_of(request);
+  int64_t before = 0, all = 0;
+  if (const auto own = groups.find(task.name); own != groups.end()) {
+    for (const eval::Task& other : eval::tasks()) {
+      if (&other == &task) before = all;
+      const auto group = groups.find(other.name);
+      if (group != groups.end() && group->second == own->second) all += other.documents;
+    }
+  }
+  all = std::max({all, task.documents, int64_t{1}});
+  const int64_t drawn = std::min<int64_t>(request.subset(), all);
+  return drawn * (before + task.documents) / all - drawn * before / all;
+}
+
 void take_from_catalog(const eval::Task& task, const pb::JobRequest& request, TaskOutline& out) {
   const eval::TaskOptions options = wire::task_options(request);
   out.version = task.version;
   out.shots = eval::resolve_fewshot(task, options).value_or(0);
-  out.items = eval::limited(task.documents, options.limit) * samples_asked(request, task.scoring);
+  out.items = documents_asked(request, task) * samples_asked(request, task.scoring);
   out.documents = task.documents;
   out.scoring = task.scoring;
 }
@@ -97,10 +117,8 @@ const eval::Task* built_in_task(const pb::JobRequest& request, const std::string
 
 int64_t items_asked(const pb::JobRequest& request, const std::string& task) {
   const eval::Task* known = built_in_task(request, task);
-  const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-  return known != nullptr
-             ? eval::limited(known->documents, limit) * samples_asked(request, known->scoring)
-             : 0;
+  if (known == nullptr) return 0;
+  return documents_asked(request, *known) * samples_asked(request, known->scoring);
 }
 
 TaskOutline outline_of(const pb::JobRow& run, const std::string& task) {
@@ -143,6 +161,8 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
     const auto found = indices.find(listed.task());
     if (found != indices.end()) take_from_manifest(run.request(), listed, outlines[found->second]);
   }
+  if (run.request().has_subset())  // A task without a question has left the job.
+    std::erase_if(outlines, [](const TaskOutline& task) { return task.pages.empty(); });
   return outlines;
 }
 

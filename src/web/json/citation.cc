@@ -11,6 +11,7 @@
 #include "web/json/model_options.h"
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
+#include "wire/results/subset_score.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 
@@ -65,10 +66,11 @@ std::string settings_of(const pb::JobRow& run, const pb::TaskResult& task) {
 
 std::string task_of(const pb::JobRow& run, const pb::TaskResult& task,
                     const std::vector<pb::TaskMarks>& marks) {
-  const std::string about = task.task() + " (version " + task.version() + ", " +
-                            std::to_string(task.num_fewshot()) + "-shot" + settings_of(run, task) +
-                            ", n = " + std::to_string(wire::document_count(task)) + " of " +
-                            std::to_string(task.documents()) + digest_of(task, marks) + ")";
+  const std::string about =
+      task.task() + " (version " + task.version() + ", " + std::to_string(task.num_fewshot()) +
+      "-shot" + settings_of(run, task) + ", n = " + std::to_string(wire::document_count(task)) +
+      " of " + std::to_string(task.documents()) + (wire::is_subset(task) ? " at random" : "") +
+      digest_of(task, marks) + ")";
   return about + ": " + scores_of(task);
 }
 

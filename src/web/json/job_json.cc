@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <set>
 
 #include "eval/tasks/task.h"
 #include "results/partial_json.h"
@@ -17,12 +18,14 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
 #include "wire/results/document_count.h"
+#include "wire/results/full_run_time.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/job_phase.h"
 #include "wire/results/job_progress.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
+#include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
 #include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
@@ -103,6 +106,14 @@ Json requests_of(const pb::JobRequest& request) {
     sum += *requests;
   }
   return sum;
+}
+
+// Without the tasks that got no question of a subset, once the scores name them.
+std::vector<std::string> tasks_with_items(const pb::JobRow& row) {
+  std::vector<std::string> tasks(row.request().tasks().begin(), row.request().tasks().end());
+  const std::set<std::string> omitted = wire::omitted_tasks(wire::scores_of(row));
+  std::erase_if(tasks, [&](const std::string& task) { return omitted.contains(task); });
+  return tasks;
 }
 
 const pb::TaskResult* result_of(const pb::JobRow& row, const std::string& task) {
@@ -422,7 +433,7 @@ Json job_json(const JobNow& job) {
             {"state", job_state(row)},
             {"reason", wire::public_message(row.reason(), row)},
             {"model", model_json(row.model())},
-            {"tasks", request.tasks()},
+            {"tasks", tasks_with_items(row)},
             {"selection", wire::selection_of(request)},
             {"uploaded", wire::route_of(request).is_upload()},
             {"limit", request.has_limit() ? Json(request.limit()) : Json(nullptr)},
@@ -441,6 +452,7 @@ Json job_json(const JobNow& job) {
   add_upload_scores(row, json);
   add_activity(row, json);
   if (wire::is_snapshot(row)) json["unfinished"] = wire::state_word(row);
+  if (request.has_subset()) json["subset"] = request.subset();
   if (request.is_private()) json["private"] = true;
   if (request.trusted_alone()) json["trusted_alone"] = true;
   if (wire::route_of(request).takes_appends()) json["open"] = true;
@@ -465,6 +477,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["groups"] = groups_json(row, row.result());
   if (wire::partially_scored_tasks(row) > 0) json["partial"] = partial_result_json(row);
   json["notes"] = is_over(row) ? results::run_notes(row) : wire::result_notes(row.partial());
+  if (const std::string time = wire::full_run_words(row.result()); !time.empty())
+    json["full_run"] = time;
   json["report"] = nullptr;
   pb::JobRow shown = row;
   wire::hide_private_options(viewer, shown);
@@ -522,6 +536,7 @@ std::string command_of(const pb::JobRow& row) {
     tasks += (tasks.empty() ? "" : ",") + task;
   std::string command = "muster run " + model_flags(row) + " --tasks " + shell_word(tasks);
   if (request.has_limit()) command += " --limit " + limit_text(request.limit());
+  if (request.has_subset()) command += " --subset " + std::to_string(request.subset());
   command += fewshot_flag(request);
   command += option_flags(request) + setting_flags(request) + share_flags(row.model());
   if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {

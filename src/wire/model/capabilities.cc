@@ -30,6 +30,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_WIDE_JOBS, is_wide(request), needs);
   require(pb::FEATURE_OPEN_JOBS, request.is_open(), needs);
   require(pb::FEATURE_TRUSTED_ALONE, request.trusted_alone(), needs);
+  require(pb::FEATURE_SUBSETS, request.has_subset(), needs);
   require(pb::FEATURE_PAGES, needs_pages(request), needs);
   for (const int feature : request.features()) {
     require(pb::FEATURE_MANIFEST_SECTIONS, feature == pb::FEATURE_MANIFEST_SECTIONS, needs);

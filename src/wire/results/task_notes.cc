@@ -21,6 +21,7 @@
 #include "wire/results/overturned_misses.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
+#include "wire/results/subset_score.h"
 
 namespace muster::wire {
 namespace {
@@ -304,6 +305,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
   add_judge_warnings(result, lines);
   add_note_lines("", notes_of(result), lines);
   add_partial_notes(result, lines);
+  for (std::string& line : subset_notes(result)) lines.push_back(std::move(line));
   for (const pb::TaskResult& task : counted_entries(result)) {
     // protocol_lines() has the samples of a chat task.
     if (task.repeats() > 1 && !eval::is_chat_task(task.task())) lines.push_back(repeats_line(task));

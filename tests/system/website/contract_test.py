@@ -73,6 +73,7 @@ class Contract(PagesTest):
         run = {"model": "lab/tiny", "tasks": ["tinyMMLU"]}
         for path, schema, body, names in (("/jobs", "SubmitRequest", run, ("limit", "num_fewshot", "redundancy", "repeats")),
                                           ("/estimates", "EstimateRequest", run, ("limit", "num_fewshot", "redundancy", "repeats")),
+                                          ("/jobs", "SubmitRequest", run, ("subset",)),
                                           ("/operator/tokens", "OperatorTokenRequest", {"role": "researcher", "owner": "Ada"}, ("uses", "hours"))):
             bounds = {name: schemas[schema]["properties"][name] for name in names}
             most = {name: bound.get("oneOf", [bound])[0]["maximum"] for name, bound in bounds.items()}

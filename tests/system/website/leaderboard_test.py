@@ -31,6 +31,17 @@ class Leaderboard(test_cases.HubPoolTest, test_cases.PagesTest):
 
         eventually(lambda: shown() == votes, f"the leaderboard does not show {votes} votes")
 
+    def test_a_subset_is_shown_as_one_and_has_no_rank(self):
+        job = self.run_job(*TASK, "--subset", "3", model="lab/tiny")[0]["job"]
+        self.wait_for_votes([2])
+        cell = self.tell("/leaderboard?task=tinyHellaswag&show=all")["items"][0]["cells"][0]
+        self.assertEqual((cell["n"], cell["partial"], cell["subset"]), (3, True, True))
+        self.assertEqual(self.tell("/leaderboard?task=tinyHellaswag")["items"], [])
+        detail = self.tell(f"/jobs/{job}")
+        self.assertIn(" --subset 3", detail["command"])
+        self.assertEqual([(score["subset"], score["rank"]) for score in detail["scores"]], [(True, None)])
+        self.assertEqual(self.tell(f"/jobs/{job}/runs/1/items/tinyHellaswag")["text_status"], "shown")
+
     def test_revoked_votes_are_reported_and_computed_again(self):
         first = self.run_job(*TASK, "--limit", "2", model="lab/tiny")[0]["job"]
         reusing = self.run_job(*TASK, "--limit", "2", "--quorum_wait", "20", model="lab/tiny")[0]["job"]

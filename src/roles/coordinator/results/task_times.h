@@ -6,7 +6,7 @@
 #include <string>
 
 #include "roles/coordinator/state/situation.h"
-#include "wire/runs/full_run_time.h"
+#include "wire/results/full_run_time.h"
 
 namespace muster::roles::coordinator {
 

@@ -1,4 +1,4 @@
-#include "wire/runs/full_run_time.h"
+#include "wire/results/full_run_time.h"
 
 #include <algorithm>
 #include <array>
