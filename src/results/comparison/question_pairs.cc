@@ -77,6 +77,17 @@ std::vector<uint64_t> keys_of_cells(const std::vector<std::string_view>& cells, 
   return keys;
 }
 
+// A table's input has its columns as paragraphs, and another file may order them otherwise.
+uint64_t key_of_paragraphs(std::string_view input) {
+  uint64_t sum = 0;
+  for (size_t begin = 0; begin < input.size();) {
+    const size_t end = std::min(input.find("\n\n", begin), input.size());
+    sum += key_of_text(eval::strip(input.substr(begin, end - begin)));
+    begin = end + 2;
+  }
+  return sum;
+}
+
 std::optional<uint64_t> key_of_target(const eval::Item& item, bool is_row) {
   if (const Json& target = get_or_null(item.doc, "target"); is_row && !target.is_null())
     return target.is_string() ? key_of_text(target.get<std::string>()) : key_of_json(target);
@@ -116,9 +127,11 @@ QuestionKeys keys_of_question(const eval::Item& item, const std::vector<PromptPa
       item.doc.empty() ? joined_keys(keys.prompt, keys.target.value_or(0)) : key_of_json(item.doc);
   keys.right = right_choice_of(item);
   if (row != nullptr && item.doc.contains(kInputKey)) {
-    // The first cell is the bare question. The joined ones are the whole input.
+    // The first cell is the bare question. The joined ones are the whole input, and the third
+    // is that in any order.
     const std::string input = get_string(item.doc, kInputKey).value_or("");
-    keys.cells = {keys_of_cells({*row}, choices).front(), keys_of_cells({input}, choices).back()};
+    keys.cells = {keys_of_cells({*row}, choices).front(), keys_of_cells({input}, choices).back(),
+                  joined_keys(key_of_paragraphs(input), choices)};
   } else if (row != nullptr) {
     prompt = *row;
     keys.cells = keys_of_cells(parts.empty() ? std::vector{prompt} : cells_in_prompt(prompt, parts),
@@ -153,6 +166,7 @@ std::vector<std::pair<KeyReader, KeyReader>> corresponding_cells(
     ways.emplace_back(reader_of_cells(std::move(in_a)), reader_of_cells(std::move(in_b)));
   };
   add({std::max<size_t>(a.size(), 1)}, {std::max<size_t>(b.size(), 1)});
+  if (a.empty() && b.empty()) add({2}, {2});
   for (size_t i = 0; b.empty() && i < a.size(); ++i) add({i}, {0});
   for (size_t i = 0; a.empty() && i < b.size(); ++i) add({0}, {i});
   std::vector<size_t> in_a, in_b;

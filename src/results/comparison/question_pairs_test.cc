@@ -92,10 +92,11 @@ TEST(QuestionPairs, AChangedTargetPairsAndIsReported) {
 }
 
 // The questions of an imported table with a column of passages.
-TaskQuestions table_of(const std::vector<FileRow>& rows) {
+TaskQuestions table_of(const std::vector<FileRow>& rows, bool ends_with_passage = false) {
   eval::TaskData task;
   for (const FileRow& row : rows) {
-    const std::string input = row.passage + "\n\n" + row.question;
+    const std::string input = ends_with_passage ? row.question + "\n\n" + row.passage
+                                                : row.passage + "\n\n" + row.question;
     task.items.push_back(
         {.doc_id = std::ssize(task.items),
          .requests = {{.context = input, .kind = eval::Kind::kGenerate}},
@@ -108,7 +109,8 @@ TaskQuestions table_of(const std::vector<FileRow>& rows) {
 TEST(QuestionPairs, ImportedRowsPairByTheirPassages) {
   const std::vector<FileRow> rows{{"Good?", "y", "1"}, {"Good?", "y", "2"}, {"Good?", "n", "3"}};
   const TaskQuestions reversed = table_of({rows[2], rows[1], rows[0]});
-  for (const TaskQuestions& a : {table_of(rows), file_of(rows, "Text: {passage} Q: {q}")})
+  for (const TaskQuestions& a : {table_of(rows), table_of(rows, /*ends_with_passage=*/true),
+                                 file_of(rows, "Text: {passage} Q: {q}")})
     EXPECT_EQ(pair_questions(a, reversed).pairs, (Pairs{{0, 2}, {1, 1}, {2, 0}}));
   EXPECT_THAT(
       pair_questions(table_of(rows), table_of({{"Good?", "y", "4"}, {"Good?", "n", "5"}})).pairs,
