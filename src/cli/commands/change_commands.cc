@@ -1,4 +1,5 @@
 // rename, private, publish and rm: the commands that change stored runs.
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <set>
@@ -9,6 +10,7 @@
 #include "base/json.h"
 #include "base/printable.h"
 #include "cli/commands/command.h"
+#include "cli/experiments/stored_experiments.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
@@ -17,6 +19,7 @@
 #include "client/pool_client.h"
 #include "wire/job_state.h"
 #include "wire/runs/audience.h"
+#include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
 
@@ -36,6 +39,32 @@ struct ChangedJob {
   bool shows_run = false;
 };
 
+bool has_experiment_in_group(const std::vector<pb::Experiment>& experiments,
+                             const std::string& name) {
+  return std::ranges::any_of(experiments, [&](const pb::Experiment& one) {
+    return wire::is_selected_by(one.name(), name);
+  });
+}
+
+// A name reaches the runs that carry it. An experiment's other runs carry the names of later
+// commands, and only `private` reaches those too.
+Result<std::vector<pb::JobRow>> runs_to_change(client::PoolClient& pool, const std::string& text,
+                                               const pb::ChangeJob& change) {
+  auto carried = find_jobs_to_change(pool, text);
+  if (change.has_publish() || !wire::check_run_name(text) ||
+      (!carried && carried.error().code != Code::kNotFound))
+    return carried;
+  std::vector<pb::JobRow> rows = carried.value_or(std::vector<pb::JobRow>());
+  if (change.make_private()) {
+    MUSTER_TRY(const NamedRuns shown, find_named_runs(pool, text));
+    rows.insert(rows.end(), shown.rows.begin(), shown.rows.end());
+  }
+  if (!rows.empty()) return rows;
+  MUSTER_TRY(const auto experiments, experiments_named(pool, text));
+  if (has_experiment_in_group(experiments, text)) return rows;
+  return carried;
+}
+
 // Renaming a group replaces only the group's part of each name.
 Status add_changes(client::PoolClient& pool, const std::string& text, const pb::ChangeJob& change,
                    std::vector<ChangedJob>& jobs) {
@@ -46,7 +75,7 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
   }
   if (named.run != 0 && !change.remove() && !change.has_publish())
     return fail(Code::kInvalidArgument, "this applies to all runs of a job; write " + named.job);
-  MUSTER_TRY(const auto rows, find_jobs_to_change(pool, named.job));
+  MUSTER_TRY(const auto rows, runs_to_change(pool, named.job, change));
   for (const pb::JobRow& row : rows) {
     MUSTER_TRY(const pb::JobRow latest, find_latest_run(pool, row.job()));
     if (!change.has_name() && !wire::is_over(latest.state())) {
@@ -96,11 +125,8 @@ Json change_json(const pb::ChangeJob& change, const pb::ChangeJobReply& reply) {
 }
 
 // Every argument is looked up first, so that a mistake in one changes nothing.
-Status change_jobs(const ChangeOptions& options) {
-  MUSTER_TRY(const auto source, RunSource::open(options.server));
-  client::PoolClient pool(source.access());
-  if (options.change.has_publish())
-    MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_OWNER_TEXTS, "publish runs"));
+Result<std::vector<ChangedJob>> plan_changes(client::PoolClient& pool,
+                                             const ChangeOptions& options) {
   std::vector<ChangedJob> jobs;
   for (const std::string& text : options.runs)
     MUSTER_TRY_STATUS(add_changes(pool, text, options.change, jobs));
@@ -113,23 +139,121 @@ Status change_jobs(const ChangeOptions& options) {
     const uint32_t run = job.change.run();
     return (run != 0 && whole.contains(job.row.job())) || !seen.emplace(job.row.job(), run).second;
   });
+  return jobs;
+}
+
+// A job that cannot be made private does not keep the others public.
+Status apply_changes(client::PoolClient& pool, const std::vector<ChangedJob>& jobs, bool json) {
   pb::ChangeJobReply total;
+  Status refused;
+  std::string still_public;
   for (size_t i = 0; i < jobs.size(); ++i) {
     const ChangedJob& job = jobs[i];
-    MUSTER_TRY(const auto reply, pool.change_job(job.change));
-    total.set_changed_runs(total.changed_runs() + reply.changed_runs());
-    total.set_shared_runs(total.shared_runs() + reply.shared_runs());
+    const bool is_stopped = !refused && refused.error().code != Code::kFailed;
+    const Result<pb::ChangeJobReply> reply = is_stopped
+                                                 ? Result<pb::ChangeJobReply>(fail(refused.error()))
+                                                 : pool.change_job(job.change);
+    if (!reply && (!job.change.make_private() || jobs.size() == 1)) return fail(reply.error());
+    if (!reply) {
+      if (!is_stopped) pool.on_news(reply.error().message);
+      refused = fail(reply.error());
+      still_public += (still_public.empty() ? "" : ", ") + job_with_name(job.row);
+      continue;
+    }
+    total.set_changed_runs(total.changed_runs() + reply->changed_runs());
+    total.set_shared_runs(total.shared_runs() + reply->shared_runs());
     // In JSON, consecutive runs of one job share a line.
-    if (options.json && i + 1 < jobs.size() && jobs[i + 1].row.job() == job.row.job() &&
+    if (json && i + 1 < jobs.size() && jobs[i + 1].row.job() == job.row.job() &&
         jobs[i + 1].change.name() == job.change.name())
       continue;
-    const std::string line = options.json ? change_json(job.change, total).dump(-1, ' ', true)
-                                          : printable(change_in_words(job, reply));
+    const std::string line = json ? change_json(job.change, total).dump(-1, ' ', true)
+                                  : printable(change_in_words(job, *reply));
     total.Clear();
     std::printf("%s\n", line.c_str());
     std::fflush(stdout);
   }
+  if (refused) return {};
+  return fail(refused.error().code, "these stay public: " + still_public);
+}
+
+// A note for each experiment that the arguments do not name, but that has one of the runs.
+Result<std::vector<std::string>> notes_on_losses(client::PoolClient& pool,
+                                                 const std::vector<std::string>& texts,
+                                                 const std::vector<ChangedJob>& jobs) {
+  std::vector<std::string> notes;
+  for (const ChangedJob& job : jobs) {
+    MUSTER_TRY(const auto experiments, experiments_with_run(pool, job.row.job(), job.change.run()));
+    for (const pb::Experiment& one : experiments) {
+      const auto names_it = [&](const std::string& text) {
+        return wire::is_selected_by(one.name(), text);
+      };
+      // The command's own line says enough about an experiment that is only this run.
+      const bool is_only_this = one.entries_size() == 1 && one.entries(0).runs_size() == 1 &&
+                                one.name() == wire::own_run_name(job.row);
+      if (is_only_this || std::ranges::any_of(texts, names_it)) continue;
+      const std::string subject = one.name().empty()
+                                      ? one.id() + " (" + printable(one.command(), 100) + ")"
+                                      : "'" + one.name() + "'";
+      notes.push_back("the experiment " + subject + " has lost its run of job " + job.row.job());
+    }
+  }
+  return notes;
+}
+
+Status remove_runs(client::PoolClient& pool, const ChangeOptions& options,
+                   const std::vector<ChangedJob>& jobs) {
+  MUSTER_TRY(const auto notes, notes_on_losses(pool, options.runs, jobs));
+  MUSTER_TRY_STATUS(apply_changes(pool, jobs, options.json));
+  for (const std::string& note : notes) pool.on_news(note);
+  for (const std::string& text : options.runs) {
+    if (!wire::check_run_name(text)) continue;
+    MUSTER_TRY(auto left, experiments_named(pool, text));
+    if (!has_experiment_in_group(left, text)) continue;
+    MUSTER_TRY_STATUS(remove_experiments(pool, text));
+    std::set<std::string> kept;
+    for (const pb::ExperimentEntry& entry : wire::resolve_name(text, std::move(left), {})) {
+      for (const pb::ExperimentRun& run : entry.runs()) {
+        if (wire::is_present(run)) kept.insert(run.job() + "." + std::to_string(run.run()));
+      }
+    }
+    std::string note = "the experiment '" + text + "' is removed";
+    if (!kept.empty()) note += "; these of its runs now have other names, and stay:";
+    for (const std::string& run : kept) note += " " + run;
+    pool.on_news(note);
+  }
   return {};
+}
+
+// The server lets an experiment follow the renaming of an ended run, but not of a running one.
+Status rename_runs(client::PoolClient& pool, const ChangeOptions& options,
+                   const std::vector<ChangedJob>& jobs) {
+  const std::string &text = options.runs.front(), &name = options.change.name();
+  const bool has_running = std::ranges::any_of(
+      jobs, [](const ChangedJob& job) { return !wire::is_over(job.row.state()); });
+  std::string group = wire::looks_like_job_id(text) ? "" : text;
+  if (group.empty() && has_running && !wire::own_run_name(jobs.front().row).empty()) {
+    const std::string carried = wire::own_run_name(jobs.front().row);
+    MUSTER_TRY(const auto named, experiments_named(pool, carried));
+    if (named.size() == 1 && named.front().entries_size() == 1) group = carried;
+  }
+  if (!group.empty()) MUSTER_TRY_STATUS(rename_experiments(pool, group, name));
+  MUSTER_TRY_STATUS(apply_changes(pool, jobs, options.json));
+  if (jobs.empty())
+    pool.on_news("the experiment '" + text + "' is renamed; its runs keep their later names");
+  // This tells the experiments that the runs' new names are theirs.
+  if (group.empty() || name.empty() || !has_running) return {};
+  return rename_experiments(pool, name, name);
+}
+
+Status change_jobs(const ChangeOptions& options) {
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
+  client::PoolClient pool(source.access());
+  if (options.change.has_publish())
+    MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_OWNER_TEXTS, "publish runs"));
+  MUSTER_TRY(const std::vector<ChangedJob> jobs, plan_changes(pool, options));
+  if (options.change.remove()) return remove_runs(pool, options, jobs);
+  if (options.change.has_name()) return rename_runs(pool, options, jobs);
+  return apply_changes(pool, jobs, options.json);
 }
 
 CLI::App* add_change_command(CLI::App& app, Commands& commands, const char* name, const char* what,

@@ -102,7 +102,7 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   client::PoolClient pool(source.access());
   MUSTER_TRY(const auto jobs, resolve_jobs(pool, options.jobs));
   std::vector<pb::JobRow> rows;
-  for (const std::string& job : jobs) {
+  for (const auto& [job, name] : jobs) {
     MUSTER_TRY(auto row, source.with_local_hint(find_job_row(pool, job)));
     while (options.wait && wire::is_running_snapshot(row)) {
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -115,6 +115,7 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
       pool.on_news("warning: job " + row.job() +
                    " has no metrics until its owner adds --score_locally");
     }
+    show_under_name(name, row);
     rows.push_back(std::move(row));
   }
   if (options.output.kept_grading == kLmEvalGrading) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "cli/experiments/recorded_command.h"
 #include "cli/flags/job_flags.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/served_args.h"
@@ -24,6 +25,7 @@ struct RunCommandOptions : RunFlags {
   bool json = false, detach = false;
   wire::Lead lead = wire::Lead::kScorer;
   SlurmRunFlags slurm;
+  RecordedCommand command;
 };
 
 JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
@@ -56,8 +58,9 @@ Status run_job(const RunCommandOptions& options) {
   if (plans.size() > 1 || plans.front().models.size() > 1)
     MUSTER_TRY_STATUS(wait_for_local_coordinator());
   client::PoolClient pool(server);
-  Status done = options.detach ? submit_and_detach(pool, plans, options.json)
-                               : run_sweep(pool, plans, output_of(options, plans.front()));
+  Status done = options.detach
+                    ? submit_and_detach(pool, plans, options.json, options.command)
+                    : run_sweep(pool, plans, output_of(options, plans.front()), options.command);
   // A wrong name is the more useful error, because trying again later would not help.
   if (!done && done.error().code == Code::kUnavailable && !plans.front().served) {
     for (const RunPlan& plan : plans) MUSTER_TRY_STATUS(check_task_names_offline(plan));
@@ -120,6 +123,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   command->footer(
       "Example:\n  muster run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   commands["run"] = [options, command] {
+    options->command = recorded_command(*command);
     const LocalRunTarget target{options->server, options->run, options->lm_eval,
                                 options->share_weights, true};
     // A key among the arguments must be refused before a local pool records the command.

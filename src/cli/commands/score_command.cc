@@ -11,6 +11,7 @@
 #include "base/printable.h"
 #include "cli/commands/command.h"
 #include "cli/commands/results_command.h"
+#include "cli/experiments/experiment_recorder.h"
 #include "cli/flags/benchmark_flags.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
@@ -48,6 +49,7 @@ struct ScoreOptions {
   ScorerFlags scorer;
   client::ResponseFormat format;
   std::string task, show, label_column, name;
+  RecordedCommand command;
   client::KeepImportedRun keep;
   bool json = false, rows = false;
 };
@@ -232,6 +234,9 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
   server.local = !scorer.judge;
   MUSTER_TRY(const auto source, RunSource::open(server));
   client::PoolClient pool(source.access());
+  ExperimentRecorder experiment(pool, options.command, options.name);
+  experiment.plan(wire::model_label(row.model()), Json(), 0, options.name);
+  experiment.record(0, row.job(), row.run());
   const bool is_own_grading = scorer.has_judge() || !scorer.grading.is_by_rules();
   if (run.grading && !is_own_grading)
     MUSTER_TRY_STATUS(client::keep_grading(pool, row, *run.grading, run.grades));
@@ -338,7 +343,10 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
   for (const char* other : {"--label_column", "--ip", "--port", "--token_file"})
     name->excludes(other);
   command->footer("Example:\n  muster score answers.csv --scorer number --show no_answer");
-  commands["score"] = [options] { return check_and_score(*options); };
+  commands["score"] = [options, command] {
+    options->command = recorded_command(*command);
+    return check_and_score(*options);
+  };
 }
 
 }  // namespace muster::cli

@@ -13,11 +13,11 @@
 #include "cli/flags/arguments.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/job_flags.h"
-#include "cli/jobs/named_runs.h"
 #include "cli/local/local_run.h"
 #include "cli/serve/endpoint_process.h"
 #include "cli/serve/endpoint_settings.h"
 #include "eval/generation_kwargs.h"
+#include "wire/runs/experiment.h"
 
 namespace muster::cli {
 namespace {
@@ -106,7 +106,7 @@ Result<Json> endpoint_settings(const ServeOptions& options,
                    {"ledger", (state_home() / "serve" / "samples.db").string()}};
   std::vector<std::string> typed;
   for (const ServedModel& model : models) typed.push_back(model.run.model);
-  const std::vector<std::string> names = sweep_run_names(options.run.name, typed, 1);
+  const std::vector<std::string> names = wire::sweep_run_names(options.run.name, typed, 1);
   for (size_t index = 0; index < models.size(); ++index) {
     Json own = models[index].settings;
     if (!names[index].empty()) own["ask_arguments"].push_back("--name=" + names[index]);

@@ -20,6 +20,7 @@
 #include "results/comparison/finished_tasks.h"
 #include "results/comparison/rules_editions.h"
 #include "wire/results/item_marks.h"
+#include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
 
@@ -31,6 +32,7 @@ struct ComparedRunFinder::Side {
   client::PoolClient* pool = nullptr;    // Null for files.
   ComparedRun parts{};                   // Empty for a model.
   std::vector<pb::JobRow> candidates{};  // At least one.
+  std::string loss{};                    // As from missing_runs_note().
 };
 
 namespace {
@@ -52,16 +54,17 @@ Result<RunItems> fetch_compared_job(client::PoolClient& pool, const RunName& nam
 }
 
 // Empty if the text names no job. kInvalidArgument: it names several models or variants.
-Result<std::vector<RunName>> compared_jobs_of(client::PoolClient& pool, const std::string& text) {
-  MUSTER_TRY(const std::vector<pb::JobRow> named, find_named_jobs(pool, text));
-  const auto is_part = [&](const pb::JobRow& row) {
-    return wire::own_run_name(row).starts_with(text + "/part-");
+Result<std::vector<RunName>> compared_jobs_of(client::PoolClient& pool, const std::string& text,
+                                              const NamedRuns& named) {
+  const auto is_part = [&](const pb::ExperimentEntry& entry) {
+    return wire::name_without_part(entry.name()) == text;
   };
-  if (named.size() > 1 && !std::ranges::all_of(named, is_part))
-    return fail(resolve_job(pool, text).error());
+  if (named.rows.size() > 1 && named.entries.size() > 1 &&
+      !std::ranges::all_of(named.entries, is_part))
+    MUSTER_TRY_STATUS(resolve_job(pool, text));
   std::vector<RunName> jobs;
-  for (const pb::JobRow& row : named) jobs.push_back({row.job(), row.run()});
-  std::istringstream ids(named.empty() ? text : "");
+  for (const pb::JobRow& row : named.rows) jobs.push_back({row.job(), row.run()});
+  std::istringstream ids(jobs.empty() ? text : "");
   for (std::string id; std::getline(ids, id, ',');) {
     const auto job = parse_run_name(id);
     if (!may_be_job_id(id) || !job) return std::vector<RunName>();
@@ -123,19 +126,6 @@ Result<RunItems> readable_import(client::ImportedRun imported, const std::string
   return run;
 }
 
-// A job has one name, so a later command that shares a job with this name has taken that job.
-bool has_lost_a_part(const std::string& name, const ComparedRun& parts) {
-  const std::string prefix = name + "/part-";
-  std::set<std::string> names;
-  for (const RunItems& part : parts) names.insert(wire::own_run_name(part.row));
-  if (!std::ranges::all_of(names, [&](const std::string& one) { return one.starts_with(prefix); }))
-    return false;
-  for (size_t number = 1; number <= std::max<size_t>(2, parts.size()); ++number) {
-    if (!names.contains(prefix + std::to_string(number))) return true;
-  }
-  return false;
-}
-
 void print_finder_note(const std::string& note) {
   std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
 }
@@ -182,12 +172,16 @@ Result<ComparedRunFinder::Side> ComparedRunFinder::find_in_place(const std::stri
                                                                  bool is_local) {
   Side side{.text = text};
   MUSTER_TRY(side.pool, open_place(is_local));
-  MUSTER_TRY(const std::vector<RunName> jobs, compared_jobs_of(*side.pool, text));
+  MUSTER_TRY(const NamedRuns named, find_named_runs(*side.pool, text));
+  MUSTER_TRY(const std::vector<RunName> jobs, compared_jobs_of(*side.pool, text, named));
   std::optional<Error> as_job;
   if (!jobs.empty()) {
     auto parts = fetch_compared_jobs(*side.pool, jobs);
     if (parts) {
       side.parts = *std::move(parts);
+      side.loss = missing_runs_note(text, named);
+      for (size_t i = 0; i < named.rows.size(); ++i)
+        show_under_name(wire::own_run_name(named.rows[i]), side.parts[i].row);
       for (const RunItems& part : side.parts) side.candidates.push_back(part.row);
       return side;
     }
@@ -273,13 +267,9 @@ Result<ComparedRuns> ComparedRunFinder::find(const Request& request) {
                                           " finished jobs has most in common with the other run"));
       MUSTER_TRY(side->parts, fetch_compared_jobs(*side->pool, {{row->job(), row->run()}}));
     }
-    if (has_lost_a_part(side->text, side->parts)) {
-      const std::string loss =
-          "'" + side->text +
-          "' lacks one of its jobs, which was renamed or removed; find it with "
-          "'muster jobs', and give the ids with a comma between them";
-      if (request.is_gate) return fail(Code::kFailed, loss);
-      print_finder_note("warning: " + loss);
+    if (!side->loss.empty()) {
+      if (request.is_gate) return fail(Code::kFailed, side->loss);
+      print_finder_note("warning: " + side->loss);
     }
     if (side->pool == nullptr || !request.grading) continue;
     // A grading covers only the jobs that generate text, so one part with it suffices.

@@ -29,7 +29,7 @@ class ComparedRunFinder {
     std::string task;  // Of a model's runs, those that share this task are chosen. May be empty.
     // The name for client::show_grading(). Absent: each job's own verdicts.
     std::optional<std::string> grading;
-    // It is then an error if a name has lost one of its jobs to another name, or if the folder `a`
+    // It is then an error if a name lacks one of its jobs, or if the folder `a`
     // has an earlier run with questions that its latest lacks.
     bool is_gate = false;
   };

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/experiments/stored_experiments.h"
 #include "wire/model/model_label.h"
+#include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
 #include "wire/runs/unfinished_run.h"
@@ -15,22 +17,6 @@ namespace muster::cli {
 namespace {
 
 using NamedJobs = std::vector<pb::JobRow>;
-
-// Each model without the leading folders, or the Hub name, that all of them share.
-std::vector<std::string> distinct_endings(std::vector<std::string> models) {
-  for (std::string& model : models) model.erase(model.find_last_not_of('/') + 1);
-  const std::string first = models.front();
-  size_t shared = 0;
-  for (size_t end = first.find_first_of("/@"); end != std::string::npos;
-       end = first.find_first_of("/@", end + 1)) {
-    const auto has_it = [&](const std::string& model) {
-      return model.starts_with(first.substr(0, end + 1));
-    };
-    if (std::ranges::all_of(models, has_it)) shared = end + 1;
-  }
-  for (std::string& model : models) model.erase(0, shared);
-  return models;
-}
 
 // The earliest first. An older server lists all jobs, none of which has a name.
 Result<NamedJobs> list_selected(client::PoolClient& pool, const std::string& text) {
@@ -44,24 +30,44 @@ Result<NamedJobs> list_selected(client::PoolClient& pool, const std::string& tex
               "'" + text + "' names more jobs than the server can list; give their names or ids");
 }
 
-// When a command last gave the run its name. Older releases did not record that.
-int64_t last_named_ms(const pb::JobRow& row) {
-  const int64_t recorded = row.submitters().empty() ? 0 : row.submitters(0).named_at_ms();
-  return recorded > 0 ? recorded : row.accepted_at_ms();
+// An unfinished local run never stands for a name that a finished run has.
+const pb::JobRow* finished_namesake(const NamedJobs& named, const std::string& name) {
+  const pb::JobRow* latest = nullptr;
+  for (const pb::JobRow& row : named) {
+    if (row.state() != pb::JOB_STATE_DONE || wire::own_run_name(row) != name) continue;
+    if (latest == nullptr || row.submitters(0).named_at_ms() >= latest->submitters(0).named_at_ms())
+      latest = &row;
+  }
+  return latest;
 }
 
-// An unfinished local run never stands for a name that a finished run has.
-void drop_superseded_snapshots(client::PoolClient& pool, NamedJobs& rows) {
-  std::set<std::string> finished;
-  for (const pb::JobRow& row : rows) {
-    if (row.state() == pb::JOB_STATE_DONE) finished.insert(wire::own_run_name(row));
+// `named` has the runs that still carry their names, so only the others need a call.
+Result<pb::JobRow> row_of_named_run(client::PoolClient& pool, const NamedJobs& named,
+                                    const pb::ExperimentRun& run) {
+  const auto listed = std::ranges::find_if(named, [&](const pb::JobRow& row) {
+    return row.job() == run.job() && row.run() == run.run();
+  });
+  pb::JobRow row;
+  if (listed != named.end()) {
+    row = *listed;
+  } else {
+    MUSTER_TRY(const pb::ItemsReply reply, pool.items(run.job(), run.run()));
+    row = reply.row();
   }
-  std::erase_if(rows, [&](const pb::JobRow& row) {
-    if (!wire::is_snapshot(row) || !finished.contains(wire::own_run_name(row))) return false;
+  show_under_name(run.name(), row);
+  const pb::JobRow* finished =
+      wire::is_snapshot(row) ? finished_namesake(named, run.name()) : nullptr;
+  if (finished != nullptr) {
     pool.on_news("run " + std::to_string(row.run()) + " of " + job_with_name(row) + " is " +
                  std::string(wire::state_word(row)) + "; using a finished run of that name");
-    return true;
-  });
+    return *finished;
+  }
+  const auto is_other_job = [&](const pb::JobRow& one) {
+    return wire::own_run_name(one) == run.name() && one.job() != row.job();
+  };
+  if (std::ranges::any_of(named, is_other_job))
+    pool.on_news("several jobs are named '" + run.name() + "'; using the latest, " + row.job());
+  return row;
 }
 
 std::string job_and_run(const pb::JobRow& row) {
@@ -84,56 +90,57 @@ Error ambiguity(const std::string& text, NamedJobs rows) {
 
 }  // namespace
 
-std::vector<std::string> sweep_run_names(const std::string& name,
-                                         const std::vector<std::string>& models, size_t parts) {
-  if (name.empty()) return std::vector<std::string>(models.size() * parts);
-  std::vector<std::string> names;
-  for (const std::string& ending : distinct_endings(models)) {
-    const std::string of_model = models.size() == 1 ? name : name + "/" + ending;
-    for (size_t part = 1; part <= parts; ++part) {
-      std::string one = parts == 1 ? of_model : of_model + "/part-" + std::to_string(part);
-      if (!wire::check_run_name(one)) one = name + "/" + std::to_string(names.size() + 1);
-      names.push_back(std::move(one));
+Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& text) {
+  if (!wire::check_run_name(text)) return NamedRuns();
+  // In this order, a run that is named meanwhile is not taken for one without an experiment.
+  MUSTER_TRY(const NamedJobs named, list_selected(pool, text));
+  MUSTER_TRY(auto stored, experiments_named(pool, text));
+  NamedRuns runs{wire::resolve_name(text, std::move(stored), named), {}};
+  for (pb::ExperimentEntry& entry : runs.entries) {
+    for (pb::ExperimentRun& run : *entry.mutable_runs()) {
+      if (!wire::is_present(run)) continue;
+      auto row = row_of_named_run(pool, named, run);
+      if (!row && row.error().code != Code::kNotFound) return fail(row.error());
+      run.set_is_removed(!row);
+      if (!row) continue;
+      // Variants share the jobs that their setting does not affect.
+      std::erase_if(runs.rows, [&](const pb::JobRow& earlier) {
+        return earlier.job() == row->job() && earlier.run() == row->run();
+      });
+      runs.rows.push_back(*std::move(row));
     }
   }
-  return names;
+  if (runs.entries.empty() || !runs.rows.empty()) return runs;
+  return fail(Code::kNotFound, wire::missing_runs(runs.entries).front());
 }
 
 Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const std::string& text) {
-  if (!wire::check_run_name(text)) return NamedJobs();
-  MUSTER_TRY(NamedJobs rows, list_selected(pool, text));
-  const auto is_exact = [&](const pb::JobRow& row) { return wire::own_run_name(row) == text; };
-  if (std::ranges::any_of(rows, is_exact))
-    std::erase_if(rows, [&](const pb::JobRow& row) { return !is_exact(row); });
-  drop_superseded_snapshots(pool, rows);
-  NamedJobs latest;
-  for (auto row = rows.begin(); row != rows.end(); ++row) {
-    const std::string name = wire::own_run_name(*row);
-    const auto is_equal = [&](const pb::JobRow& one) { return wire::own_run_name(one) == name; };
-    const auto is_named_later = [&](const pb::JobRow& one) {
-      return is_equal(one) &&
-             std::pair(last_named_ms(one), &one > &*row) > std::pair(last_named_ms(*row), false);
-    };
-    if (std::ranges::any_of(rows, is_named_later)) continue;
-    const auto is_other_job = [&](const auto& one) {
-      return is_equal(one) && one.job() != row->job();
-    };
-    if (std::ranges::any_of(rows, is_other_job))
-      pool.on_news("several jobs are named '" + name + "'; using the latest, " + row->job());
-    latest.push_back(*row);
-  }
-  // A sweep names its jobs in order, including the older ones that it reuses.
-  std::ranges::stable_sort(latest, {}, last_named_ms);
-  return latest;
+  MUSTER_TRY(NamedRuns runs, find_named_runs(pool, text));
+  if (const std::string note = missing_runs_note(text, runs); !note.empty())
+    pool.on_news("warning: " + note);
+  return std::move(runs.rows);
 }
 
-Result<std::vector<std::string>> resolve_jobs(client::PoolClient& pool,
+std::string missing_runs_note(const std::string& text, const NamedRuns& runs) {
+  const std::vector<std::string> missing = wire::missing_runs(runs.entries);
+  if (missing.empty()) return "";
+  if (missing.size() == 1) return "'" + text + "' lacks one of its jobs: " + missing.front();
+  return "'" + text + "' lacks " + std::to_string(missing.size()) +
+         " of its jobs, of which the first: " + missing.front();
+}
+
+void show_under_name(const std::string& name, pb::JobRow& row) {
+  if (name.empty()) return;
+  (row.submitters().empty() ? row.add_submitters() : row.mutable_submitters(0))->set_name(name);
+}
+
+Result<std::vector<ResolvedJob>> resolve_jobs(client::PoolClient& pool,
                                               const std::vector<std::string>& texts) {
-  std::vector<std::string> jobs;
+  std::vector<ResolvedJob> jobs;
   for (const std::string& text : texts) {
     MUSTER_TRY(const NamedJobs rows, find_named_jobs(pool, text));
-    if (rows.empty()) jobs.push_back(text);
-    for (const pb::JobRow& row : rows) jobs.push_back(job_and_run(row));
+    if (rows.empty()) jobs.push_back({text, ""});
+    for (const pb::JobRow& row : rows) jobs.push_back({job_and_run(row), wire::own_run_name(row)});
   }
   return jobs;
 }

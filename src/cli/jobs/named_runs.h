@@ -1,28 +1,41 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "client/pool_client.h"
+#include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
 
-// Finds jobs by the names that the user has given them (wire/runs/run_name.h).
+// Finds jobs by the names that the user has given them (wire/runs/experiment.h).
 namespace muster::cli {
 
-// The name of each job of a command, in the order of models and then parts. One job gets `name`
-// itself, and several get NAME/checkpoint-10 and the like. All are empty if `name` is.
-std::vector<std::string> sweep_run_names(const std::string& name,
-                                         const std::vector<std::string>& models, size_t parts);
+struct NamedRuns {
+  std::vector<pb::ExperimentEntry> entries;  // As from wire::resolve_name().
+  // Their runs that exist, in order and each once. A row's own name is the one that it has here.
+  std::vector<pb::JobRow> rows;
+};
+// What a name means. Empty: the text names nothing, and may be an id or a model. kNotFound: all
+// its runs are missing.
+Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& text);
 
-// The runs with this name, or else those in this group, the earliest first. Of runs with equal
-// names it takes the latest. Empty: the text names none, and may be an id or a model.
+// Its rows, with a warning for each run that is missing.
 Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const std::string& text);
 
-// Replaces each name by its runs, as JOB.RUN. Other texts stay, for the server to judge.
-Result<std::vector<std::string>> resolve_jobs(client::PoolClient& pool,
+// "'pa' lacks one of its jobs: pa/part-1 was removed", or empty if it lacks none.
+std::string missing_runs_note(const std::string& text, const NamedRuns& runs);
+
+// Makes `name` the row's own name, unless it is empty.
+void show_under_name(const std::string& name, pb::JobRow& row);
+
+struct ResolvedJob {
+  std::string job;   // JOB.RUN, or a text that names no run, for the server to judge.
+  std::string name;  // Empty if the text was no name.
+};
+// Replaces each name by its runs.
+Result<std::vector<ResolvedJob>> resolve_jobs(client::PoolClient& pool,
                                               const std::vector<std::string>& texts);
 // The same where only one job makes sense. kInvalidArgument lists the jobs of a group.
 Result<std::string> resolve_job(client::PoolClient& pool, const std::string& text);
@@ -33,7 +46,8 @@ Result<pb::JobRow> find_latest_run(client::PoolClient& pool, const std::string& 
 Status check_is_latest_run(client::PoolClient& pool, const std::string& job, uint32_t run);
 
 // Every run that carries this name or is in this group, the earliest first, or the latest run of
-// the job with this id or prefix. There is at least one, and each name belongs to one job.
+// the job with this id or prefix. There is at least one, and each name belongs to one job. A run
+// carries only the name that it was last given, whatever experiments it is in.
 //
 // kNotFound: there is none. kInvalidArgument: the text is ambiguous, and the message lists the
 // candidates. kUnsupported: the server is too old.

@@ -9,12 +9,12 @@
 
 #include "base/cause.h"
 #include "cli/jobs/arithmetic.h"
-#include "cli/jobs/named_runs.h"
 #include "cli/jobs/served_job.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
 #include "cli/output/invocation.h"
 #include "wire/route.h"
+#include "wire/runs/experiment.h"
 
 namespace muster::cli {
 namespace {
@@ -45,7 +45,7 @@ std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
       if (!plan.variant.is_null()) members.back() += "/v" + std::to_string(++variants);
     }
   }
-  const auto names = sweep_run_names(plans.front().run.name, members, plans.back().part + 1);
+  const auto names = wire::sweep_run_names(plans.front().run.name, members, plans.back().part + 1);
   for (size_t i = 0; i < jobs.size(); ++i) jobs[i].run_name = names[i];
   return jobs;
 }
@@ -152,15 +152,18 @@ class SweepSubmitter {
 }  // namespace
 
 Status run_sweep(client::PoolClient& pool, const std::vector<RunPlan>& plans,
-                 const JobOutput& output) {
+                 const JobOutput& output, const RecordedCommand& command) {
   Sweep sweep(pool, output, jobs_of_plans(plans));
+  sweep.record_as(command, plans.front().run.name);
   MUSTER_TRY_STATUS(SweepSubmitter(pool, plans, sweep).submit_all());
   MUSTER_TRY_STATUS(sweep.wait());
   return sweep.conclude();
 }
 
-Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& plans, bool json) {
+Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& plans, bool json,
+                         const RecordedCommand& command) {
   Sweep sweep(pool, {.json = json, .prints_ids = true}, jobs_of_plans(plans));
+  sweep.record_as(command, plans.front().run.name);
   std::optional<Error> limit;
   for (SweepJob& job : sweep.jobs()) {
     if (InterruptScope::is_interrupted()) return sweep.pause();

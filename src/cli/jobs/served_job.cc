@@ -176,12 +176,16 @@ class ServedJob {
     reply.set_attached(is_reused || is_resumed);
     reply.set_state(is_reused ? pb::JOB_STATE_DONE : pb::JOB_STATE_RUNNING);
     sweep_.on_accepted(job_, reply);
-    if (!is_reused || job_.run_name.empty()) return is_reused;
-    pb::ChangeJob change;
-    change.set_job(row.job());
-    change.set_run(row.run());
-    change.set_name(job_.run_name);
-    MUSTER_TRY_STATUS(pool_.change_job(change));
+    if (!is_reused) return false;
+    if (!job_.run_name.empty()) {
+      pb::ChangeJob change;
+      change.set_job(row.job());
+      change.set_run(row.run());
+      change.set_name(job_.run_name);
+      change.set_is_reuse(true);
+      MUSTER_TRY_STATUS(pool_.change_job(change));
+    }
+    sweep_.record(job_, row.job(), row.run());
     return true;
   }
 
@@ -219,6 +223,7 @@ class ServedJob {
     const auto kept = plan_.keep(made.run, job_.run_name);
     if (!kept)
       return fail(kept.error().in("the answers stay until the same command can keep them"));
+    sweep_.record(job_, kept->job(), kept->run());
     if (made.error) return fail(*made.error);
     return {};
   }

@@ -258,12 +258,22 @@ void Sweep::print_event(const SweepJob& job, Json line) const {
   print_json_line(line);
 }
 
+void Sweep::record_as(const RecordedCommand& command, const std::string& name) {
+  recorder_.emplace(pool_, command, name);
+  for (const SweepJob& job : jobs_) recorder_->plan(job.model, job.variant, job.part, job.run_name);
+}
+
+void Sweep::record(const SweepJob& job, const std::string& id, uint32_t run) {
+  if (recorder_) recorder_->record(static_cast<size_t>(&job - jobs_.data()), id, run);
+}
+
 Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   MUSTER_TRY_STATUS(prepare_local_job(pool_, request));
   if (!interrupt_ && !output_.prints_ids) interrupt_.emplace(pool_);
   auto submitted = pool_.submit(request, job.run_name);
   if (!submitted && is_single()) interrupt_.reset();
   MUSTER_TRY(const pb::SubmitReply reply, std::move(submitted));
+  record(job, reply.job(), reply.run());
   on_accepted(job, reply);
   return {};
 }

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "cli/experiments/experiment_recorder.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/job_output.h"
 #include "cli/output/early_scores.h"
@@ -82,6 +83,13 @@ class Sweep {
   [[nodiscard]] size_t running() const;
   [[nodiscard]] bool is_single() const { return jobs_.size() == 1; }
 
+  // Makes the jobs an experiment. Call it before the first is submitted.
+  void record_as(const RecordedCommand& command, const std::string& name);
+  // Empty if the jobs are no stored experiment, as on an older server.
+  [[nodiscard]] std::string experiment_id() const { return recorder_ ? recorder_->id() : ""; }
+  // Adds a stored run to the experiment. submit() calls it.
+  void record(const SweepJob& job, const std::string& id, uint32_t run);
+
   // Submits one of jobs(). A refusal is not recorded, so the caller may try again.
   Status submit(SweepJob& job, const pb::JobRequest& request);
   // For a job that this command computes itself. poll() fetches its row once that is stored.
@@ -128,6 +136,7 @@ class Sweep {
   client::PoolClient& pool_;
   const JobOutput output_;
   std::vector<SweepJob> jobs_;
+  std::optional<ExperimentRecorder> recorder_;
   std::optional<InterruptScope> interrupt_;
   ProgressView view_;
   std::function<void(const std::string&)> earlier_on_news_;

@@ -9,7 +9,6 @@
 
 #include "cli/comparison/ranking_labels.h"
 #include "cli/flags/model_list.h"
-#include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/variants.h"
 #include "cli/output/plot_link.h"
@@ -230,18 +229,6 @@ TEST(Sweep, TwoNamesSelectTheRunsWithMostInCommon) {
   task_in(of_a[0]).set_task("another");
   task_in(of_a[1]).set_num_fewshot(0);
   EXPECT_EQ(best_pair(of_a, of_b, "").a, &of_a[2]);
-}
-
-TEST(SweepNames, EachJobGetsWhatDistinguishesIt) {
-  EXPECT_THAT(sweep_run_names("x", {"a/m"}, 1), ElementsAre("x"));
-  EXPECT_THAT(sweep_run_names("", {"a", "b"}, 1), ElementsAre("", ""));
-  EXPECT_THAT(sweep_run_names("x", {"a/m"}, 2), ElementsAre("x/part-1", "x/part-2"));
-  EXPECT_THAT(sweep_run_names("x", {"r/step-1/", "r/step-10"}, 1),
-              ElementsAre("x/step-1", "x/step-10"));
-  EXPECT_THAT(sweep_run_names("x", {"r/a/last", "r/b/last"}, 1),
-              ElementsAre("x/a/last", "x/b/last"));
-  EXPECT_THAT(sweep_run_names("x", {"lab/m@v1", "lab/m@v2"}, 1), ElementsAre("x/v1", "x/v2"));
-  EXPECT_THAT(sweep_run_names("x", {"m", std::string(100, 'n')}, 1), ElementsAre("x/m", "x/2"));
 }
 
 }  // namespace

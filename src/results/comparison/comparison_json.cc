@@ -8,13 +8,14 @@
 #include "results/results_file.h"
 #include "results/score_notes.h"
 #include "wire/model/model_label.h"
+#include "wire/runs/experiment.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::results {
 
 std::string name_of_parts(std::span<const RunItems> parts) {
   const std::string name = wire::own_run_name(parts.front().row);
-  return parts.size() == 1 ? name : name.substr(0, name.rfind("/part-"));
+  return parts.size() == 1 ? name : wire::name_without_part(name);
 }
 
 Json compared_side_json(std::span<const RunItems> parts) {

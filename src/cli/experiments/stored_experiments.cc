@@ -1,0 +1,67 @@
+#include "cli/experiments/stored_experiments.h"
+
+#include <utility>
+
+namespace muster::cli {
+namespace {
+
+Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,
+                                                     pb::GetExperiments asked) {
+  std::vector<pb::Experiment> all;
+  MUSTER_TRY(bool has_more, keeps_experiments(pool));
+  while (has_more) {
+    MUSTER_TRY(pb::GetExperimentsReply page, pool.get_experiments(asked));
+    has_more = page.has_more() && !page.experiments().empty();
+    for (pb::Experiment& one : *page.mutable_experiments()) {
+      asked.mutable_after()->set_id(one.id());
+      asked.mutable_after()->set_started_at_ms(one.started_at_ms());
+      all.push_back(std::move(one));
+    }
+  }
+  return all;
+}
+
+Status change_if_kept(client::PoolClient& pool, const pb::PutExperiment& asked) {
+  MUSTER_TRY(const bool is_kept, keeps_experiments(pool));
+  if (is_kept) MUSTER_TRY_STATUS(pool.put_experiment(asked));
+  return {};
+}
+
+}  // namespace
+
+Result<bool> keeps_experiments(client::PoolClient& pool) {
+  const Status kept = pool.require_feature(pb::FEATURE_EXPERIMENTS, "keep experiments");
+  if (!kept && kept.error().code != Code::kUnsupported) return fail(kept.error());
+  return kept.has_value();
+}
+
+Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
+                                                      const std::string& name) {
+  pb::GetExperiments asked;
+  asked.set_name(name);
+  return list_experiments(pool, std::move(asked));
+}
+
+Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& pool,
+                                                         const std::string& job, uint32_t run) {
+  pb::GetExperiments asked;
+  asked.set_job(job);
+  asked.set_run(run);
+  return list_experiments(pool, std::move(asked));
+}
+
+Status rename_experiments(client::PoolClient& pool, const std::string& name,
+                          const std::string& to) {
+  pb::PutExperiment asked;
+  asked.mutable_renaming()->set_from(name);
+  asked.mutable_renaming()->set_to(to);
+  return change_if_kept(pool, asked);
+}
+
+Status remove_experiments(client::PoolClient& pool, const std::string& name) {
+  pb::PutExperiment asked;
+  asked.set_removed_name(name);
+  return change_if_kept(pool, asked);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "client/pool_client.h"
+#include "muster/v1/pages.pb.h"
+#include "wire/pb.h"
+
+// Reads and changes the user's own experiments. An older server has none, and nothing changes
+// there.
+namespace muster::cli {
+
+// Whether the server keeps experiments. Without them, a name means only the runs that carry it.
+Result<bool> keeps_experiments(client::PoolClient& pool);
+
+// Those with a run of this name, or in this group.
+Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
+                                                      const std::string& name);
+// Those with this run of the job, or with any if `run` is 0.
+Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& pool,
+                                                         const std::string& job, uint32_t run);
+
+// These reach the experiments with this name or in this group, and change no run.
+Status rename_experiments(client::PoolClient& pool, const std::string& name, const std::string& to);
+Status remove_experiments(client::PoolClient& pool, const std::string& name);
+
+}  // namespace muster::cli
