@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/cause.h"
 #include "base/check.h"
 #include "wire/model/shared_weights.h"
 
@@ -18,7 +19,9 @@ constexpr uint64_t kCatchUpBytes = uint64_t{64} << 20;
 constexpr uint64_t kSyncEveryBytes = uint64_t{32} << 20;
 
 Error last_file_error() {
-  return {errno == ENOENT ? Code::kNotFound : Code::kDisk, std::strerror(errno)};
+  const int error = errno;
+  return {error == ENOENT ? Code::kNotFound : Code::kDisk, std::strerror(error),
+          error == ENOSPC ? Cause::kPoolFull : Cause::kNone};
 }
 
 Descriptor open_for_writing(const Path& path) {

@@ -16,7 +16,8 @@ namespace muster::io {
 Result<std::string> read_range(const Path& path, uint64_t offset, size_t bytes);
 
 // A shared file that arrives in order, chunk by chunk, and is hashed as it is written. It keeps no
-// descriptor open between calls. Errors have no paths. For one thread.
+// descriptor open between calls. Errors have no paths, and a full disk has Cause::kPoolFull. For
+// one thread.
 class PartialFile {
  public:
   // Continues whatever is at `path` already; a file that is too long is started again.

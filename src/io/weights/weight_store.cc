@@ -19,8 +19,10 @@ namespace {
 
 constexpr char kPartialSuffix[] = ".part";
 
-Error server_disk_error(const std::string& what) {
-  return {Code::kDisk, "the server cannot store shared weights: " + what};
+Error server_disk_error(const std::string& what, bool is_full = false) {
+  const std::string message = "the server cannot store shared weights: " + what;
+  if (is_full) return {Code::kTryLater, message + "; try again later", Cause::kPoolFull};
+  return {Code::kDisk, message};
 }
 
 }  // namespace
@@ -56,7 +58,8 @@ Path WeightStore::path_of(const std::string& key, bool is_complete) const {
 
 Result<uint64_t> WeightStore::free_disk_bytes() const {
   if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST) {
-    return fail(server_disk_error(std::strerror(errno)));
+    const int error = errno;
+    return fail(server_disk_error(std::strerror(error), error == ENOSPC));
   }
   std::error_code error;
   const uint64_t available = std::filesystem::space(folder_, error).available;
@@ -207,8 +210,9 @@ Result<WeightStore::Progress> WeightStore::write(const std::string& researcher,
   entry.is_suspect = entry.is_complete && !progress->verified;
   const bool is_disk = !progress && (progress.error().code == Code::kDisk ||
                                      progress.error().code == Code::kNotFound);
-  if (is_disk) return fail(server_disk_error(progress.error().message));
-  return progress;
+  if (!is_disk) return progress;
+  const Error& error = progress.error();
+  return fail(server_disk_error(error.message, error.cause == Cause::kPoolFull));
 }
 
 Result<WeightStore::Progress> WeightStore::advance(const std::string& key, PartialFile& file,

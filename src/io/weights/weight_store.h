@@ -65,8 +65,8 @@ class WeightStore {
 
   // Appends a chunk if `offset` is where the file ends, and keeps the file once it is whole and
   // verified. A chunk that has overtaken others within a wire::ChunkWindow waits in memory. The
-  // caller continues at the returned offset until then. kTryLater: the file is not reserved.
-  // kDataLoss, kUnsupported: it had another digest or format and was deleted.
+  // caller continues at the returned offset until then. kTryLater: the file is not reserved, or the
+  // disk is full. kDataLoss, kUnsupported: it had another digest or format and was deleted.
   Result<Progress> write(const std::string& researcher, const pb::SharedFile& file, uint64_t offset,
                          std::string_view data, Time now);
 

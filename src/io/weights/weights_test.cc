@@ -179,6 +179,17 @@ TEST_F(WeightStoreTest, LeavesSpareSpaceOnTheDisk) {
   EXPECT_THAT(reserve(a_).error().message, HasSubstr("disk has room for 0 bytes"));
 }
 
+TEST_F(WeightStoreTest, ADiskThatFillsDuringAnUploadMeansTryLater) {
+  ASSERT_TRUE(reserve(a_));
+  fs::create_symlink("/dev/full", folder_ / (key_of(a_) + ".part"));
+  const auto refused = write(a_, 0, a_);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Code::kTryLater);
+  EXPECT_THAT(refused.error().message, HasSubstr("No space left"));
+  EXPECT_EQ(refused.error().message.find('/'), std::string::npos);
+  upload_and_submit(a_);
+}
+
 TEST_F(WeightStoreTest, ReplacesASuspectFileOnlyIfItIsDamaged) {
   upload_and_submit("abc");
   store_->suspect(key_of("abc"));
