@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/time.h"
@@ -15,6 +16,9 @@ namespace muster::roles {
 // cursor, and for more once they have come. Messages may be lost, repeated and overtaken; a batch
 // counts once, in order.
 //
+// The next cursor is known only when a reply has ended. To keep the link busy meanwhile, a second
+// request follows a reply of several batches once half of the allowed bytes are free.
+//
 // An unanswered request may be lost, or its batches may be on a slow link. So every kRepeatEvery
 // the reader asks for only kProbeBytes. That reply queues behind the batches, and counts only if
 // they were lost.
@@ -22,7 +26,7 @@ class FeedReader {
  public:
   static constexpr Duration kPause = milliseconds(100);
   static constexpr size_t kProbeBytes = 2 << 10;
-  // Of one request. Requests follow each other, so this is several round trips of a fast link.
+  // In flight. It is several round trips of a fast link.
   static constexpr size_t kMaxBytes = 8 << 20;
 
   FeedReader() = default;
@@ -50,8 +54,8 @@ class FeedReader {
   // The store is busy with other replies, so no probe is due before `until`.
   void wait(Instant until);
   // Appends the request or a probe when it is due, and returns it for what else it is to say; null:
-  // none is. Stands until `effects` changes. A request is for `bytes`, or the next record if that
-  // is larger.
+  // none is. Stands until `effects` changes. Open requests are for `bytes` together, or for the
+  // next record if that is larger.
   pb::Subscribe* ask(Instant now, const std::string& store, const RunKey& run, size_t bytes,
                      const LinkWindow& window, Effects& effects);
 
@@ -59,16 +63,23 @@ class FeedReader {
   [[nodiscard]] bool caught_up() const { return caught_up_; }
   [[nodiscard]] uint64_t since() const { return since_; }
   // What was asked for and may still come; 0: no request is open.
-  [[nodiscard]] size_t in_flight() const { return in_flight_; }
+  [[nodiscard]] size_t in_flight() const { return in_flight_ + (follower_ ? follower_->bytes : 0); }
   // The size of the record at the cursor; 0: unknown.
   [[nodiscard]] size_t next_bytes() const { return next_bytes_; }
 
  private:
+  struct Follower {
+    size_t bytes = 0;
+    LinkWindow::Mark asked;
+  };
+
   uint64_t since_ = 0, cursor_ = 0;
   size_t in_flight_ = 0, next_bytes_ = 0;
   bool caught_up_ = false;
   bool has_probed_ = false;  // Since the latest request.
+  bool may_follow_ = false;  // The open request's reply has begun, or follows one that has ended.
   LinkWindow::Mark asked_;
+  std::optional<Follower> follower_;  // The request after the open one.
   Repeat question_;
 };
 

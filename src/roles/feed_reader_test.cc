@@ -130,5 +130,64 @@ TEST_F(OpenRequest, WaitsForFurtherBatchesUnlessOneIsMissing) {
   EXPECT_EQ(asked(), kBytes);
 }
 
+// More than half of the reply has arrived, so a second request is open.
+class FollowedRequest : public OpenRequest {
+ protected:
+  static constexpr size_t kPart = 30'000;
+
+  void SetUp() override {
+    OpenRequest::SetUp();
+    reader.advance(now, part(0, true), window);
+    ASSERT_EQ(asked(), 0u);
+    reader.advance(now, part(1, true), window);
+    Effects effects;
+    const pb::Subscribe* request = reader.ask(now, "s1", {"job", 2}, kBytes, window, effects);
+    ASSERT_NE(request, nullptr);
+    ASSERT_TRUE(request->follows());
+    ASSERT_EQ(request->max_bytes(), 2 * kPart);
+    ASSERT_EQ(reader.in_flight(), kBytes);
+  }
+  static pb::Feed part(uint64_t from, bool continues) {
+    pb::Feed feed = batch(from, from + 1, 0);
+    feed.add_records()->set_body(std::string(kPart, 'r'));
+    feed.set_continues(continues);
+    return feed;
+  }
+};
+
+TEST_F(FollowedRequest, IsNotRepeatedWhenTheFirstReplyEnds) {
+  reader.advance(now, part(2, false), window);
+  EXPECT_EQ(reader.in_flight(), 2 * kPart);
+  EXPECT_EQ(asked(), 0u);
+  reader.advance(now, part(3, false), window);
+  EXPECT_EQ(asked(), kBytes);
+}
+
+TEST_F(FollowedRequest, EndsWithTheRun) {
+  pb::Feed last = part(2, false);
+  last.set_at_end(true);
+  reader.advance(now, last, window);
+  EXPECT_EQ(reader.in_flight(), 0u);
+}
+
+TEST_F(FollowedRequest, AsksOnceForAMissingBatchAfterBothReplies) {
+  reader.skip(now, part(3, false), window);
+  now += FeedReader::kPause;
+  EXPECT_EQ(asked(), 0u);
+  reader.skip(now, part(4, false), window);
+  now += FeedReader::kPause;
+  EXPECT_EQ(asked(), kBytes);
+}
+
+TEST_F(FollowedRequest, AsksAgainIfAProbeShowsThatBothWereLost) {
+  now += kRepeatEvery;
+  ASSERT_EQ(asked(), FeedReader::kProbeBytes);
+  pb::Feed probed = batch(2, 3, 0);
+  probed.add_records()->set_body("r");
+  probed.set_max_bytes(FeedReader::kProbeBytes);
+  reader.advance(now, probed, window);
+  EXPECT_EQ(asked(), kBytes);
+}
+
 }  // namespace
 }  // namespace muster::roles

@@ -1,6 +1,7 @@
 #include "roles/storage/run_copies.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 #include <utility>
 
@@ -52,8 +53,10 @@ void RunCopies::ask_due(Instant now, const std::string& source, uint64_t view, E
   for (const Copy& copy : active_) in_flight += copy.feed.in_flight();
   bool is_full = false;
   for (Copy& copy : active_) {
-    const size_t bytes = request_bytes(copy.feed);
-    const bool is_new = copy.feed.in_flight() == 0;
+    const size_t own = copy.feed.in_flight();
+    const bool is_new = own == 0;
+    const size_t room = is_full ? 0 : window_.bytes() - std::min(in_flight, window_.bytes());
+    const size_t bytes = std::min(request_bytes(copy.feed), is_new ? SIZE_MAX : own + room);
     is_full |= is_new && in_flight > 0 && in_flight + bytes > window_.bytes();
     if (is_new && is_full) continue;
     pb::Subscribe* request = copy.feed.ask(now, source, copy.run.key, bytes, window_, effects);
@@ -61,7 +64,7 @@ void RunCopies::ask_due(Instant now, const std::string& source, uint64_t view, E
     request->set_copying(true);
     request->set_view(view);
     copy.feed.wait(now + probe_wait());
-    if (is_new) in_flight += bytes;
+    in_flight += copy.feed.in_flight() - own;
   }
 }
 

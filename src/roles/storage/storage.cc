@@ -134,6 +134,7 @@ void Storage::take_in(Effects& effects) {
     copies.keep_only([this](const RunKey& run) { return is_kept(run); },
                      [this](const RunKey& run) { return is_live(run); });
   }
+  long_replies_.keep_only([this](const RunKey& run) { return is_kept(run); });
   one_answers_.keep_only([this](const RunKey& run) { return is_kept(run); });
   const bool same_view = state.view().number() == view_.number() && state.pool() == pool_;
   if (state.view().number() < view_.number()) copies_.clear();  // The pool began anew from there.
@@ -388,10 +389,17 @@ void Storage::on_subscribe(const pb::Address& from, const pb::Subscribe& request
   const bool is_early =
       (request.digests().empty() && request.copying() && request.view() > view_.number()) ||
       (from.role() == pb::ROLE_STORAGE && place_ == Place::kOutside);
-  if (is_early || !readers_.begin_read(from)) return;  // It asks again.
-  if (!request.digests().empty()) return effects.run.push_back(ReadRecords{from, request});
+  if (is_early) return;  // It asks again.
+  if (!request.digests().empty()) return read_for(from, request, effects);
   readers_.forget(from, request);
-  effects.run.push_back(ReadRecords{from, request});
+  read_for(from, long_replies_.on_request(from, request), effects);
+}
+
+// A reader that has too many reads under way asks again.
+void Storage::read_for(const pb::Address& reader, std::optional<pb::Subscribe> request,
+                       Effects& effects) {
+  if (request && readers_.begin_read(reader))
+    effects.run.push_back(ReadRecords{reader, std::move(*request)});
 }
 
 void Storage::on_read(Instant now, const RecordsRead& read, Effects& effects) {
@@ -432,6 +440,7 @@ void Storage::send_batch(const pb::Address& reader, const pb::Feed& feed, Effect
   pb::Envelope answer = envelope_to(reader);
   *answer.mutable_feed() = feed;
   answer.mutable_feed()->set_continues(continues);
+  read_for(reader, long_replies_.on_batch(reader, answer.feed()), effects);
   effects.send.push_back({std::move(answer)});
 }
 

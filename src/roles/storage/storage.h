@@ -12,6 +12,7 @@
 #include "roles/repeat.h"
 #include "roles/role.h"
 #include "roles/storage/disk_health.h"
+#include "roles/storage/long_replies.h"
 #include "roles/storage/one_answers.h"
 #include "roles/storage/readers.h"
 #include "roles/storage/retention.h"
@@ -74,6 +75,7 @@ class Storage final : public Role {
   void refuse(const pb::Address& to, const StorageState::Seal* seal, const pb::Put& put,
               Effects& effects) const;
   void on_subscribe(const pb::Address& from, const pb::Subscribe& request, Effects& effects);
+  void read_for(const pb::Address& reader, std::optional<pb::Subscribe> request, Effects& effects);
   void on_stored(Instant now, const Stored& stored, Effects& effects);
   void on_read(Instant now, const RecordsRead& read, Effects& effects);
   void send_batch(const pb::Address& reader, const pb::Feed& feed, Effects& effects);
@@ -131,6 +133,7 @@ class Storage final : public Role {
   OneAnswers one_answers_;
   DiskHealth health_;
   Readers readers_;
+  LongReplies long_replies_;
   PoolStateIntake intake_;
   pb::View view_;
   // In order of their keys. kept_: with those that are live.

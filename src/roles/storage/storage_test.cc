@@ -7,6 +7,7 @@
 #include <deque>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "wire/records/no_keys.h"
 
@@ -213,6 +214,47 @@ TEST_F(StorageTest, SendsAsManyBatchesAsTheRequestHasRoomFor) {
   EXPECT_EQ(std::get<ReadRecords>(effects.run[0]).request.cursor(), 4u);
   EXPECT_EQ(std::get<ReadRecords>(effects.run[0]).request.max_bytes(), 1000u);
   EXPECT_TRUE(effects.send.at(0).envelope.feed().continues());
+}
+
+TEST_F(StorageTest, ARequestFollowsTheEndOfALongReplyOnce) {
+  using Cursors = std::vector<uint64_t>;
+  settle(be_member(8, true));
+  const pb::Address reader = address(pb::ROLE_STORAGE, "other");
+  const auto reads_after = [&](const Event& event) {
+    Cursors cursors;
+    for (const Command& command : storage.step(now, event).run)
+      cursors.push_back(std::get<ReadRecords>(command).request.cursor());
+    return cursors;
+  };
+  const auto follow = [&](uint64_t arrived) {
+    pb::Envelope envelope;
+    *envelope.mutable_from() = reader;
+    pb::Subscribe& request = *envelope.mutable_subscribe();
+    request.set_job("job");
+    request.set_run(1);
+    request.set_copying(true);
+    request.set_cursor(arrived);
+    request.set_follows(true);
+    return reads_after(Received{envelope});
+  };
+  const auto read_up_to = [&](uint64_t next, bool has_room) {
+    pb::Feed read;
+    read.set_job("job");
+    read.set_run(1);
+    read.set_copying(true);
+    read.set_next(next);
+    *read.add_records() = seal(next);
+    read.set_next_bytes(1000);
+    read.set_max_bytes(has_room ? 100'000 : 1000);
+    return reads_after(RecordsRead{reader, read, {}});
+  };
+  EXPECT_EQ(follow(1), Cursors{}) << "there is no reply to follow";
+  EXPECT_EQ(read_up_to(4, true), Cursors{4});
+  EXPECT_EQ(follow(4), Cursors{}) << "that reply is still being read";
+  EXPECT_EQ(read_up_to(9, false), Cursors{9});
+  EXPECT_EQ(read_up_to(12, false), Cursors{});
+  EXPECT_EQ(follow(4), Cursors{}) << "a duplicate";
+  EXPECT_EQ(follow(9), Cursors{12});
 }
 
 TEST_F(StorageTest, ACopyOfAnEarlierStayIsNone) {
