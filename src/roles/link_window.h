@@ -51,6 +51,8 @@ class LinkWindow {
 
   [[nodiscard]] size_t bytes() const { return bytes_; }
   [[nodiscard]] uint64_t delivered() const { return delivered_; }
+  // The shortest so far, and kMaxDelay at most.
+  [[nodiscard]] Duration round_trip() const { return round_trip_; }
   // How long so many bytes take at the latest rate, which counts as the floor at least.
   [[nodiscard]] Duration time_for(size_t bytes) const;
 
@@ -58,7 +60,7 @@ class LinkWindow {
   size_t max_bytes_;
   size_t bytes_ = kMinBytes;
   uint64_t delivered_ = 0;
-  Duration round_trip_ = kMaxDelay;  // The shortest so far.
+  Duration round_trip_ = kMaxDelay;
   double bytes_per_second_ = kFloorBytesPerSecond;
 };
 

@@ -144,6 +144,13 @@ std::optional<Backlog> Outbox::backlog(Instant now) const {
   return longest;
 }
 
+Duration Outbox::round_trip() const {
+  Duration shortest = LinkWindow::kMaxDelay;
+  for (const auto& [machine, target] : targets_)
+    shortest = std::min(shortest, target.window.round_trip());
+  return shortest;
+}
+
 // What was sent long ago is sent again; what was not sent yet follows while there is room.
 void Outbox::send_to(const std::string& machine, Target& target, Instant now, Effects& effects) {
   Puts puts(machine, view_.number(), effects);

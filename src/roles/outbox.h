@@ -52,6 +52,8 @@ class Outbox {
   [[nodiscard]] std::vector<std::string> silent(Instant now) const;
   // Of the store for which records have waited longest for room in the window.
   [[nodiscard]] std::optional<Backlog> backlog(Instant now) const;
+  // The shortest time in which any store has acknowledged a record; see LinkWindow::round_trip().
+  [[nodiscard]] Duration round_trip() const;
   [[nodiscard]] size_t size() const { return waiting_.size(); }
   [[nodiscard]] const pb::View& view() const { return view_; }
 

@@ -347,6 +347,7 @@ void Job::on_frozen_committed(const pb::FrozenCommitted& committed, Effects& eff
 
 void Job::on_put_done(Instant now, const std::string& store, const pb::PutDone& done) {
   const Journal::Acknowledged acknowledged = journal_.acknowledge(now, store, done);
+  leasing_.set_storage_round_trip(journal_.round_trip());
   for (uint32_t item : acknowledged.items) items_.acknowledge(item);
   if (!acknowledged.seal || phase_ != Phase::kSealing) return;
   phase_ = Phase::kReading;

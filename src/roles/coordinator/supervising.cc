@@ -126,6 +126,7 @@ void Supervising::on_ready(Instant now, const std::string& name, const pb::Ready
   if (parts_.machines.note_engines(name, ready.engines(), fallback)) {
     parts_.report.note_event(now, name, fallback);
   }
+  parts_.machines.note_reply(now, name);
   parts_.machines.on_ready(name, ready.numeric_class());
   parts_.failing.withdraw(name);
   const std::string note = printable(ready.note(), kMostNoteBytes);

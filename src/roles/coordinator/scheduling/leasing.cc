@@ -21,6 +21,7 @@ namespace muster::roles::coordinator {
 namespace {
 
 constexpr Duration kChosenFor = seconds(30);
+constexpr Duration kShortLease = seconds(2);
 constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
 
 // The time that a chosen voter gets beyond kChosenFor once it holds a text. Even a checker may have
@@ -92,7 +93,7 @@ void Leasing::grant_with_texts(Instant now, const Situation& s,
 void Leasing::grant_texts(Instant now, TextAllocator& allocator, TextAllocator::Source source,
                           const std::vector<std::string>& names, Effects& effects) {
   for (const std::string& name : names) {
-    while (takes_lease(name) && can_receive(now, name, effects)) {
+    while (takes_lease(now, name) && can_receive(now, name, effects)) {
       auto lease = allocator.next_lease(name, source, rng_);
       if (!lease) break;
       if (lease->is_copy) MUSTER_PROBE("a late text is copied");
@@ -137,10 +138,26 @@ void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
   }
 }
 
-// A machine for which even a full lease is short gets the next one in advance. Otherwise it would
-// spend much of its time waiting for storage and the network.
-bool Leasing::needs_lease(const std::string& name, const MachineSpeeds::Lent& machine) const {
-  constexpr double kShortLeaseSeconds = 2;
+// Between two leases, a machine waits until its last answer has come through storage and the next
+// grant has reached it. A far one therefore gets that grant shortly before its lease should end.
+// The lead is twice that wait, because a measured speed may itself include one.
+std::optional<Leasing::Period> Leasing::time_to_send_next(const std::string& name) const {
+  constexpr Duration kNegligibleWait = milliseconds(50);  // Of a lease of about 10 s.
+  const Duration wait = machines_.find(name)->round_trip.value_or(Duration()) + storage_round_trip_;
+  if (wait < kNegligibleWait) return std::nullopt;
+  const MachineSpeeds::Lent& machine = machines_.speeds.of(name);
+  const std::set<LeaseId>& held = leases_.of(name);
+  if (held.size() != machine.engines || machine.bytes_per_second <= 0) return std::nullopt;
+  const Lease& lease = *leases_.find(*held.begin());
+  if (lease.is_long || leases_.texts_of(name) > 0) return std::nullopt;
+  const Instant end =
+      lease.granted + from_seconds(static_cast<double>(lease.bytes) / machine.bytes_per_second);
+  return Period{end - std::min(2 * wait, kShortLease), end};
+}
+
+// A machine for which even a full lease is short always has the next one in advance. Otherwise it
+// would spend much of its time waiting for storage and the network.
+bool Leasing::needs_lease(Instant now, const std::string& name) const {
   const std::set<LeaseId>& held = leases_.of(name);
   const size_t engines = engines_to_fill(machines_, name);
   if (held.size() < engines) return true;
@@ -148,17 +165,34 @@ bool Leasing::needs_lease(const std::string& name, const MachineSpeeds::Lent& ma
   const bool is_near_end =
       engines > 1 && items_.demand().wanting().size() < 2 * engines * kMostLeaseItems;
   if (held.size() >= 2 * engines || is_near_end) return false;
+  const std::optional<Period> next = time_to_send_next(name);
+  if (next && next->from <= now && now < next->until) {
+    MUSTER_PROBE("a far machine may get its next lease in advance");
+    return true;
+  }
   const Lease& lease = *leases_.find(*held.begin());
   return lease.items.size() == kMostLeaseItems && !lease.is_long &&
-         static_cast<double>(lease.bytes) < kShortLeaseSeconds * machine.bytes_per_second;
+         static_cast<double>(lease.bytes) <
+             to_seconds(kShortLease) * machines_.speeds.of(name).bytes_per_second;
+}
+
+// Whether all engines of its machine have earlier leases to score.
+bool Leasing::is_waiting(const LeaseId& id) const {
+  const Lease& lease = *leases_.find(id);
+  const MachineSpeeds::Lent* machine = machines_.speeds.find(lease.machine);
+  if (lease.generates() || machine == nullptr) return false;
+  const auto earlier = std::ranges::count_if(leases_.of(lease.machine), [&](const LeaseId& other) {
+    return other < id && !leases_.find(other)->generates();
+  });
+  return static_cast<size_t>(earlier) >= machine->engines;
 }
 
 // A worker also holds the leases whose answers it is still storing, so a quarter of its places
 // stays free.
-bool Leasing::takes_lease(const std::string& name) const {
+bool Leasing::takes_lease(Instant now, const std::string& name) const {
   const MachineSpeeds::Lent& machine = machines_.speeds.of(name);
   const std::set<LeaseId>& held = leases_.of(name);
-  if (leases_.texts_of(name) == 0) return needs_lease(name, machine);
+  if (leases_.texts_of(name) == 0) return needs_lease(now, name);
   if (held.size() < engines_to_fill(machines_, name)) return true;
   if (!machines_.is_reliable(name)) return false;
   if (machine.reports_capacity()) return held.size() < kMaxLeasesOfWorker * 3 / 4;
@@ -174,13 +208,13 @@ bool Leasing::takes_lease(const std::string& name) const {
 // transfer stops counting towards the job's limit, so that it cannot hold up other machines.
 bool Leasing::can_receive(Instant now, const std::string& name, Effects& effects) {
   constexpr size_t kMaxTransfers = 16;
-  constexpr Duration kSlowTransfer = seconds(10);
   std::erase_if(transfers_, [&](const LeaseId& id) {
     const Lease* lease = leases_.find(id);
-    return lease == nullptr || !lease->is_in_transit || now - lease->granted >= kSlowTransfer;
+    return lease == nullptr || !lease->is_in_transit ||
+           now - lease->granted >= Lease::kSlowTransfer;
   });
   if (transfers_.size() < kMaxTransfers) return !leases_.is_receiving(name);
-  look_again_at(leases_.find(transfers_.front())->granted + kSlowTransfer, effects);
+  look_again_at(leases_.find(transfers_.front())->granted + Lease::kSlowTransfer, effects);
   return false;
 }
 
@@ -188,7 +222,11 @@ std::vector<std::string> Leasing::idle_machines(Instant now, Effects& effects) {
   std::vector<std::string> idle;
   for (const auto& [name, machine] : machines_.lent()) {
     if (!machine.ready || machines_.supply.is_retiring(name)) continue;
-    if (!takes_lease(name)) continue;
+    if (!takes_lease(now, name)) {
+      const std::optional<Period> next = time_to_send_next(name);
+      if (next && next->from > now) look_again_at(next->from, effects);
+      continue;
+    }
     if (machine.not_before > now) {
       look_again_at(machine.not_before, effects);
     } else {
@@ -299,7 +337,9 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
     const MachineSpeeds::Lent* lent = machines_.speeds.find(machine);
     for (size_t place = 1; const LeaseId& next : leases_.of(machine)) {
       if (leases_.find(next)->generates()) continue;
-      if (lent == nullptr || place++ >= lent->engines) leases_.start(next, now);
+      const bool has_waited = lent == nullptr || place++ >= lent->engines;
+      // Answers to later leases must not keep an earlier one alive.
+      if (has_waited && id < next) leases_.start(next, now);
     }
     if (ended && ended->is_measured)
       machines_.note_speed(machine, ended->bytes, now - ended->granted);
@@ -418,15 +458,16 @@ void Leasing::suspend(const LeaseId& id) {
 }
 
 std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
-  std::vector<LeaseId> over;
+  std::vector<LeaseId> over, not_begun;
   for (const auto& [id, lease] : leases_.all()) {
     // How long it should take may only be known since others were measured.
     if (!lease.generates() && !(lease.is_fixed && machines_.lent().size() == 1))
       leases_.end_by(id, machines_.speeds.latest_end(lease.granted, lease.machine, lease.bytes));
     const Instant ends = leases_.end_of(lease);
-    if (ends <= now) over.push_back(id);
+    if (ends <= now) (is_waiting(id) ? not_begun : over).push_back(id);
     effects.wake_by(ends);
   }
+  for (const LeaseId& id : not_begun) withdraw(id, effects);
   std::vector<Expired> expired;
   for (const LeaseId& id : over) {
     const Lease& lease = *leases_.find(id);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,8 @@ class Leasing {
 
   // There may be something to give out that there was not when it was last looked.
   [[nodiscard]] bool has_changed() const { return changes() != seen_; }
+  // What a message to the nearest storage node and its reply take.
+  void set_storage_round_trip(Duration time) { storage_round_trip_ = time; }
   // Gives out what there is.
   void grant_all(Instant now, const Situation& situation, Effects& effects);
 
@@ -74,14 +77,20 @@ class Leasing {
     bool stood = false;  // There was no progress; else it took too long.
     size_t texts = 0;    // That its machine held.
   };
-  // Ends those whose time is over, and tells their machines.
+  // Ends those whose time is over, and tells their machines. One that still waited behind another
+  // is not returned, because its machine has not failed.
   std::vector<Expired> expire(Instant now, Effects& effects);
 
  private:
   void draw_voters(Instant now, const Situation& situation, Effects& effects);
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
-  [[nodiscard]] bool needs_lease(const std::string& name, const MachineSpeeds::Lent& machine) const;
-  [[nodiscard]] bool takes_lease(const std::string& name) const;
+  struct Period {
+    Instant from{}, until{};
+  };
+  [[nodiscard]] std::optional<Period> time_to_send_next(const std::string& name) const;
+  [[nodiscard]] bool needs_lease(Instant now, const std::string& name) const;
+  [[nodiscard]] bool takes_lease(Instant now, const std::string& name) const;
+  [[nodiscard]] bool is_waiting(const LeaseId& id) const;
   void grant_with_texts(Instant now, const Situation& situation,
                         const std::vector<std::string>& idle, Effects& effects);
   void grant_texts(Instant now, TextAllocator& allocator, TextAllocator::Source source,
@@ -116,8 +125,9 @@ class Leasing {
   ItemIndices ended_disputes_;
   std::vector<LeaseId> transfers_;  // Recent leases that were in transit.
   std::string run_secret_;          // See wire/records/record_batch.h.
-  uint64_t seen_ = UINT64_MAX;      // Changes, when it was last looked.
-  Instant due_{};                   // When something else would be found all the same.
+  Duration storage_round_trip_{};
+  uint64_t seen_ = UINT64_MAX;  // Changes, when it was last looked.
+  Instant due_{};               // When something else would be found all the same.
 };
 
 }  // namespace muster::roles::coordinator

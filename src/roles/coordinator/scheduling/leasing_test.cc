@@ -391,5 +391,71 @@ TEST_F(FastMachineTest, GetsASecondLeaseOnlyIfAFullOneIsShort) {
   EXPECT_EQ(leases.of("b1").size(), 1u);
 }
 
+// It holds a lease of 10 s.
+class FarMachineTest : public FastMachineTest {
+ protected:
+  void connect(Duration round_trip) {
+    arrive({"a1"});
+    machines.send_due(now, key, effects);
+    now += round_trip;
+    machines.on_preparing(now, "a1", "");
+    machines.on_ready("a1", "A");
+    leasing.set_storage_round_trip(round_trip);
+    measure("a1", 10);
+    first = hold("a1", {0});
+  }
+
+  LeaseId first;
+};
+
+TEST_F(FarMachineTest, GetsItsNextLeaseShortlyBeforeTheEnd) {
+  connect(milliseconds(150));
+  EXPECT_TRUE(grant().empty());
+  ASSERT_EQ(effects.wake_at, now + milliseconds(9400));
+  now += milliseconds(9400);
+  EXPECT_EQ(grant().size(), 1u);
+  EXPECT_TRUE(grant().empty());
+}
+
+TEST_F(FarMachineTest, GetsNoneOnceItIsOverdue) {
+  connect(milliseconds(150));
+  now += seconds(10);
+  EXPECT_TRUE(grant().empty());
+}
+
+TEST_F(FarMachineTest, ANearOneGetsNone) {
+  connect(milliseconds(10));
+  now += milliseconds(9999);
+  EXPECT_TRUE(grant().empty());
+}
+
+TEST_F(FarMachineTest, IsNotBlamedForALeaseThatItCouldNotBegin) {
+  connect(milliseconds(150));
+  const LeaseId next = hold("a1", {1});
+  now += Lease::kWithoutProgress;
+  leases.renew(first, now + Lease::kWithoutProgress);
+  EXPECT_TRUE(expire().empty());
+  EXPECT_EQ(read(effects).stopped, (std::map<LeaseId, std::string>{{next, "a1"}}));
+}
+
+TEST_F(FarMachineTest, HasAllItsTimeForALeaseThatWaited) {
+  connect(milliseconds(150));
+  const LeaseId next = hold("a1", {1});
+  now += seconds(9);
+  vote(0, "a1");
+  leasing.close_answered(now, "a1");
+  EXPECT_EQ(leases.find(next)->deadline, now + Lease::kWithoutProgress);
+}
+
+TEST_F(FarMachineTest, CannotKeepALeaseByAnsweringLaterOnes) {
+  connect(milliseconds(150));
+  hold("a1", {1});
+  now += seconds(9);
+  vote(1, "a1");
+  leasing.close_answered(now, "a1");
+  now += seconds(1);
+  EXPECT_EQ(expire().size(), 1u);
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

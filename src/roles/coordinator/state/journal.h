@@ -93,6 +93,7 @@ class Journal {
   void blame_the_only(Instant now, const std::string& what) { feeds_.blame_the_only(now, what); }
 
   [[nodiscard]] const pb::View& view() const { return outbox_.view(); }
+  [[nodiscard]] Duration round_trip() const { return outbox_.round_trip(); }
   [[nodiscard]] bool has_stores() const { return !feeds_.empty(); }
   // They are all silent: what machines answer now cannot be seen.
   [[nodiscard]] bool is_cut_off(Instant now) const { return feeds_.is_cut_off(now); }

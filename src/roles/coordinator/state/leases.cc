@@ -117,6 +117,13 @@ void Leases::end_by(const LeaseId& id, Instant latest) {
   lease.latest = std::min(lease.latest, latest);
 }
 
+void Leases::start(const LeaseId& id, Instant now) {
+  Lease& lease = leases_.at(id);
+  lease.deadline = std::max(lease.deadline, now + Lease::kWithoutProgress);
+  lease.granted = now;
+  lease.latest = Instant::max();
+}
+
 void Leases::note_answer(const std::string& machine, Instant now) {
   if (const auto batch = batches_.find(machine); batch != batches_.end())
     batch->second.last_answer = now;
@@ -165,9 +172,7 @@ void Leases::remove_item(const LeaseId& id, uint32_t item) {
 
 void Leases::excuse(Instant now) {
   for (auto& [id, lease] : leases_) {
-    lease.deadline = std::max(lease.deadline, now + Lease::kWithoutProgress);
-    lease.granted = now;
-    lease.latest = Instant::max();
+    start(id, now);
     lease.is_measured = false;
   }
 }

@@ -25,7 +25,8 @@ struct Lease {
   static constexpr Duration kExclusiveFor = seconds(30);
   // What a token is assumed to take in a full batch, until a machine has been measured.
   static constexpr Duration kTimePerToken = seconds(1);
-  static constexpr size_t kMaxPromptBytes = 256U << 10;  // Of a lease with several items.
+  static constexpr Duration kSlowTransfer = seconds(10);  // Of a grant that is in transit.
+  static constexpr size_t kMaxPromptBytes = 256U << 10;   // Of a lease with several items.
 
   std::string machine;
   std::vector<uint32_t> items;
@@ -79,7 +80,8 @@ class Leases {
   void renew(const LeaseId& id, Instant deadline);
   void end_by(const LeaseId& id, Instant latest);  // Only ever earlier.
   // Its machine begins it only now, because it was busy with another.
-  void start(const LeaseId& id, Instant now) { leases_.at(id).granted = now; }
+  // It has all its time again.
+  void start(const LeaseId& id, Instant now);
   // The machine has answered one of its texts.
   void note_answer(const std::string& machine, Instant now);
   void note_delivered(const LeaseId& id);

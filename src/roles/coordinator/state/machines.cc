@@ -58,12 +58,21 @@ void Machines::leave(const std::string& name) {
 
 void Machines::on_preparing(Instant now, const std::string& name, const std::string& what,
                             Cause cause) {
+  note_reply(now, name);
   const auto found = lent_.find(name);
   if (found == lent_.end() || what.empty()) return;
   found->second.preparing_at = now;
   found->second.preparing_cause = cause;
   if (std::exchange(found->second.preparing, what) == what) return;
   load_times_.note_step(now, name);
+}
+
+// Only the first reply is timed, because later ones cannot be told from reports of progress.
+void Machines::note_reply(Instant now, const std::string& name) {
+  const auto found = lent_.find(name);
+  if (found == lent_.end()) return;
+  Lent& machine = found->second;
+  if (machine.asked_at && !machine.round_trip) machine.round_trip = now - *machine.asked_at;
 }
 
 void Machines::on_ready(const std::string& name, const std::string& numeric_class) {
@@ -128,6 +137,7 @@ std::vector<std::string> Machines::overdue(Instant now) {
 void Machines::send_due(Instant now, const pb::JobKey& key, Effects& effects) {
   for (auto& [name, machine] : lent_) {
     if (machine.ready || !machine.prepare.begin(now, effects)) continue;
+    machine.asked_at = now;
     pb::Envelope ask = envelope_to(address(pb::ROLE_WORKER, name));
     *ask.mutable_prepare()->mutable_key() = key;
     effects.send.push_back({std::move(ask)});

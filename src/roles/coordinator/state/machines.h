@@ -42,6 +42,8 @@ class Machines {
     std::optional<uint32_t> last_item;  // Of the last lease that it was granted.
     Instant preparing_at{};             // When it last reported `preparing`.
     Cause unable_cause{}, preparing_cause{};
+    std::optional<Instant> asked_at;     // When `prepare` was last sent.
+    std::optional<Duration> round_trip;  // From then until its first reply.
   };
   // Lent to the job now or before.
   struct Known {
@@ -68,6 +70,8 @@ class Machines {
   // What a lent machine says; what another does changes nothing.
   void on_preparing(Instant now, const std::string& machine, const std::string& what,
                     Cause cause = {});
+  // It has answered the question, or reported on its own.
+  void note_reply(Instant now, const std::string& machine);
   void on_ready(const std::string& machine, const std::string& numeric_class);
   // Of a lent machine. Returns whether `fallback` is new.
   bool note_engines(const std::string& machine, uint32_t engines, const std::string& fallback);
