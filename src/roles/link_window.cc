@@ -1,6 +1,7 @@
 #include "roles/link_window.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace muster::roles {
 
@@ -8,6 +9,13 @@ Duration time_earned(size_t bytes, size_t transfers) {
   constexpr double kUsableBytesPerSecond = 0.75 * kFloorBytesPerSecond;
   const size_t shares = std::clamp<size_t>(transfers, 1, 4);
   return from_seconds(static_cast<double>(bytes * shares) / kUsableBytesPerSecond);
+}
+
+// Above 1 MiB/s the limit is more likely a processor.
+uint32_t Backlog::slow_rate() const {
+  if (lasted < seconds(10) || bytes == 0) return 0;
+  const uint64_t rate = bytes / static_cast<uint64_t>(lasted / seconds(1));
+  return rate < 1 << 20 ? static_cast<uint32_t>(std::bit_ceil(rate + 1)) : 0;
 }
 
 void LinkWindow::adapt(Instant now, const Mark& sent, Duration max_queue) {

@@ -20,6 +20,10 @@ struct Backlog {
   std::string store;
   Duration lasted{};
   uint64_t bytes = 0;  // That it carried in that time.
+
+  // If this shows a slow link, its bytes per second, rounded up to a power of two so that a message
+  // about it seldom changes. Otherwise 0.
+  [[nodiscard]] uint32_t slow_rate() const;
 };
 
 // How many bytes of one transfer may be in flight. All messages of a node share one connection, so

@@ -138,7 +138,7 @@ std::optional<Backlog> Outbox::backlog(Instant now) const {
   std::optional<Backlog> longest;
   for (const auto& [machine, target] : targets_) {
     const auto& since = target.full_since;
-    if (!since || target.sent.empty() || (longest && now - since->at <= longest->lasted)) continue;
+    if (!since || waiting_.empty() || (longest && now - since->at <= longest->lasted)) continue;
     longest = Backlog{machine, now - since->at, target.window.delivered() - since->delivered};
   }
   return longest;

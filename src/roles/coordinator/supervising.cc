@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/byte_size.h"
 #include "base/printable.h"
 #include "base/probe.h"
 #include "roles/coordinator/scheduling/grant.h"
@@ -205,6 +206,17 @@ void Supervising::on_progress(Instant now, const std::string& name, const pb::Pr
   renew(now, name, progress.lease(), progress.is_receiving());
   for (const pb::LeaseId& id : progress.more_leases()) renew(now, name, id, false);
   if (progress.has_load()) parts_.machines.speeds.note_load(name, progress.load());
+  if (const uint32_t rate = progress.slow_link_bytes_per_s(); rate > 0) {
+    note_slow_link(now, name,
+                   "answers reach a storage node at less than " +
+                       format_bytes(rate, ByteUnits::kBinary) + "/s");
+  }
+}
+
+// Once for each machine, so that it does not displace other events.
+void Supervising::note_slow_link(Instant now, const std::string& name, const std::string& what) {
+  if (parts_.machines.find(name) != nullptr && slow_links_.insert(name).second)
+    parts_.report.note_event(now, name, "has a link that is too slow for this job: " + what);
 }
 
 void Supervising::renew(Instant now, const std::string& name, const pb::LeaseId& id,
@@ -213,6 +225,8 @@ void Supervising::renew(Instant now, const std::string& name, const pb::LeaseId&
   if (lease == nullptr) return;
   if (lease->machine != name)
     return refusals_.note(name, "it reported progress on another machine's lease");
+  if (is_receiving && now - lease->granted >= Lease::kSlowTransfer)
+    note_slow_link(now, name, "a prompt takes over 10 s to arrive");
   if (!is_receiving) parts_.leases.note_delivered(to_lease_id(id));
   parts_.leases.renew(to_lease_id(id), now + Lease::kWithoutProgress);
 }

@@ -69,6 +69,7 @@ class Supervising {
   void on_paused_lease(Instant now, const std::string& name, Effects& effects);
   void adopt_lease(Instant now, const std::string& machine, const pb::HeldLease& held,
                    Effects& effects);
+  void note_slow_link(Instant now, const std::string& machine, const std::string& what);
   void renew(Instant now, const std::string& machine, const pb::LeaseId& lease, bool is_receiving);
   void split_batch(const std::string& machine, uint32_t named_item);
   void end_failed_lease(Instant now, const LeaseId& id, const pb::LeaseFailed& failed);
@@ -83,7 +84,8 @@ class Supervising {
   const Assignments& assignments_;
   Parts parts_;
   RefusalLog refusals_;
-  std::set<std::string> suspects_;  // Machines whose last attempt failed.
+  std::set<std::string> suspects_;    // Machines whose last attempt failed.
+  std::set<std::string> slow_links_;  // Machines that were named for one.
 };
 
 }  // namespace muster::roles::coordinator

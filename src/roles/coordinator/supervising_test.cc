@@ -97,6 +97,29 @@ TEST_F(SupervisingTest, ProgressIsThatOfOnesOwnLease) {
   EXPECT_EQ(leases.find(second)->deadline, now + Lease::kWithoutProgress);
 }
 
+TEST_F(SupervisingTest, NamesEachSlowLinkOnce) {
+  ready({"a1", "b1"});
+  pb::Progress receiving, storing;
+  *receiving.mutable_lease() = to_message(hold("a1", {0}));
+  receiving.set_is_receiving(true);
+  storing.set_slow_link_bytes_per_s(32 << 10);
+  const auto events_after = [&](const std::string& machine, const pb::Progress& progress) {
+    now += Report::kSaidFor;
+    supervising.on_progress(now, machine, progress);
+    pb::JobProgress said;
+    report.add_events(now, said);
+    return said.events().empty() ? "" : said.events(0).machine() + " " + said.events(0).text();
+  };
+  EXPECT_EQ(events_after("a1", receiving), "");
+  EXPECT_EQ(events_after("a1", receiving),
+            "a1 has a link that is too slow for this job: a prompt takes over 10 s to arrive");
+  EXPECT_EQ(events_after("b1", storing),
+            "b1 has a link that is too slow for this job: answers reach a storage node at less "
+            "than 32 KiB/s");
+  EXPECT_EQ(events_after("b1", storing), "");
+  EXPECT_EQ(events_after("stranger", storing), "");
+}
+
 TEST_F(SupervisingTest, AFailureIsOfAnItemOfOnesOwnLease) {
   ready({"a1", "b1"});
   const LeaseId id = hold("a1", {0});

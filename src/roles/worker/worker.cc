@@ -497,10 +497,11 @@ void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
     if (other == id || (lease != leases_.end() && !lease->second.items.empty()))
       ids.push_back(other);
   }
-  send_progress(ids, effects);
+  send_progress(now, ids, effects);
 }
 
-void Worker::send_progress(const std::vector<LeaseId>& ids, Effects& effects) const {
+void Worker::send_progress(Instant now, const std::vector<LeaseId>& ids, Effects& effects) const {
+  const uint32_t slow_rate = outbox_.backlog(now).value_or(Backlog()).slow_rate();
   for (size_t i = 0; i < ids.size(); ++i) {
     if (i > 0 && joins_progress_) {
       *effects.send.back().envelope.mutable_progress()->add_more_leases() = to_message(ids[i]);
@@ -509,6 +510,7 @@ void Worker::send_progress(const std::vector<LeaseId>& ids, Effects& effects) co
     pb::Envelope say = to_coordinator();
     *say.mutable_progress()->mutable_key() = *job_;
     *say.mutable_progress()->mutable_lease() = to_message(ids[i]);
+    say.mutable_progress()->set_slow_link_bytes_per_s(slow_rate);
     if (capacity_.texts() > 0) *say.mutable_progress()->mutable_load() = load_;
     effects.send.push_back({std::move(say)});
   }
@@ -522,7 +524,7 @@ void Worker::renew_unstored(Instant now, Effects& effects) {
     lease.renewed = now;
     ids.push_back(id);
   }
-  send_progress(ids, effects);
+  send_progress(now, ids, effects);
 }
 
 void Worker::on_scoring(Instant now, const Scoring& scoring, Effects& effects) {

@@ -107,7 +107,7 @@ class Worker final : public Role {
   void prefetch(Effects& effects);
   void put_answers(Instant now, Effects& effects);
   [[nodiscard]] std::optional<LeaseId> lease_in_engine(uint64_t item_id) const;
-  void send_progress(const std::vector<LeaseId>& ids, Effects& effects) const;
+  void send_progress(Instant now, const std::vector<LeaseId>& ids, Effects& effects) const;
   void renew_unstored(Instant now, Effects& effects);
   void report_progress(Instant now, const LeaseId& id, Effects& effects);
   [[nodiscard]] bool is_mine(const pb::JobKey& key) const;

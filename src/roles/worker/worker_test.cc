@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/cause.h"
+#include "base/rng.h"
 #include "wire/model/shared_weights.h"
 #include "wire/records/no_keys.h"
 
@@ -282,6 +283,35 @@ TEST_F(WorkerTest, RenewsALeaseWhileEarlierAnswersAreBeingStored) {
   };
   EXPECT_EQ(renewed_at(seconds(5)), std::vector<uint64_t>{2});
   EXPECT_TRUE(renewed_at(seconds(9)).empty()) << "a repeated acknowledgement is no progress";
+}
+
+TEST_F(WorkerTest, ReportsALinkForWhichItsAnswersKeepWaiting) {
+  view.set_number(1);
+  view.add_members()->set_machine("store");
+  lend(1, 4);
+  load();
+  Rng rng(1);
+  std::vector<Send> puts;
+  for (uint32_t lease = 1; lease <= 3; ++lease) {
+    Scores scores;
+    std::string& text = *scores.responses.emplace_back().mutable_text();
+    while (text.size() < 50'000) text += std::to_string(rng.next());
+    const uint64_t id = handed_over(grant(lease, lease))[0];
+    for (const Send& send : worker.step(Instant(), ItemScored{id, scores}).send) {
+      if (send.envelope.has_put()) puts.push_back(send);
+    }
+  }
+  ASSERT_EQ(puts.size(), 1u) << "each is larger than the window";
+  const pb::SignedRecord& record = puts[0].envelope.put().records(0);
+  pb::Envelope done;
+  done.mutable_from()->set_machine("store");
+  done.mutable_put_done()->set_view(1);
+  done.mutable_put_done()->add_digests(std::string(record_digest(record).view()));
+  const Effects effects = worker.step(Instant(seconds(10)), Received{done});
+  ASSERT_FALSE(effects.send.empty());
+  const uint32_t rate = effects.send[0].envelope.progress().slow_link_bytes_per_s();
+  EXPECT_GT(rate, record.ByteSizeLong() / 10);
+  EXPECT_LE(rate, record.ByteSizeLong() / 5);
 }
 
 TEST_F(WorkerTest, FastAnswersShareAPutAndTheLastOneIsNotDelayed) {

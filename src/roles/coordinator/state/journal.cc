@@ -1,7 +1,6 @@
 #include "roles/coordinator/state/journal.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "base/byte_size.h"
 #include "base/probe.h"
@@ -192,16 +191,12 @@ void Journal::ask_due(Instant now, Effects& effects) {
   feeds_.send_due(now, key_, outbox_.view().number(), effects);
 }
 
-// Above 1 MiB/s the limit is more likely a processor. The rate is rounded up to a power of two, so
-// that the sentence seldom changes.
 std::string Journal::slow_link(Instant now) const {
   for (const auto& backlog : {feeds_.backlog(now), outbox_.backlog(now)}) {
-    if (!backlog || backlog->lasted < seconds(10) || backlog->bytes == 0) continue;
-    const uint64_t rate = backlog->bytes / static_cast<uint64_t>(backlog->lasted / seconds(1));
-    if (rate >= 1 << 20) continue;
+    if (!backlog || backlog->slow_rate() == 0) continue;
     return "the link to storage node " + short_id(backlog->store) +
            " is too slow for this job: it carries less than " +
-           format_bytes(std::bit_ceil(rate + 1), ByteUnits::kBinary) + "/s";
+           format_bytes(backlog->slow_rate(), ByteUnits::kBinary) + "/s";
   }
   return "";
 }
