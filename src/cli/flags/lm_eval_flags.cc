@@ -100,7 +100,8 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
   command
       .add_option("-t,--tasks", run.tasks,
                   "The tasks, separated by commas or spaces: tasks and groups of lm-eval, "
-                  "patterns such as 'arc_*', or a file with your own benchmark")
+                  "patterns such as 'arc_*', the sets muster_finetune and muster_chat, or a file "
+                  "with your own benchmark")
       ->type_name("TASK")
       ->delimiter(',')
       ->default_str("tinyMMLU,tinyHellaswag")
