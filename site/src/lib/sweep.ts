@@ -2,7 +2,7 @@
 import type { Schemas } from './api.ts';
 import { count } from './format.ts';
 import { type Axis, axis_of, place, tick_text, ticks } from './scale.ts';
-import { is_of_scorer, metric_and_shots } from './words.ts';
+import { is_of_scorer, metric_and_shots, part_scored } from './words.ts';
 
 export type Series = Schemas['SweepSeries'];
 // What a plot needs of it.
@@ -53,8 +53,8 @@ export function default_series(all: Series[]): Series | undefined {
   return all.find((one) => one.task === all[0]?.task && is_of_scorer(one)) ?? all[0];
 }
 
-export function items_text({ n, documents }: Series): string {
-  return n < documents ? `first ${count(n)} of ${count(documents)} items` : `all ${count(n)} items`;
+export function items_text(series: Series): string {
+  return series.n < series.documents ? `${part_scored(series)} items` : `all ${count(series.n)} items`;
 }
 
 // A name for each series: its task, and whatever tells it from other series of that task.

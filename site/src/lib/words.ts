@@ -146,6 +146,16 @@ export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason'
   return machine.state === 'storing' ? `${does}; ${machine.reason}` : machine.reason;
 }
 
+// ", limit 10" or ", subset 200". Empty for a job that runs its tasks whole.
+export function part_asked({ limit, subset }: Pick<Schemas['Job'], 'limit' | 'subset'>): string {
+  return subset ? `, subset ${subset}` : limit === null ? '' : `, limit ${limit}`;
+}
+
+// Of a partial run: "200 random of 14,042" or "first 200 of 14,042".
+export function part_scored({ n, documents, subset }: { n: number; documents: number; subset?: boolean }): string {
+  return `${subset ? `${count(n)} random` : `first ${count(n)}`} of ${count(documents)}`;
+}
+
 // What a machine lends: "8 cores, 15.6 GiB", or with its owner's limits "1 thread, 4.0 GB". Empty if it is unknown.
 export function hardware(machine: Pick<Schemas['Machine'], 'cores' | 'memory_bytes' | 'lent_threads' | 'lent_memory_bytes' | 'gpu_memory_bytes'>): string {
   const { cores, memory_bytes, lent_threads, lent_memory_bytes, gpu_memory_bytes } = machine;

@@ -102,6 +102,7 @@
   function again_path(data: Schemas['JobDetail']): string {
     const query = new URLSearchParams({ model: `${data.model.name}@${data.model.commit}`, tasks: (data.selection ?? data.tasks).join(',') });
     if (data.limit !== null) query.set('limit', String(data.limit));
+    if (data.subset) query.set('subset', String(data.subset));
     const shots = shots_text(data.shots_to_repeat, data.task_fewshot);
     if (shots !== '') query.set('shots', shots);
     query.set('votes', data.trusted_alone ? 'trusted' : data.adaptive ? 'auto' : String(data.votes_wanted));

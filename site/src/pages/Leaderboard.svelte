@@ -179,10 +179,10 @@
                 <td class="plot">
                   {#if cell && first.axis}
                     <Interval axis={first.axis} value={cell.value} interval={cell.interval} chance={first.chance} best={first.best} hollow={cell.partial} />
-                    <span class="visually-hidden">{cell.interval ? `between ${score(cell.interval.low)} and ${score(cell.interval.high)}` : 'no interval'}{cell.partial ? ', partial run' : ''}</span>
+                    <span class="visually-hidden">{cell.interval ? `between ${score(cell.interval.low)} and ${score(cell.interval.high)}` : 'no interval'}{cell.subset ? ', random subset' : cell.partial ? ', partial run' : ''}</span>
                   {/if}
                 </td>
-                <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}`}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{:else}{kNone}{/if}</td>
+                <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}`}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{#if cell.partial}<span class="second small-text part">{cell.subset ? 'random' : 'first'}</span>{/if}{:else}{kNone}{/if}</td>
                 {#each more as column (column)}{@const text = text_in(column, row)}<td class="right more"><span class="cut" title={text}>{text.replace('approximate-', '')}</span></td>{/each}
                 {#each others as { column, c } (column.task)}
                   <td class="right other"><BoardCell cell={row.cells[c] ?? null} {column} /></td>
@@ -206,6 +206,7 @@
 {/if}
 
 <style>
+  .part { display: block }
   .legend { margin-top: 0.75rem }
   .files { column-gap: 0.35rem }
   .rank { width: 4.5rem; white-space: nowrap }

@@ -23,6 +23,7 @@
   let model = $state(place.query.get('model') ?? '');
   let tasks = $state((place.query.get('tasks') ?? '').split(',').filter((name) => name !== ''));
   let limit = $state(place.query.get('limit') ?? '');
+  let subset = $state(place.query.get('subset') ?? '');
   let shots = $state(place.query.get('shots') ?? '');
   let votes = $state<string>((kVotes.find(([value]) => value === place.query.get('votes')) ?? kVotes[0])[0]);
   let name = $state(place.query.get('name') ?? '');
@@ -34,9 +35,12 @@
   const known = resource((signal) => GET('/tasks', { signal }));
 
   const limit_wrong = $derived(limit.trim() === '' || Number(limit) > 0 ? '' : 'Enter a number of items, or a fraction between 0 and 1.');
+  const subset_wrong = $derived(
+    subset.trim() === '' ? '' : !/^[1-9]\d{0,8}$/.test(subset.trim()) ? 'Enter a whole number of questions.' : limit.trim() === '' ? '' : 'Enter either a subset or a limit.');
   const shots_wrong = $derived(shot_fields(shots) ? '' : 'Enter a whole number. For several tasks, you can enter hellaswag=10,mmlu=5.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), ...(shot_fields(shots) ?? { num_fewshot: null }),
+    subset: subset.trim() === '' || subset_wrong !== '' ? undefined : Number(subset),
     default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : votes === 'trusted' ? ('trusted' as const) : Number(votes) || undefined, private: is_private, ...request_fields(settings),
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
@@ -63,7 +67,7 @@
   // Said where it is, and once more where it is sent.
   const wrong = $derived({
     Model: form.wrong('model') || found('/model'), Tasks: form.wrong('tasks') || found('/tasks'),
-    Name: form.wrong('name'), Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot') || form.wrong('task_fewshot') || found('/task_fewshot'),
+    Name: form.wrong('name'), Subset: subset_wrong || form.wrong('subset'), Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot') || form.wrong('task_fewshot') || found('/task_fewshot'),
     ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, refused(key)])),
     Generation: Object.values(setting_problems(settings))[0] ?? (refused('gen_kwargs') || refused('repeats') || refused('think_end_token')),
   });
@@ -79,6 +83,7 @@
     if (model.trim() !== '') query.set('model', model.trim());
     if (tasks.length > 0) query.set('tasks', tasks.join(','));
     if (limit.trim() !== '') query.set('limit', limit.trim());
+    if (subset.trim() !== '') query.set('subset', subset.trim());
     if (shots.trim() !== '') query.set('shots', shots.trim());
     if (votes !== kVotes[0][0]) query.set('votes', votes);
     if (name.trim() !== '') query.set('name', name.trim());
@@ -92,7 +97,7 @@
 
   async function run(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, num_fewshot: shots_wrong, ...setting_problems(settings) };
+    const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, subset: subset_wrong, num_fewshot: shots_wrong, ...setting_problems(settings) };
     const got = await form.send(event.currentTarget, own, () => answer(POST('/jobs', { body: { ...request, name: name.trim() || undefined } as Schemas['SubmitRequest'], params: { header: { 'Idempotency-Key': key } } })));
     if (got !== null && got !== true) go(run_path(got.job, got.run) + (got.warning ? '?notice=zero-shot' : ''));
   }
@@ -121,6 +126,7 @@
           {#if known.data}<TaskPicker list={known.data} bind:chosen={tasks} is_wrong={wrong.Tasks !== ''} />{/if}
         </fieldset>
         <div class="numbers">
+          <Field label="Random subset" bind:value={subset} placeholder="all questions" inputmode="numeric" problem={wrong.Subset} />
           <Field label="Limit (items per task)" bind:value={limit} placeholder="all" inputmode="decimal" problem={wrong.Limit} />
           <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>

@@ -6,7 +6,7 @@
   import { session } from '../../lib/session.svelte.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { about, span } from '../../lib/time.ts';
-  import { because, kJobWords, run_path } from '../../lib/words.ts';
+  import { because, kJobWords, part_asked, run_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
   import { progress_words } from './activity.ts';
   import Progress from '../display/Progress.svelte';
@@ -24,7 +24,7 @@
   function took(job: Schemas['Job']): string {
     return job.ended_at_ms === null ? '' : span((job.ended_at_ms - job.accepted_at_ms) / 1000);
   }
-  const asked = (job: Schemas['Job']) => `${task_names(job, 1)}${job.limit === null ? '' : `, limit ${job.limit}`}`;
+  const asked = (job: Schemas['Job']) => `${task_names(job, 1)}${part_asked(job)}`;
   const subject = (job: Schemas['Job']) => with_options(of_one ? asked(job) : checkpoint_label(job.model), job.model);
   // Those wanted; of a run that is done, how many the item with the fewest has.
   function votes(job: Schemas['Job']): string {

@@ -14,7 +14,7 @@
   let shows_all = $state(false);
   const groups = $derived(detail.partial?.groups ?? detail.groups ?? []);
   const scores_of = $derived(by_task([...(detail.partial?.scores ?? []), ...[...detail.task_details, ...groups].flatMap((one) => one.scores)]));
-  const rows = $derived(task_tree(detail.tasks, groups).map((row) => ({ ...row, depth: row.ancestors.filter((group) => (scores_of.get(group) ?? []).length > 0).length })));
+  const rows = $derived(task_tree(detail.tasks, groups).filter((row) => !detail.subset || scores_of.has(row.name) || row.children.length > 0).map((row) => ({ ...row, depth: row.ancestors.filter((group) => (scores_of.get(group) ?? []).length > 0).length })));
   const outer = $derived(rows.filter((row) => row.depth === 0 || row.children.length > 0));
   const scores = $derived((shows_all ? rows : outer).flatMap((row) => scores_of.get(row.name) ?? []));
   const incomplete = $derived(detail.partial?.incomplete ?? []);

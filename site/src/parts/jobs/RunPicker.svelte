@@ -6,7 +6,7 @@
   import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { local } from '../../lib/time.ts';
-  import { run_word } from '../../lib/words.ts';
+  import { part_asked, run_word } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
   let { side, chosen, name, other }: { side: 'a' | 'b'; chosen: string | null; name: string | null; other: string | null } = $props();
 
@@ -34,8 +34,8 @@
     timer = setTimeout(() => void search(), 250);
   }
   // One model may have many runs: of other weights, in other numbers, of fewer items.
-  const label = ({ model, limit, accepted_at_ms, ...job }: Schemas['Job']) =>
-    `${job.name === undefined ? '' : `${job.name} · `}${checkpoint_label(model)} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
+  const label = ({ model, accepted_at_ms, ...job }: Schemas['Job']) =>
+    `${job.name === undefined ? '' : `${job.name} · `}${checkpoint_label(model)} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${part_asked(job)} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
 </script>
 
 <div class="picker">

@@ -19,7 +19,7 @@ function label_of(job: Job, score: Schemas['Score'], is_local: boolean): string 
   const labels = [
     score.reported ? 'reported' : score.uploaded && !is_local ? 'uploaded' : '',
     job.private ? 'private' : '',
-    score.n < score.documents ? `${count(score.n)} of ${count(score.documents)} items` : '',
+    score.n < score.documents ? `${count(score.n)}${score.subset ? ' random' : ''} of ${count(score.documents)} items` : '',
   ].filter((label) => label !== '');
   if (is_local) return labels.join(', ');
   return labels.length === 0 && score.not_ranked === undefined ? '' : [...labels, 'not ranked'].join(', ');

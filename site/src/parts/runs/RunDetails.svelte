@@ -50,6 +50,8 @@
   <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
   {#if !session.is_local}<span>{data.trusted_alone ? 'trusted machines answer alone' : data.adaptive ? 'proven machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive && !data.trusted_alone ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>{/if}
   {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
+  {#if data.subset}<span>subset {data.subset}</span>{/if}
+  {#if data.full_run}<span>{data.full_run}</span>{/if}
 </p>
 {#if disputed.length > 0}
   <p class="second small-text">Machines disagreed on {#each disputed.slice(0, kMaxDisputed) as one, i (one.task)}{i > 0 ? ', ' : ''}<a href={with_query({ task: one.task, only: 'disagreed', q: null, from: null, tab: null })}>{counted(one.counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${one.task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</p>

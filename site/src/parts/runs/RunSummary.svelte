@@ -5,7 +5,7 @@
   import { with_query } from '../../lib/router.svelte.ts';
   import { by_task, task_tree } from '../../lib/task_tree.ts';
   import { span } from '../../lib/time.ts';
-  import { is_of_scorer, metric_and_shots } from '../../lib/words.ts';
+  import { is_of_scorer, metric_and_shots, part_scored } from '../../lib/words.ts';
   import NotesButton from '../scores/NotesButton.svelte';
   import { score_by } from '../scores/verdict.ts';
   import VerdictChoice from '../scores/VerdictChoice.svelte';
@@ -43,7 +43,7 @@
             {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} correct
             {:else}on {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}{/if}
           </p>
-          <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, first ${count(one.n)} of ${count(one.documents)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95%: {range(one.interval.low, one.interval.high)}</span>{/if}</p>
+          <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, ${part_scored(one)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95%{one.subset ? ' for the full run' : ''}: {range(one.interval.low, one.interval.high)}</span>{/if}</p>
         </div>
       {:else}
         {#if is_done}<p><strong class="value">{counted(detail.settled, 'answer')}</strong> {#if detail.report}<a href={with_query({ tab: 'scores' })}>with {counted(detail.report.metrics.length, 'reported metric')}</a>{:else}without a score{/if}</p>{/if}

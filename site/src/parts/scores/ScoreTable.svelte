@@ -43,7 +43,7 @@
         <td class="right wide">{count(value.n)}</td>
         <td class="right wide">{value.stderr === null ? 'N/A' : score(value.stderr)}</td>
         {#if !session.is_local}<td class="wide">{value.votes} of {value.votes_wanted}{value.items_below > 0 ? ` on ${counted(value.items_below, 'item')}` : ''}</td>{/if}
-        <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.provisional ? 'provisional' : value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
+        <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.provisional ? 'provisional' : value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">{value.subset ? 'random subset' : 'partial run'}</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
       </tr>
     {/each}
   </tbody>

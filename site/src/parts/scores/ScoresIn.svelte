@@ -17,7 +17,7 @@
       {#each [...job.scores, ...(job.upload_scores ?? [])].slice(0, 3) as value (value.task + value.metric)}
         <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
         {#if value.muster_acc}<span class="score"><span class="cut second">{value.task} {metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong class="no-wrap">{score(value.muster_acc.value)}</strong></span>{/if}
-        {#if value.n < value.documents}<span class="caption caveat">partial run: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}
+        {#if value.n < value.documents}<span class="caption caveat">{value.subset ? 'random subset' : 'partial run'}: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}
         {#if value.votes < 2}<span class="caption caveat">{value.items_below > 0 && value.items_below < value.n ? 'partly' : 'not'} cross-checked</span>{/if}
         {#if value.notes}<span class="caveat"><NotesButton warns={value.has_warnings} notes={value.notes} about={value.task} /></span>{/if}
       {/each}
