@@ -635,9 +635,10 @@ Status Sweep::print_summary() {
     }
     const auto linked =
         std::ranges::find_if(jobs_, [](const SweepJob& job) { return !job.page.empty(); });
+    const std::string page = linked == jobs_.end() ? "" : linked->page;
     const std::string link =
-        linked == jobs_.end() ? "" : plot_link(linked->page, ended_runs(jobs_), output_.lead);
-    if (!link.empty()) view_.say("plot of the scores over the steps: " + link);
+        sweep_link_line(page, experiment_id(), ended_runs(jobs_), output_.lead);
+    if (!link.empty()) view_.say(link);
   }
   if (ranking) {
     for (const std::string& warning : ranking->warnings) {
@@ -655,7 +656,7 @@ Status Sweep::print_summary() {
 Status Sweep::conclude() {
   view_.clear();
   if (output_.table) {
-    const Status printed = print_paper_table(pool_, jobs_, *output_.table, output_.lead);
+    Status printed = print_paper_table(pool_, jobs_, *output_.table, output_.lead);
     return exit_status().and_then([&] { return printed; });
   }
   if (is_one_model()) {

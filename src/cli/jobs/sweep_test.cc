@@ -213,14 +213,21 @@ TEST(Sweep, ATrainersSnapshotIsItsCheckpoint) {
   EXPECT_FALSE(find_model_runs(jobs, "/x/b/c-5"));
 }
 
-TEST(Sweep, OnlyASeriesOnAWebsiteHasALinkToItsPlot) {
+TEST(Sweep, ItsLinkLeadsToItsPlotOrItsExperiment) {
   std::vector<pb::JobRow> runs = {run_at("step20"), run_at("step3")};
   runs[0].mutable_model()->set_commit(std::string(40, 'c'));
   const std::string page = "https://pool.example/jobs/ab/1";
-  EXPECT_EQ(plot_link(page, runs), "https://pool.example/models/lab/m@cccccccccccc?sweep=" +
-                                       results::step_series(runs, {}).at(0).id + "#steps");
-  EXPECT_EQ(plot_link("", runs), "");
-  EXPECT_EQ(plot_link(page, {run_at("main"), run_at("step3")}), "");
+  const std::string id(16, 'e');
+  const std::string plot =
+      "plot of the scores over the steps: https://pool.example/models/lab/m@cccccccccccc?sweep=" +
+      results::step_series(runs, {}).at(0).id;
+  EXPECT_EQ(sweep_link_line(page, "", runs), plot + "#steps");
+  EXPECT_EQ(sweep_link_line(page, id, runs), plot + "&experiment=" + id + "#steps");
+  EXPECT_EQ(sweep_link_line("", id, runs), "");
+  runs[0] = run_at("main");
+  EXPECT_EQ(sweep_link_line(page, "", runs), "");
+  EXPECT_EQ(sweep_link_line(page, id, runs),
+            "results on the website, after signing in: https://pool.example/experiments/" + id);
 }
 
 TEST(Sweep, TwoNamesSelectTheRunsWithMostInCommon) {

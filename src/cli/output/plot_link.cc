@@ -1,5 +1,6 @@
 #include "cli/output/plot_link.h"
 
+#include "base/hex.h"
 #include "results/step_series.h"
 
 namespace muster::cli {
@@ -29,16 +30,22 @@ const results::StepSeries& default_series(const std::vector<results::StepSeries>
 
 }  // namespace
 
-std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>& runs,
-                      wire::Lead lead) {
+std::string sweep_link_line(const std::string& job_page, const std::string& experiment,
+                            const std::vector<pb::JobRow>& runs, wire::Lead lead) {
   const size_t site_bytes = job_page.rfind("/jobs/");
   if (site_bytes == std::string::npos) return "";
+  const std::string site = job_page.substr(0, site_bytes);
+  const bool has_experiment = is_hex(experiment, 16);
   const std::vector<results::StepSeries> all = results::step_series(runs, {});
-  if (all.empty()) return "";
+  if (all.empty()) {
+    return has_experiment
+               ? "results on the website, after signing in: " + site + "/experiments/" + experiment
+               : "";
+  }
   const results::StepSeries& series = default_series(all, lead);
   const pb::JobRow& last = *series.points.rbegin()->second.run;
-  return job_page.substr(0, site_bytes) + model_page_path(last.model()) + "?sweep=" + series.id +
-         "#steps";
+  return "plot of the scores over the steps: " + site + model_page_path(last.model()) +
+         "?sweep=" + series.id + (has_experiment ? "&experiment=" + experiment : "") + "#steps";
 }
 
 }  // namespace muster::cli

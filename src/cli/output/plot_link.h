@@ -8,9 +8,13 @@
 
 namespace muster::cli {
 
-// The address at which the pool's website plots the scores of `runs` over their steps. `job_page`
-// is any pb::SubmitReply.page. Empty if that is, or if the runs form no series.
-std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>& runs,
-                      wire::Lead lead = wire::Lead::kScorer);
+// A line with the address of a sweep on the pool's website. It leads its owner to the experiment's
+// page. If `runs` form a series, anyone else gets their plot over the steps.
+//
+// `job_page` is any pb::SubmitReply.page, and `experiment` is empty on an older server. The line is
+// empty if there is no such page.
+std::string sweep_link_line(const std::string& job_page, const std::string& experiment,
+                            const std::vector<pb::JobRow>& runs,
+                            wire::Lead lead = wire::Lead::kScorer);
 
 }  // namespace muster::cli

@@ -100,7 +100,8 @@ class Sweep(HubPoolTest, PagesTest):
         self.assertNotIn("hidden folder", done.stderr)
         hidden = [self.path("out/" + model.replace("/", "__")) for model in models]
         self.assertEqual(sorted(map(os.path.realpath, glob.glob(self.path("out/local/*/")))), hidden)
-        path, series = re.search(r"https://pool.example(/models/dir/\w+)\?sweep=(\w+)#steps", done.stderr).groups()
+        link = r"https://pool.example(/models/dir/\w+)\?sweep=(\w+)&experiment=\w{16}#steps"
+        path, series = re.search(link, done.stderr).groups()
         self.open_website()
         self.assertEqual([one["id"] for one in self.tell(f"{path}/sweeps")["items"]], [series])
 
