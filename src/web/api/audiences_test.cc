@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "io/database/jobs/page_archive.h"
+#include "io/database/schema/experiment_tables.h"
 #include "io/database/tables.h"
 #include "web/accounts/request_keys.h"
 #include "web/paged_runs_stage_for_test.h"
@@ -434,6 +435,47 @@ TEST_P(BoardAudiencesTest, TheHubNameOfSharedWeightsIsForResearchers) {
 
 INSTANTIATE_TEST_SUITE_P(Databases, BoardAudiencesTest, testing::Values(io::Kind::kSqlite),
                          io::name_of_kind);
+
+// Ada's experiment lists a run of Sam's with a hidden prompt, her upload, and a private run of his.
+TEST_P(AudiencesTest, AnExperimentIsForItsOwnerAndOperators) {
+  const std::string hidden = "cc00000000000000", id(16, 'e');
+  save_route(kFirst, "request { manifest: 'm' }", false);
+  save_route(kSecond,
+             "researcher: 'Sam' request { manifest: 'n' lm_eval { system_instruction: 'recipe' } }",
+             false);
+  save_route(hidden, "researcher: 'Sam' request { is_private: true }", false);
+  pb::Experiment experiment;
+  experiment.set_id(id);
+  experiment.set_researcher("ada");
+  experiment.set_name("codename");
+  experiment.set_command("muster run --tasks salaries.csv");
+  for (const std::string& job : std::vector<std::string>{kSecond, kFirst, hidden}) {
+    pb::ExperimentRun& run = *experiment.add_entries()->add_runs();
+    run.set_job(job);
+    run.set_run(1);
+  }
+  io::write_experiment(writer_->session(), experiment);
+  std::vector<Reader> readers = {{'K', "", {}}, {'V', "", {}}, join("Sam"),
+                                 join("Gil"),   join("Ada"),   join("Olga", true)};
+  readers[0].fields = std::string(kLinkKeysField) + ": " + wire::link_key("link", kFirst) + "\r\n";
+  for (const Reader& reader : readers) {
+    const std::string letter(1, reader.letter);
+    SCOPED_TRACE(letter);
+    const std::string fields =
+        reader.fields + "X-Forwarded-For: 192.0.2." + std::to_string(int{reader.letter}) + "\r\n";
+    const Said page = ask("GET", "/experiments/" + id, fields);
+    EXPECT_EQ(page.status, has("AO", letter) ? 200 : has("KV", letter) ? 401 : 404);
+    EXPECT_EQ(has(page.body, "codename"), has("AO", letter));
+    EXPECT_EQ(has(page.body, "salaries"), has("AO", letter));
+    EXPECT_EQ(has(page.body, hidden), letter == "O");
+    EXPECT_EQ(has(page.body, "recipe"), letter == "O");
+    EXPECT_FALSE(has(page.body, "secret"));
+    EXPECT_EQ(has(ask("GET", "/experiments?q=salaries", fields).body, "codename"), letter == "A");
+    for (const std::string& path :
+         {std::string("/jobs/") + kFirst, std::string("/models/org/aa/sweeps")})
+      EXPECT_THAT(ask("GET", path, fields).body, Not(testing::ContainsRegex("codename|salaries")));
+  }
+}
 
 TEST_P(AudiencesTest, TheFailureOfAGgufTemplateOnTheHubQuotesNothing) {
   pb::JobRow row = done_run(kFirst);
