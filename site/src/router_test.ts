@@ -12,7 +12,7 @@ test('a tab has an address', () => expect(match('/account/sign-in').params).toEq
 test('an address has what it names', () => expect(match('/models/org/a%20b').params).toEqual({ organisation: 'org', name: 'a b' }));
 test.each(['/account/mail', '/operator/nowhere', '/operator/mail/audit', '/jobs/1/2/3'])('%s is no page', (path) => expect(match(path).load).toBe(match('/nowhere').load));
 test('muster view has a start page of its own, and has no pages of a pool', () => {
-  expect(String(match('/', true).load)).toContain('Checkpoints.svelte');
+  expect(String(match('/', true).load)).toContain('Experiments.svelte');
   expect(match('/compare', true).load).toBe(match('/compare').load);
   expect(match('/sign-in', true).load).toBe(match('/nowhere').load);
 });

@@ -25,6 +25,9 @@ const kRoutes: Route[] = [
   route('/leaderboard/own/:board', () => import('./pages/LabBoard.svelte')),
   route('/models/:organisation/:name', () => import('./pages/Model.svelte')),
   route('/compare', () => import('./pages/Compare.svelte')),
+  route('/experiments', () => import('./pages/Experiments.svelte')),
+  route('/experiments/:id', () => import('./pages/Experiment.svelte')),
+  route('/checkpoints', () => import('./pages/Checkpoints.svelte')),
   route('/jobs', () => import('./pages/Jobs.svelte')),
   route('/jobs/:job', () => import('./pages/Job.svelte')),
   route('/jobs/:job/:run', () => import('./pages/Job.svelte')),
@@ -51,7 +54,6 @@ const kRoutes: Route[] = [
   route('/docs/problems', () => import('./pages/DocsProblems.svelte')),
   route('/docs/problems/:slug', () => import('./pages/DocsProblems.svelte')),
 ];
-const kCheckpoints: Load = () => import('./pages/Checkpoints.svelte');
 const kNotFound: Load = () => import('./pages/NotFound.svelte');
 
 export interface Found { load: Load; params: Record<string, string> }
@@ -64,11 +66,11 @@ function decoded(part: string): string {
   }
 }
 
-// The pages that `muster view` has. Its first page is the table of checkpoints.
-const kLocalPages = /^\/(jobs|compare|leaderboard|models|docs)(\/|$)/;
+// The pages that `muster view` has. Its first page is that of the experiments.
+const kLocalPages = /^\/(experiments|checkpoints|jobs|compare|leaderboard|models|docs)(\/|$)/;
 
 export function match(path: string, is_local = kBase !== ''): Found {
-  if (is_local && path === '/') return { load: kCheckpoints, params: {} };
+  if (is_local && path === '/') return match('/experiments', true);
   if (is_local && !kLocalPages.test(path)) return { load: kNotFound, params: {} };
   for (const { pattern, names, load } of kRoutes) {
     const found = pattern.exec(path);

@@ -8,6 +8,10 @@ export type Series = Schemas['SweepSeries'];
 // What a plot needs of it.
 export type PlottedSeries = Pick<Series, 'task' | 'metric' | 'filter' | 'settings_label' | 'unit' | 'higher_is_better' | 'chance'> & { points: Pick<Series['points'][number], 'step' | 'name' | 'value' | 'interval' | 'notes'>[] };
 
+// One of several trainings in a plot.
+export interface Curve { name: string; points: PlottedSeries['points'] }
+export const kMaxCurves = 6;  // SweepPlot has as many styles of line.
+
 // `at` runs from 0 to 1 along the axis.
 export interface Scale { is_log: boolean; at: (value: number) => number; ticks: { value: number; text: string }[] }
 

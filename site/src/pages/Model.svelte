@@ -5,6 +5,7 @@
   import Definition from '../parts/display/Definition.svelte';
   import Interval from '../parts/scores/Interval.svelte';
   import Empty from '../parts/display/Empty.svelte';
+  import ExperimentOfLink from '../parts/experiments/ExperimentOfLink.svelte';
   import JobRows from '../parts/jobs/JobRows.svelte';
   import LmEvalNote from '../parts/scores/LmEvalNote.svelte';
   import Missing from '../parts/display/Missing.svelte';
@@ -54,6 +55,7 @@
 
 <svelte:head><title>{detail.data?.model.label ?? detail.data?.model.name ?? asked} · muster</title></svelte:head>
 
+<ExperimentOfLink />
 <Shown of={detail} what="This model" bars={6}>
   {#snippet missing(problem)}
     <Missing {problem} what="model" {asked} />

@@ -1,37 +1,41 @@
 <script lang="ts">
-  // Ranks the listed runs of one task against a baseline, as the terminal does after a sweep.
+  // Ranks the runs of one task against a baseline, as the terminal does after a sweep.
   import { GET } from '../../lib/api.ts';
-  import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { resource } from '../../lib/resource.svelte.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
   import { run_path, run_word } from '../../lib/words.ts';
   import Shown from '../display/Shown.svelte';
-  import { changed_path, run_label } from '../scores/comparison.ts';
+  import { changed_path } from '../scores/comparison.ts';
   import Notes from '../scores/Notes.svelte';
   import RankingTable from '../scores/RankingTable.svelte';
   import { carrying, verdict_of } from '../scores/verdict.ts';
-  import type { RankableTask } from './checkpoint_grid.ts';
-  // There is at least one task.
-  let { tasks }: { tasks: RankableTask[] } = $props();
+  import { kMaxRankedRuns } from './divergences.svelte.ts';
+  import type { RankableTask } from './score_grid.ts';
+  // There is at least one task. `onfailure` is called if the runs cannot be ranked.
+  let { tasks, onfailure }: { tasks: RankableTask[]; onfailure?: () => void } = $props();
 
-  const kMaxRuns = 16;
+  const id = $props.id();
   const chosen = $derived(tasks.find(({ task }) => task === place.query.get('rank')) ?? tasks[0]!);
   const task = $derived(chosen.task), verdict = $derived(verdict_of(place.query));
-  const listed = $derived(chosen.runs.slice(0, kMaxRuns));
-  // A string, so that a reloaded table with the same runs does not rank them again.
+  const listed = $derived(chosen.runs.slice(0, kMaxRankedRuns));
+  // Strings, so that a reloaded page with the same runs does not rank them again.
   const runs = $derived(listed.map(({ word }) => word).join(','));
-  const baseline = $derived(listed.find(({ word }) => word === place.query.get('baseline'))?.word);
-  const ranking = resource((signal) => GET('/ranking', { params: { query: { runs, task, verdict, ...(baseline !== undefined && { baseline }) } }, signal }), { identity: () => task });
-  const first = $derived(ranking.data?.runs[0]);
+  const baseline = $derived((listed.find(({ word }) => word === place.query.get('baseline')) ?? listed[0]!).word);
+  const ranking = resource((signal) => GET('/ranking', { params: { query: { runs, task, verdict, baseline } }, signal }), { identity: () => task });
+  $effect(() => {
+    if (ranking.problem) onfailure?.();
+  });
 </script>
 
-<section class="card stack tight" aria-labelledby="ranking-title">
+<section class="card stack tight" aria-labelledby={id}>
   <div class="row">
-    <h2 id="ranking-title" class="grow">Ranking</h2>
-    <select aria-label="Task of the ranking" value={task} onchange={(event) => go(with_query({ rank: event.currentTarget.value, baseline: null }), { replace: true })}>
-      {#each tasks as one (one.task)}<option value={one.task}>{one.task}</option>{/each}
-    </select>
-    <select aria-label="Baseline of the ranking" value={baseline ?? (first && run_word(first.job, first.run))} onchange={(event) => go(with_query({ baseline: event.currentTarget.value }), { replace: true })}>
+    <h2 {id} class="grow">Ranking{#if tasks.length === 1}&nbsp;on <bdi>{task}</bdi>{/if}</h2>
+    {#if tasks.length > 1}
+      <select aria-label="Task of the ranking" value={task} onchange={(event) => go(with_query({ rank: event.currentTarget.value, baseline: null }), { replace: true })}>
+        {#each tasks as one (one.task)}<option value={one.task}>{one.task}</option>{/each}
+      </select>
+    {/if}
+    <select aria-label="Baseline of the ranking" value={baseline} onchange={(event) => go(with_query({ baseline: event.currentTarget.value }), { replace: true })}>
       {#each listed as { word, label } (word)}<option value={word}>Baseline: {label}</option>{/each}
     </select>
   </div>
@@ -42,8 +46,7 @@
         <RankingTable {ranked}>
           {#snippet name(row)}
             {@const run = data.runs[row.index]!}
-            <a href={carrying(`${run_path(run.job, run.run)}?task=${encodeURIComponent(task)}`, place.query, ['by'])} dir="auto">{run_label(run)}</a>
-            {#if run.name !== undefined}<bdi class="caption">{with_options(checkpoint_label(run.model), run.model)}</bdi>{/if}
+            <a href={carrying(`${run_path(run.job, run.run)}?task=${encodeURIComponent(task)}`, place.query, ['by'])} dir="auto" data-row>{listed.find(({ word }) => word === run_word(run.job, run.run))?.title ?? run.model.name}</a>
             {#if row.flipped}<a class="caption" href={changed_path(base, run, task, place.query.get('by'))}>flipped answers</a>{/if}
           {/snippet}
         </RankingTable>
@@ -51,11 +54,11 @@
       <Notes notes={[...data.warnings, ...data.run_notes]} title="Warnings" />
     {/snippet}
   </Shown>
-  {#if chosen.runs.length > kMaxRuns}<p class="caption">These are the first {kMaxRuns} of {chosen.runs.length} runs. Search to rank others.</p>{/if}
+  {#if chosen.runs.length > kMaxRankedRuns}<p class="caption">These are the first {kMaxRankedRuns} of {chosen.runs.length} runs.</p>{/if}
 </section>
 
 <style>
   h2 { margin-bottom: 0 }
-  select { max-width: min(100%, 24rem) }
+  select { max-width: min(100%, 24rem); text-overflow: ellipsis }
   a { display: inline-block; min-height: 1.5rem; margin-right: 0.25rem }
 </style>

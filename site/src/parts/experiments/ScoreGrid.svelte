@@ -1,108 +1,131 @@
 <script lang="ts">
-  // Checkpoints and their variants by tasks. A score opens its run, and two selected scores lead to the answers that changed.
-  import type { Schemas } from '../../lib/api.ts';
-  import { count, range, score } from '../../lib/format.ts';
-  import { checkpoint_label, further_options, with_options } from '../../lib/model_options.ts';
-  import { place } from '../../lib/router.svelte.ts';
+  // Scores by row and task. It shows as many tasks as fit. Selected scores of one task lead to the answers that changed, and to a ranking.
+  import { untrack } from 'svelte';
+  import { count, counted } from '../../lib/format.ts';
+  import { go, place, with_query } from '../../lib/router.svelte.ts';
   import { axis_of } from '../../lib/scale.ts';
-  import { run_path } from '../../lib/words.ts';
+  import { model_path } from '../../lib/words.ts';
+  import Underscored from '../display/Underscored.svelte';
   import { changed_path } from '../scores/comparison.ts';
-  import Interval from '../scores/Interval.svelte';
-  import ModelLink from '../scores/ModelLink.svelte';
-  import NotesButton from '../scores/NotesButton.svelte';
-  import { carrying } from '../scores/verdict.ts';
-  import { checkpoint_grid, type GridRow, matching_rows, rankable_tasks, row_label } from './checkpoint_grid.ts';
+  import { least_widths, page_starts, shared_widths, words_of_task } from './column_widths.ts';
+  import { Divergences } from './divergences.svelte.ts';
+  import GridCell from './GridCell.svelte';
   import RankingCard from './RankingCard.svelte';
-  let { table }: { table: Schemas['CheckpointTable'] } = $props();
+  import { choosing, type Grid, type GridColumn, type RankableTask, ranked_run, type RankedRun, type Setting } from './score_grid.ts';
+  // `ranks`: the page has no ranking of its own.
+  let { grid, heading, ranks = true }: { grid: Grid; heading: string; ranks?: boolean } = $props();
 
-  interface Selected { job: string; run: number; task: string }
   const kRowsPerStep = 30;
-  let limit = $state(kRowsPerStep), selected = $state.raw<Selected[]>([]);
+  let limit = $state(kRowsPerStep), width = $state(0), selected = $state.raw<RankableTask>({ task: '', runs: [] });
 
-  const grid = $derived(checkpoint_grid(table));
-  const matching = $derived(matching_rows(grid.rows, place.query.get('q') ?? ''));
-  const rankable = $derived(rankable_tasks(grid.tasks, matching));
-  const rows = $derived(matching.slice(0, limit));
-  const columns = $derived(grid.tasks.flatMap((column) => {
-    const cells = rows.flatMap((row) => row.cells.filter((cell) => cell.task === column.task));
-    return cells.length === 0 ? [] : [{ ...column, axis: axis_of(cells.flatMap((cell) => [cell.value ?? NaN, cell.interval?.low ?? NaN, cell.interval?.high ?? NaN])) }];
-  }));
-  // The same folder can hold different weights over time.
-  const needs_facts = ({ model }: GridRow) => further_options(model) !== '' || rows.some((other) => other.model !== model && checkpoint_label(other.model) === checkpoint_label(model));
+  const rows = $derived(grid.rows.slice(0, limit));
+  const least = $derived(least_widths(grid)), starts = $derived(page_starts(least, width));
+  const page = $derived(Math.max(0, starts.findLastIndex((start) => start <= Number(place.query.get('column'))))), first = $derived(starts[page] ?? 0);
+  const shown = $derived(grid.columns.map((column, index) => ({ column, index })).slice(first, starts[page + 1]));
+  const widths = $derived(shared_widths(shown.map(({ index }) => least[index]!), width));
+  const cells_of = (index: number) => rows.flatMap(({ places }) => places[index]!.cell ?? []);
+  const axes = $derived(shown.map(({ index }) => (widths.is_roomy ? axis_of(cells_of(index).flatMap(({ value, interval }) => [value ?? NaN, interval?.low ?? NaN, interval?.high ?? NaN])) : null)));
 
-  const is_same = (a: Selected, b: Selected) => a.job === b.job && a.run === b.run && a.task === b.task;
-  // A third score replaces the second, so that one baseline can be compared with several others.
-  function toggle(one: Selected): void {
-    const others = selected.filter((other) => !is_same(one, other));
-    selected = others.length < selected.length ? others : [...others.filter((other) => other.task === one.task).slice(0, 1), one];
+  const divergences = new Divergences();
+  $effect(() => {
+    const wanted = shown.flatMap(({ column, index }) => (column.measures_divergence ? cells_of(index).map((cell) => ({ task: column.task, cell })) : []));
+    void untrack(() => divergences.load(wanted));
+  });
+
+  const setting_path = (column: GridColumn, setting: Setting) => with_query({ setting: choosing(place.query.get('setting')?.split(',') ?? [], column, setting).join(',') });
+  const is_selected = (task: string, { word }: RankedRun) => selected.task === task && selected.runs.some((other) => other.word === word);
+  function toggle(task: string, run: RankedRun): void {
+    const others = selected.task === task ? selected.runs.filter(({ word }) => word !== run.word) : [];
+    selected = { task, runs: is_selected(task, run) ? others : [...others, run] };
   }
+  const can_rank = $derived(ranks && selected.runs.length > 1 && grid.columns.some(({ task, is_scored }) => task === selected.task && is_scored));
 </script>
 
-<section class="card" aria-label="Scores by checkpoint and task">
-  <div class="scrolled">
+<section class="card" aria-label="Scores by {heading.toLowerCase()} and task">
+  <div bind:clientWidth={width}>
+    {#if shown.length < grid.columns.length}
+      <nav class="row pages small-text no-print" aria-label="Tasks of the table">
+        <span class="second">{shown.length === 1 ? `Task ${first + 1}` : `Tasks ${first + 1}–${first + shown.length}`} of {grid.columns.length}</span>
+        {#each [{ text: 'Previous', to: starts[page - 1] }, { text: 'Next', to: starts[page + 1] }] as { text, to } (text)}
+          <button class="small" disabled={to === undefined} onclick={() => go(with_query({ column: to === 0 ? null : String(to) }), { replace: true })}>{text}</button>
+        {/each}
+      </nav>
+    {/if}
     <table class="table">
       <thead>
         <tr>
-          <th scope="col">Checkpoint</th>
-          {#each columns as column (column.task)}
-            <th scope="col">
-              <bdi class="task">{column.task}</bdi>
-              <span class="caption" dir="auto">{column.facts.join(' · ')}</span>
+          <th scope="col"><span class="task">{heading}</span></th>
+          {#each shown as { column, index }, n (index)}
+            <th scope="col" style:width="{widths.columns[n]}px">
+              <bdi class="task">{#each words_of_task(column.task) as word, i (i)}{#if i > 0}<wbr />{/if}{word}{/each}</bdi>
+              <span class="caption facts" dir="auto" title={column.facts.join(' · ')}><Underscored text={column.facts.join('\u00a0· ').replace(/(\d) item/, '$1\u00a0item')} /></span>
+              {#if column.settings.length > 1}
+                <span class="settings no-print">
+                  <span aria-hidden="true">{column.settings.length} settings</span>
+                  <select aria-label="Setting of {column.task}" value={column.settings.findIndex(({ is_shown }) => is_shown)} onchange={(event) => go(setting_path(column, column.settings[event.currentTarget.selectedIndex]!), { replace: true })}>
+                    {#each column.settings as setting, i (setting.id)}<option value={i}>{setting.label} ({counted(setting.rows, 'checkpoint')})</option>{/each}
+                  </select>
+                </span>
+              {/if}
             </th>
           {/each}
         </tr>
       </thead>
       <tbody>
-        {#each rows as row, index (index)}
+        {#each rows as row, i (i)}
           <tr>
-            <th scope="row"><ModelLink model={row.model} with_commit />{#if needs_facts(row)}<span class="caption">{row.model.commit.slice(0, 8)}, {with_options(row.model.dtype, row.model)}</span>{/if}{#if row.variant !== ''}<span class="variant second" dir="auto">{row.variant}</span>{/if}</th>
-            {#each columns as column (column.task)}
-              {@const cell = row.cells.find((one) => one.task === column.task)}
+            <th scope="row">
+              {#snippet title()}{#each row.title.split(/(?<=[/:])|(?=@)/) as part, n (n)}{#if n > 0}<wbr />{/if}{part}{/each}{/snippet}
+              {#if row.model}<a class="title" href={model_path(row.model, true)} dir="auto">{@render title()}</a>{:else}<bdi class="title">{@render title()}</bdi>{/if}
+              {#each row.details as detail (detail)}<span class="caption facts" dir="auto" title={detail}>{#each detail.split(/(?<==)/) as part, n (n)}{part}<wbr />{/each}</span>{/each}
+            </th>
+            {#each shown as { column, index }, n (index)}
+              {@const { cell, caption, elsewhere } = row.places[index]!}
               <td>
                 {#if cell}
-                  {@const one = { job: cell.job, run: cell.run, task: column.task }}
-                  <div class="cell">
-                    <input class="no-print" type="checkbox" aria-label="Compare {cell.name ?? row_label(row)} on {column.task}" checked={selected.some((other) => is_same(one, other))} onchange={() => toggle(one)} />
-                    <a class="cut" href={carrying(`${run_path(cell.job, cell.run)}?task=${encodeURIComponent(column.task)}`, place.query, ['by'])} data-row><strong>{cell.is_scored ? score(cell.value) : 'Answers'}</strong> <bdi>{cell.name ?? ''}</bdi></a>
-                    <span class="no-wrap"><NotesButton warns notes={cell.notes} about="{row_label(row)} on {column.task}" /></span>
-                  </div>
-                  {#if cell.interval}<div class="interval"><span class="caption no-wrap">{range(cell.interval.low, cell.interval.high)}</span><Interval axis={column.axis} value={cell.value} interval={cell.interval} height={16} /></div>{/if}
+                  {@const run = ranked_run(cell, row)}
+                  <GridCell {cell} {column} label={row.label} axis={axes[n]!} measured={divergences.of({ task: column.task, cell })} is_selected={is_selected(column.task, run)} toggle={() => toggle(column.task, run)} />
+                  {#if caption !== ''}<span class="caption facts" dir="auto" title={caption}>{caption}</span>{/if}
+                {:else if elsewhere}
+                  <a class="caption cut elsewhere" href={setting_path(column, elsewhere)} title="Show {column.task} with {elsewhere.label}" dir="auto">{widths.is_roomy || elsewhere.label.length <= 12 ? elsewhere.label : 'other setting'}</a>
                 {/if}
               </td>
             {/each}
           </tr>
-        {:else}
-          <tr><td>Nothing matches “{place.query.get('q')}”.</td></tr>
         {/each}
       </tbody>
     </table>
   </div>
-  <div class={['row', 'apart', 'small-text', 'foot', selected.length > 0 && 'pinned']}>
-    <span class="second" role="status">
-      {#if selected[0] && selected[1]}<a class="button primary" href={changed_path(selected[0], selected[1], selected[0].task, place.query.get('by'))}>Answers that changed</a>
-      {:else if selected[0]}Select another score of <bdi>{selected[0].task}</bdi>.
-      {:else}Select two scores of a task to see the answers that changed. Ranges are 95% intervals.{/if}
+  <div class={['row', 'apart', 'small-text', 'foot', selected.runs.length > 0 && 'pinned']}>
+    <span class="row second" role="status">
+      {#if selected.runs.length === 0}Ranges are 95% intervals. Select scores of one task to compare them.
+      {:else if selected.runs.length === 1}<span>Select another score of <bdi>{selected.task}</bdi>.</span>
+      {:else}
+        <a class="button primary" href={changed_path(selected.runs[0]!, selected.runs.at(-1)!, selected.task, place.query.get('by'))}>Answers that changed</a>
+        {#if selected.runs.length > 2}<span>from the first selected score to the last</span>{/if}
+      {/if}
     </span>
-    {#if rows.length < matching.length}<button class="small" onclick={() => (limit += kRowsPerStep)}>Show more of {count(matching.length)}</button>{/if}
-    {#if !table.is_complete}<a href="/jobs">Older runs and further tasks</a>{/if}
+    {#if rows.length < grid.rows.length}<button class="small" onclick={() => (limit += kRowsPerStep)}>Show more of {count(grid.rows.length)}</button>{/if}
   </div>
 </section>
-{#if rankable.length > 0}<RankingCard tasks={rankable} />{/if}
+{#if can_rank}<RankingCard tasks={[selected]} />{/if}
 
 <style>
   section { padding-block: 0.5rem 0.25rem }
-  .scrolled { position: relative; overflow-x: auto }
-  .table th { white-space: normal; vertical-align: top; font-weight: 400 }
-  .table th:first-child { width: 18rem; min-width: 7rem; max-width: 22rem; position: sticky; left: 0; background: var(--card) }
-  .table thead th:first-child, .task { color: var(--text); font-size: var(--size-15); font-weight: 600 }
-  .table td { min-width: 13rem; padding-right: 1.5rem; vertical-align: top }
+  .pages { justify-content: flex-end; padding-block: 0.25rem }
+  .table { table-layout: fixed }
+  .table :is(th, td) { padding-right: 0.35rem; white-space: normal; vertical-align: top; font-weight: 400 }
+  .task { color: var(--text); font-weight: 600 }
+  .title { display: inline-block; padding-block: 0.15rem; min-height: 1.5rem }
+  bdi.title { color: var(--text) }
   tbody tr:last-child th { border-bottom: 0 }
-  th .caption, .variant { display: block; max-width: 26rem }
-  .cell { display: flex; align-items: center; gap: 0.6rem }
-  .cell a { max-width: 14rem; min-height: 1.5rem }
-  .cell a:not(:hover) { text-decoration: none }
-  strong { font-size: var(--size-15) }
-  .interval { display: grid; grid-template-columns: 7.5rem minmax(0, 20rem); align-items: center; gap: 0.5rem; padding-left: 1.7rem }
-  .foot { min-height: 3rem; border-top: 1px solid var(--hairline); background: var(--card) }
+  .facts { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 4; line-clamp: 4; overflow: hidden }
+  /* A column is too narrow for a setting's label, so the list lies unseen over a short one. */
+  .settings { position: relative; display: inline-block; line-height: 1.5rem; color: var(--link); font-size: var(--size-12); white-space: nowrap }
+  .settings > span::after { content: '▾' }
+  .settings:has(:focus-visible) { outline: 2px solid var(--link); border-radius: 3px }
+  .settings select { position: absolute; inset: 0; width: 100%; min-height: 0; opacity: 0; cursor: pointer; color: var(--text) }
+  .elsewhere { display: block; line-height: 1.5rem; font-style: italic }
+  .foot { min-height: 3rem; padding-block: 0.25rem; border-top: 1px solid var(--hairline); background: var(--card) }
   .pinned { position: sticky; bottom: 0 }
 </style>

@@ -1,26 +1,40 @@
-// Lays out the table of checkpoints with one column for each task. Runs of a model that differ in a setting get a row each.
+// Lays out the scores of checkpoints, or of an experiment's models and variants, with one column for each task.
 import type { Schemas } from '../../lib/api.ts';
 import { counted } from '../../lib/format.ts';
-import { checkpoint_label } from '../../lib/model_options.ts';
+import { checkpoint_label, further_options, with_options } from '../../lib/model_options.ts';
 import { metric, run_word } from '../../lib/words.ts';
 
-type Table = Pick<Schemas['CheckpointTable'], 'columns' | 'rows'>;
-type Column = Table['columns'][number];
+type Checkpoints = Pick<Schemas['CheckpointTable'], 'columns' | 'rows'>;
+type Experiment = Pick<Schemas['ExperimentDetail'], 'columns' | 'rows' | 'model_count'>;
+type Column = Schemas['CheckpointColumn'];
+export type Cell = Schemas['CheckpointCell'];
 
-export interface GridCell extends Readonly<Schemas['CheckpointCell']> { task: string; is_scored: boolean }
-// `facts` are those that all of the task's scores share, and `variant` has the others.
-export interface GridTask { task: string; facts: string[] }
-export interface GridRow { model: Schemas['ModelRef']; variant: string; cells: GridCell[] }
+// One way in which a task was run. `label` has what tells it from the others, and `rows` counts its scores.
+export interface Setting { id: string; label: string; rows: number; is_shown: boolean }
+export interface GridColumn { task: string; facts: string[]; is_scored: boolean; measures_divergence: boolean; settings: Setting[] }
+// A row's place in a column: a score, or else the setting under which it has one. `caption` is what only this score has.
+export interface Place { cell?: Cell; caption: string; elsewhere?: Setting }
+// `label` names the row in a sentence, and `places` follow the columns.
+export interface GridRow { title: string; details: string[]; label: string; model?: Schemas['ModelRef']; places: Place[] }
+export interface Grid { columns: GridColumn[]; rows: GridRow[] }
 
-function facts_of(column: Column): string[] {
+export function facts_of(column: Column): string[] {
   const measure = column.metric === '' ? 'no score' : metric(column.metric, column.filter) + (column.higher_is_better ? '' : ' ↓');
   return [measure, ...(column.shots > 0 ? [`${column.shots}-shot`] : []), counted(column.n, 'item'), ...column.settings];
 }
 
-// A label for each of the API's columns of one task. Two of them never read the same, because their scores are not comparable.
-function variants_of(columns: Column[], shared: string[]): string[] {
-  if (columns.length === 1) return [''];
-  const labels = columns.map((column) => facts_of(column).filter((fact) => !shared.includes(fact)).join(' · '));
+const shared_facts = (columns: Column[]) => columns.map(facts_of).reduce((shared, own) => shared.filter((fact) => own.includes(fact)));
+const own_facts = (column: Column, all: Column[]) => facts_of(column).filter((fact) => !shared_facts(all).includes(fact)).join(' · ');
+
+// A run's own score on a KL divergence is its bits per byte, which a grid does not show.
+function grid_column(columns: Column[], settings: Setting[] = []): GridColumn {
+  const first = columns[0]!, { task, measures_divergence } = first, facts = shared_facts(columns);
+  return { task, measures_divergence, settings, is_scored: first.metric !== '', facts: measures_divergence ? ['KL ↓', ...facts.slice(1)] : facts };
+}
+
+// Two labels never read the same, because their scores are not comparable.
+function setting_labels(columns: Column[]): string[] {
+  const labels = columns.map((column) => own_facts(column, columns));
   return labels.map((label, i) => {
     const later = labels.slice(i + 1).filter((other) => other === label).length;
     if (later === 0) return label === '' ? 'default settings' : label;
@@ -28,45 +42,80 @@ function variants_of(columns: Column[], shared: string[]): string[] {
   });
 }
 
-export function checkpoint_grid(table: Table): { tasks: GridTask[]; rows: GridRow[] } {
-  const variants = new Map<Column, string>();
-  const tasks = [...new Set(table.columns.map((column) => column.task))].map((task) => {
-    const columns = table.columns.filter((column) => column.task === task);
-    const facts = columns.map(facts_of).reduce((shared, own) => shared.filter((fact) => own.includes(fact)));
-    variants_of(columns, facts).forEach((label, i) => variants.set(columns[i]!, label));
-    return { task, facts };
-  });
-  const rows = table.rows.flatMap(({ model, cells }) => {
-    const by_variant = new Map<string, GridCell[]>();
-    // The server lists the latest first, and a sweep reads better in its own order.
-    for (const cell of cells.toReversed()) {
-      const column = table.columns[cell.column]!, variant = variants.get(column)!;
-      by_variant.set(variant, [...(by_variant.get(variant) ?? []), { ...cell, task: column.task, is_scored: column.metric !== '' }]);
-    }
-    return [...by_variant].map(([variant, own]) => ({ model, variant, cells: own }));
-  });
-  return { tasks, rows };
+function grouped<T>(all: T[], key_of: (one: T) => string): T[][] {
+  return [...new Set(all.map(key_of))].map((key) => all.filter((one) => key_of(one) === key));
 }
 
-export function row_label(row: GridRow): string {
-  return checkpoint_label(row.model) + (row.variant === '' ? '' : ` with ${row.variant}`);
-}
-
-// The rows with only the cells that a search finds.
-export function matching_rows(rows: GridRow[], phrase: string): GridRow[] {
+// The table with only the scores that a search finds.
+export function matching_scores({ columns, rows }: Checkpoints, phrase: string): Checkpoints {
   const has_phrase = (text: string | undefined) => text?.toLowerCase().includes(phrase.toLowerCase());
-  return rows
-    .map((row) => ({ ...row, cells: row.cells.filter((cell) => [checkpoint_label(row.model), row.variant, cell.name, cell.task].some(has_phrase)) }))
-    .filter((row) => row.cells.length > 0);
+  const found = rows.map(({ model, cells }) => ({ model, cells: cells.filter(({ name, column }) => [checkpoint_label(model), name, columns[column]!.task, columns[column]!.settings_label].some(has_phrase)) }));
+  return { columns, rows: found.filter((row) => row.cells.length > 0) };
 }
 
-// `word` is JOB.RUN.
-export interface RankableTask { task: string; runs: { word: string; label: string }[] }
+// Each task is shown under the setting in `chosen`, or else the one with the most scores. The fullest columns come first.
+export function checkpoint_grid(table: Checkpoints, chosen: string[]): Grid {
+  const cells = table.rows.map((row) => new Map(row.cells.map((cell) => [table.columns[cell.column]!.id, cell])));
+  const tasks = grouped(table.columns, (column) => column.task).flatMap((columns) => {
+    const labels = setting_labels(columns);
+    const settings = columns.map(({ id }, i) => ({ id, label: labels[i]!, rows: cells.filter((row) => row.has(id)).length, is_shown: false }))
+      .filter(({ rows }) => rows > 0).sort((a, b) => b.rows - a.rows);
+    const shown = settings.find(({ id }) => chosen.includes(id)) ?? settings[0];
+    if (shown === undefined) return [];
+    shown.is_shown = true;
+    return [{ shown, column: grid_column(columns.filter(({ id }) => id === shown.id), settings) }];
+  }).sort((a, b) => b.column.settings[0]!.rows - a.column.settings[0]!.rows);
+  const titles = table.rows.map(({ model }) => checkpoint_label(model));
+  const rows = table.rows.map(({ model }, i): GridRow => {
+    const title = titles[i]!, own = cells[i]!;
+    // The same folder can hold different weights over time.
+    const needs_facts = further_options(model) !== '' || titles.indexOf(title) !== titles.lastIndexOf(title);
+    const places = tasks.map(({ shown, column }): Place => {
+      const cell = own.get(shown.id), elsewhere = column.settings.find(({ id }) => own.has(id));
+      return cell ? { cell, caption: '' } : { caption: '', ...(elsewhere && { elsewhere }) };
+    });
+    return { title, model, places, label: with_options(title, model), details: needs_facts ? [`${model.commit.slice(0, 8)}, ${with_options(model.dtype, model)}`] : [] };
+  });
+  return { columns: tasks.map(({ column }) => column), rows };
+}
 
-// The tasks that have at least two scores.
-export function rankable_tasks(tasks: GridTask[], rows: GridRow[]): RankableTask[] {
-  return tasks.map(({ task }) => ({
-    task,
-    runs: rows.flatMap((row) => row.cells.filter((cell) => cell.task === task && cell.is_scored).map((cell) => ({ word: run_word(cell.job, cell.run), label: cell.name ?? row_label(row) }))),
-  })).filter(({ runs }) => runs.length > 1);
+// The ids of the settings to show after `setting` is chosen in `column`.
+export function choosing(chosen: string[], column: GridColumn, setting: Setting): string[] {
+  const others = chosen.filter((id) => !column.settings.some((one) => one.id === id));
+  return setting === column.settings[0] ? others : [...others, setting.id];
+}
+
+// How an experiment names one of its models and variants.
+export function entry_names({ model, variant, name }: Experiment['rows'][number], { model_count }: Pick<Experiment, 'model_count'>): Pick<GridRow, 'title' | 'details' | 'label'> {
+  const title = model_count === 1 && variant !== '' && name !== '' ? name : model;
+  return { title, details: variant === '' ? [] : [variant], label: variant === '' || title === name ? title : `${title} with ${variant}` };
+}
+
+// Variants share a column, because they are there to be compared. Rows without a score are left out.
+export function experiment_grid(experiment: Experiment): Grid {
+  const groups = grouped(experiment.columns, (column) => JSON.stringify([column.task, column.metric, column.filter]));
+  const rows = experiment.rows.filter((row) => row.cells.length > 0).map((row): GridRow => ({
+    ...entry_names(row, experiment),
+    places: groups.map((columns) => {
+      const cell = row.cells.find((one) => columns.includes(experiment.columns[one.column]!));
+      return cell ? { cell, caption: row.variant === '' ? own_facts(experiment.columns[cell.column]!, columns) : '' } : { caption: '' };
+    }),
+  }));
+  return { columns: groups.map((columns) => grid_column(columns)), rows };
+}
+
+// `word` is JOB.RUN. The first run is the baseline.
+export interface RankedRun { word: string; job: string; run: number; title: string; label: string }
+export interface RankableTask { task: string; runs: RankedRun[] }
+
+export function ranked_run({ job, run }: Cell, { title, label }: GridRow): RankedRun {
+  return { word: run_word(job, run), job, run, title, label };
+}
+
+// The tasks that at least two runs have a score on.
+export function rankable_tasks({ columns, rows }: Grid): RankableTask[] {
+  return [...new Set(columns.map(({ task }) => task))].map((task) => {
+    const runs = rows.flatMap((row) => row.places.flatMap(({ cell }, i) => (cell && columns[i]!.task === task && columns[i]!.is_scored ? [ranked_run(cell, row)] : [])));
+    return { task, runs: runs.filter(({ word }, i) => runs.findIndex((other) => other.word === word) === i) };
+  }).filter(({ runs }) => runs.length > 1);
 }

@@ -12,9 +12,15 @@
     { to: '/compare', text: 'Compare', at: (path: string) => path === '/compare' },
     { to: '/join', text: 'Lend a machine', at: (path: string) => path === '/join' },
   ];
-  const local = [{ to: '/', text: 'Checkpoints', at: (path: string) => path === '/' }, { to: '/jobs', text: 'Runs', at: (path: string) => path.startsWith('/jobs') }, ...all.filter((link) => link.to === '/compare')];
+  const local = [
+    { to: '/', text: 'Experiments', at: (path: string) => path === '/' || path.startsWith('/experiments') },
+    { to: '/checkpoints', text: 'Checkpoints', at: (path: string) => path === '/checkpoints' },
+    { to: '/jobs', text: 'Runs', at: (path: string) => path.startsWith('/jobs') },
+    ...all.filter((link) => link.to === '/compare'),
+  ];
   const links = $derived(session.is_local ? local : all.filter((link) => link.to !== '/compare' || !session.lacks('items')));
   const more = $derived(session.is_local ? [] : [
+    ...(session.user ? [{ to: '/experiments', text: 'Experiments' }] : []),
     ...(session.user && !session.lacks('machines') ? [{ to: '/machines/mine', text: 'My machines' }] : []),
     ...(session.user ? [{ to: '/account', text: 'Account' }] : []),
     ...(session.user || session.lacks('accounts') ? [] : [{ to: sign_in_path([place.path, String(place.query)].filter((part) => part !== '').join('?')), text: 'Sign in' }]),
@@ -73,7 +79,7 @@
   #menu nav { display: flex; flex-direction: column }
   #menu a { padding: 0.65rem 0.75rem; color: var(--text); text-decoration: none; border-radius: 6px }
   #menu a[aria-current] { background: var(--selected) }
-  @media (max-width: 1023px) {
+  @media (max-width: 1119px) {
     nav.wide { display: none }
     .menu-button { display: inline-flex }
   }
