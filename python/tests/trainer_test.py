@@ -3,6 +3,8 @@
 import json
 import os
 import shutil
+import sqlite3
+from contextlib import closing
 
 import pytest
 import tiny
@@ -130,6 +132,8 @@ def test_jobs_name_the_real_checkpoints_and_a_crash_loses_no_score(loopback, tmp
     saved = json.loads((tmp_path / "run/checkpoint-4/trainer_state.json").read_text())["log_history"]
     for history in (trainer.state.log_history, saved):
         assert [entry["step"] for entry in history if KEY in entry] == [2, 4]
+    with closing(sqlite3.connect(os.path.join(loopback.server.state, "server.db"))) as database:
+        assert database.execute("SELECT COUNT(*) FROM experiment_runs GROUP BY experiment").fetchall() == [(2,)]
 
 
 def test_eval_on_start_adds_the_untrained_model_as_step_0(loopback, tmp_path):

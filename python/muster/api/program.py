@@ -125,11 +125,16 @@ class Output(Listener):
 
 
 def call(
-    command: str, arguments: Sequence[str], quiet: bool = True, should_stop: Callable[[], bool] = lambda: False
+    command: str,
+    arguments: Sequence[str],
+    quiet: bool = True,
+    should_stop: Callable[[], bool] = lambda: False,
+    variables: Mapping[str, str] | None = None,
 ) -> Output:
-    """Like `run_program`, but adds --json and collects the output."""
+    """Like `run_program`, but adds --json and collects the output. `variables` are added to the environment."""
     output = Output(quiet)
     environment = {"MUSTER_PYTHON": sys.executable, **os.environ}  # For the function of --scorer.
+    environment.update(variables or {})
     output.exit_code = run_program(
         [command, "--json", *arguments], output, environment=environment, should_stop=should_stop
     )

@@ -3,6 +3,7 @@
 import contextlib
 import copy
 import logging
+import os
 import re
 from pathlib import Path
 from typing import Any, Unpack
@@ -93,7 +94,7 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
             model = snapshots.checkpoint(step) if is_kept else snapshots.path(step)
             return run_arguments(model, self._tasks, self._options)
 
-        self._evaluator = Evaluator(arguments)
+        self._evaluator = Evaluator(arguments, os.path.abspath(args.output_dir), is_resumed=state.global_step > 0)
         self._pending = {step: None for step in snapshots.steps() if step <= state.global_step}
         for step in self._pending:
             self._evaluator.add(step)

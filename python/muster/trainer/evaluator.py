@@ -15,9 +15,13 @@ _log = logging.getLogger("muster")
 
 
 class Evaluator:
-    """`arguments` gives the arguments of `muster run` for a step. `outcomes` gets each step's result or error."""
+    """`arguments` gives the arguments of `muster run` for a step. `outcomes` gets each step's result or error.
 
-    def __init__(self, arguments: Callable[[int], list[str]]) -> None:
+    The runs form one experiment, which `series` identifies. Unless `is_resumed`, they replace its earlier runs.
+    """
+
+    def __init__(self, arguments: Callable[[int], list[str]], series: str, is_resumed: bool) -> None:
+        self._variables = {"MUSTER_SERIES": series} | ({"MUSTER_SERIES_CONTINUES": "1"} if is_resumed else {})
         self.outcomes = queue.SimpleQueue[tuple[int, Result | Exception]]()
         self._arguments = arguments
         self._changed = threading.Condition()
@@ -68,7 +72,10 @@ class Evaluator:
         delay = _FIRST_RETRY_SECONDS
         while True:
             try:
-                output = check_job(call("run", self._arguments(step), should_stop=self._stopping.is_set))
+                output = call("run", self._arguments(step), True, self._stopping.is_set, self._variables)
+                if output.events("accepted"):
+                    self._variables["MUSTER_SERIES_CONTINUES"] = "1"
+                check_job(output)
                 return read_result(output.events("done"), output.warnings)
             except (UnavailableError, TryLaterError) as error:
                 if delay == _FIRST_RETRY_SECONDS:
