@@ -7,7 +7,7 @@ import pytest
 import stock_tasks
 from tasks_bad_input_test import check_error, sent
 
-from muster.tasks.chat_tasks import CHAT_FOLDER, CHAT_TASKS
+from muster.chat.tasks import CHAT_FOLDER, CHAT_TASKS
 
 # Job ids and the leaderboard know a task by its name alone. To change what one asks or how it is scored, add a task
 # with a new name. Update a hash only for a change that no request and no score can show.

@@ -65,9 +65,9 @@ class Wheel(InstalledTest):
             names = "\n".join(archive.namelist())
             metadata = archive.read(re.search(r".*/METADATA", names)[0]).decode()
         self.assertIn("share/licenses/muster/arrow/LICENSE", names)
-        for task_file in (ROOT / "python/muster/tasks/chat_files").glob("*"):
+        for task_file in (ROOT / "python/muster/chat/task_files").glob("*"):
             if task_file.is_file():
-                self.assertIn(f"muster/tasks/chat_files/{task_file.name}", names.splitlines())
+                self.assertIn(f"muster/chat/task_files/{task_file.name}", names.splitlines())
         for licence in ("ssl", "libstdc", "cli11", "soci"):
             self.assertRegex(names, f"share/licenses/muster/.*{licence}.*copyright")
         self.assertEqual(re.findall(r"^Requires-Dist: (\w+)[^;\n]*$", metadata, re.MULTILINE), [])

@@ -10,10 +10,10 @@ from typing import Any
 from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
 from muster.chat.prompt import Messages
+from muster.chat.tasks import is_chat_task, parent_settings
 from muster.chat.tokens import TurnEnd
 from muster.tasks import sandbox
 from muster.tasks.answers import is_sampled
-from muster.tasks.chat_tasks import is_chat_task, parent_settings
 from muster.tasks.errors import Code, TaskError, python_command
 from muster.tasks.request import Request
 from muster.tasks.selection import Selection
@@ -58,7 +58,8 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
                     _check_sentence_data(name, task)
                 descriptions.append(_describe(name, task, selection))
                 if is_chat_task(settings):
-                    descriptions[-1]["config"] |= parent_settings(settings, request, is_sampled(task.instances[0]))
+                    keeps_samples = request.repeats == 1 and not request.single_sample and is_sampled(task.instances[0])
+                    descriptions[-1]["config"] |= parent_settings(settings, keeps_samples)
             if output.tell() > _MAX_FILE_BYTES:
                 raise TaskError(Code.INVALID, "the requests exceed 16 GiB; split the tasks into jobs, or add --limit")
     # Other users can read the configuration, but not the directory or the GGUF file.

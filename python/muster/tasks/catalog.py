@@ -11,8 +11,8 @@ from typing import Any
 from lm_eval.api.task import ConfigurableTask
 
 from muster import lm_eval_adapter
+from muster.chat.tasks import CHAT_TASKS, with_data_set
 from muster.own_task_index import OwnIndex
-from muster.tasks.chat_tasks import CHAT_TASKS, with_data_set
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.index_cache import stock_index
 from muster.tasks.request import Request

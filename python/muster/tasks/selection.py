@@ -14,10 +14,10 @@ from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.items import pool_task_name
 from lm_eval_muster.own_examples import noting_own_examples
 from muster import lm_eval_adapter
+from muster.chat.tasks import advice_without
 from muster.option_tables import TOKEN_LIMITS
 from muster.tasks import code_eval, guards, process, tiny
 from muster.tasks.catalog import Catalog, PlannedTask
-from muster.tasks.chat_tasks import advice_without
 from muster.tasks.data import DataSets, is_offline
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress

@@ -10,8 +10,8 @@ from typing import Any
 import lm_eval
 
 from muster.chat.dependencies import dependencies
+from muster.chat.tasks import CHAT_FOLDER
 from muster.chat.tokens import control_tokens
-from muster.tasks.chat_tasks import CHAT_FOLDER
 from muster.tasks.request import Request
 from muster.tasks.template import ChatTemplate, render_conversations
 from muster.tasks.tokenizer_files import TokenizerFiles

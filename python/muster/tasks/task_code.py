@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from muster.tasks.chat_tasks import is_chat_task
+from muster.chat.tasks import is_chat_task
 from muster.tasks.index_cache import STOCK_FOLDER
 
 # slr_bench passes generated rules to the Prolog interpreter swipl, and acpbench runs a planner.

@@ -16,9 +16,9 @@ from muster.chat.gguf_tokenizer import build_gguf_tokenizer
 from muster.chat.notes import TemplateNotes, hidden_thinking_end, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.quick_import import import_only_chat_templates
+from muster.chat.tasks import CHAT_TASKS
 from muster.chat.tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
 from muster.tasks import process
-from muster.tasks.chat_tasks import CHAT_TASKS
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
 from muster.tasks.request import Request, TokenizerSource

@@ -9,7 +9,7 @@
 #include "cli/local/reply_journals.h"
 #include "client/ended_run.h"
 #include "eval/text.h"
-#include "host/tasks/sampled_tasks.h"
+#include "served/chat/chat_request.h"
 #include "served/collect.h"
 #include "served/served_run.h"
 #include "wire/bounds.h"
@@ -284,9 +284,8 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
   if (!plan.files.empty()) {
     MUSTER_TRY(tasks, build_served_tasks(plan, info.context_tokens, request));
   }
-  // The other servers end a text when their context is full.
-  if (info.dialect == served::Dialect::kVllm && !wire::has_own_token_limit(request))
-    host::fit_chat_tasks(info.context_tokens, tasks);
+  if (!wire::has_own_token_limit(request))
+    served::fit_chat_tasks(info.dialect, info.context_tokens, tasks);
   ServedJob own(pool_, sweep_, job, plan, std::move(tasks));
   const std::string identity = served::model_identity(endpoint, info);
   const Digest key = hash_of_fields({identity, endpoint.settings(), request.think_end_token(),

@@ -20,7 +20,7 @@ struct TaskSet {
 
 const std::vector<TaskSet>& task_sets();
 
-// muster's own task files for chat and reasoning models, in python/muster/tasks/chat_files. lm-eval
+// muster's own task files for chat and reasoning models, in python/muster/chat/task_files. lm-eval
 // builds them. Each has its own number of samples, and finds the end of the model's thinking.
 const std::vector<std::string>& chat_tasks();
 bool is_chat_task(std::string_view name);

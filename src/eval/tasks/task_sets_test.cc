@@ -40,7 +40,7 @@ TEST(TaskSets, RefuseATaskThatWouldRunTwice) {
 TEST(TaskSets, HaveKnownTasksAndNamesThatLmEvalLacks) {
   EXPECT_THAT(search_lm_eval_names("muster"), testing::IsEmpty());
   for (const std::string& task : task_sets().front().tasks) EXPECT_TRUE(find_task(task)) << task;
-  const Path folder = source_path("python/muster/tasks/chat_files");
+  const Path folder = source_path("python/muster/chat/task_files");
   std::vector<std::string> files;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     if (entry.path().extension() == ".yaml") files.push_back(entry.path().stem().string());

@@ -1,11 +1,7 @@
 #include "host/tasks/sampled_tasks.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "eval/generation_kwargs.h"
 #include "eval/repeats.h"
-#include "eval/tasks/task_sets.h"
 #include "eval/thinking.h"
 #include "wire/pages/page_item.h"
 #include "wire/task_options.h"
@@ -87,19 +83,6 @@ void raise_chat_token_limit(int64_t context_length, eval::TaskData& file) {
   for (eval::Item& item : file.items.edit())
     item.requests.front().generation.max_tokens = kChatTokens;
   file.config["generation_kwargs"]["max_gen_toks"] = kChatTokens;
-}
-
-void fit_chat_tasks(int64_t context_length, std::vector<eval::TaskData>& tasks) {
-  constexpr int64_t kPromptRoomTokens = 4096;
-  const int64_t room = context_length - std::min(kPromptRoomTokens, context_length / 2);
-  if (room <= 0 || std::cmp_greater_equal(room, eval::kChatTaskTokens)) return;
-  for (eval::TaskData& task : tasks) {
-    if (!eval::is_chat_task(task.task)) continue;
-    task.items = task.items.with_generation([room](size_t, eval::Generation& asked) {
-      asked.max_tokens = static_cast<uint32_t>(room);
-    });
-    task.config["generation_kwargs"]["max_gen_toks"] = room;
-  }
 }
 
 }  // namespace muster::host

@@ -17,8 +17,4 @@ Status apply_thinking_and_repeats(const pb::JobRequest& request,
 // limit of its own gets 1,024, unless the model's context might then not hold one of its prompts.
 void raise_chat_token_limit(int64_t context_length, eval::TaskData& file);
 
-// For a server that refuses a token limit for which its context has no room. Lowers that of the
-// chat tasks by the same amount for every prompt, so that a subset asks what the full run asks.
-void fit_chat_tasks(int64_t context_length, std::vector<eval::TaskData>& tasks);
-
 }  // namespace muster::host

@@ -32,8 +32,8 @@ std::vector<eval::TaskData> chat_and_stock_task() {
   std::vector<eval::TaskData> tasks{{.task = "muster_aime25"}, {.task = "aime25"}};
   tasks.front().config[eval::kSamplesKey] = 16;
   for (eval::TaskData& task : tasks) {
-    task.items.push_back({.requests = {{.kind = eval::Kind::kGenerate,
-                                        .generation = {.max_tokens = 32768, .do_sample = true}}}});
+    task.items.push_back(
+        {.requests = {{.kind = eval::Kind::kGenerate, .generation = {.do_sample = true}}}});
   }
   return tasks;
 }
@@ -47,19 +47,6 @@ TEST(ChatTasks, HaveTheirOwnSamplesUnlessTheJobHasRepeats) {
     EXPECT_EQ(tasks.front().items.size(), repeats == 0 ? 16U : 3U);
     EXPECT_EQ(tasks.back().items.size(), repeats == 0 ? 1U : 3U);
   }
-}
-
-TEST(ChatTasks, LeaveRoomForThePromptInAServersContext) {
-  const auto limit = [](int64_t context_length) {
-    std::vector<eval::TaskData> tasks = chat_and_stock_task();
-    fit_chat_tasks(context_length, tasks);
-    EXPECT_EQ(tasks.back().items.front().requests.front().generation.max_tokens, 32768U);
-    return tasks.front().items.front().requests.front().generation.max_tokens;
-  };
-  EXPECT_EQ(limit(0), 32768U);
-  EXPECT_EQ(limit(4096), 2048U);
-  EXPECT_EQ(limit(32768), 28672U);
-  EXPECT_EQ(limit(40960), 32768U);
 }
 
 }  // namespace

@@ -4,10 +4,12 @@
 #include <cctype>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/lower_case.h"
 #include "eval/generation_settings.h"
+#include "eval/tasks/task_sets.h"
 #include "served/chat/ollama_body.h"
 
 namespace muster::served {
@@ -179,6 +181,20 @@ std::string unsupported_field(const ServerError& error, const Json& body,
       return "";
   }
   return field;
+}
+
+void fit_chat_tasks(Dialect dialect, int64_t context_length, std::vector<eval::TaskData>& tasks) {
+  constexpr int64_t kPromptRoomTokens = 4096;
+  const int64_t room = context_length - std::min(kPromptRoomTokens, context_length / 2);
+  if (dialect != Dialect::kVllm || room <= 0 || std::cmp_greater_equal(room, eval::kChatTaskTokens))
+    return;
+  for (eval::TaskData& task : tasks) {
+    if (!eval::is_chat_task(task.task)) continue;
+    task.items = task.items.with_generation([room](size_t, eval::Generation& asked) {
+      asked.max_tokens = static_cast<uint32_t>(room);
+    });
+    task.config["generation_kwargs"]["max_gen_toks"] = room;
+  }
 }
 
 }  // namespace muster::served

@@ -279,6 +279,22 @@ TEST(ChatRequest, SamplingWithoutATemperatureIsTheServersOwn) {
   }
 }
 
+TEST(ChatRequest, AChatTaskLeavesRoomForThePromptWhereTheServerRequiresIt) {
+  const auto limit = [](Dialect dialect, int64_t context_length, const char* name) {
+    std::vector<eval::TaskData> tasks{{.task = name}};
+    tasks.front().items.push_back(
+        {.requests = {{.kind = eval::Kind::kGenerate, .generation = {.max_tokens = 32768}}}});
+    fit_chat_tasks(dialect, context_length, tasks);
+    return tasks.front().items.front().requests.front().generation.max_tokens;
+  };
+  EXPECT_EQ(limit(Dialect::kVllm, 4096, "muster_aime25"), 2048U);
+  EXPECT_EQ(limit(Dialect::kVllm, 32768, "muster_aime25"), 28672U);
+  EXPECT_EQ(limit(Dialect::kVllm, 40960, "muster_aime25"), 32768U);
+  EXPECT_EQ(limit(Dialect::kVllm, 0, "muster_aime25"), 32768U);
+  EXPECT_EQ(limit(Dialect::kVllm, 4096, "aime25"), 32768U);
+  EXPECT_EQ(limit(Dialect::kOllama, 4096, "muster_aime25"), 32768U);
+}
+
 TEST(ChatRequest, OllamaGetsOpenAisFieldsInItsOwnForm) {
   Endpoint endpoint;
   endpoint.template_args = {{"reasoning_effort", "none"}};

@@ -8,9 +8,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
-from muster.tasks.request import Request
-
-CHAT_FOLDER = Path(__file__).resolve().with_name("chat_files")
+CHAT_FOLDER = Path(__file__).resolve().with_name("task_files")
 CHAT_TASKS = {path.stem: path for path in sorted(CHAT_FOLDER.glob("*.yaml"))}
 _DATA_KEYS = ("dataset_path", "dataset_name", "dataset_kwargs", "validation_split", "test_split")
 
@@ -30,10 +28,9 @@ def with_data_set(settings: Settings, read_stock: Callable[[str], Settings]) -> 
     return settings | {key: stock[key] for key in _DATA_KEYS if key in stock}
 
 
-def parent_settings(settings: Settings, request: Request, is_sampled: bool) -> Settings:
+def parent_settings(settings: Settings, keeps_samples: bool) -> Settings:
     """The keys of a chat task's `config` that the parent applies (src/eval/task_data.h)."""
     own = settings["metadata"]["muster"]
-    keeps_samples = is_sampled and request.repeats == 1 and not request.single_sample
     return {key: own[key] for key in ("scorer", *(["samples"] if keeps_samples else [])) if key in own}
 
 
