@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from tests.serve.support import ENDPOINT
-from tests.served.mock_server import whole
+from tests.served.mock_server import stream, whole
 from tests.served.parity import gsm8k_by_both, lm_eval_variables
 from tests.served.support import ServedTest
 from tests.support.programs import DATASETS, MUSTER, SMOL
@@ -25,6 +25,17 @@ class LmEval(ServedTest):
         self.assertEqual(len(own), 8)
         sent = [json.dumps([chat.body[key] for key in ("messages", "max_tokens", "seed")]) for chat in server.chats]
         self.assertEqual(sorted(sent[:4]), sorted(sent[4:]))
+
+    def test_a_chat_task_takes_its_own_samples_with_the_servers_sampling(self) -> None:
+        (rows := self.folder / "data/math-ai/aime25/test.jsonl").parent.mkdir(parents=True)
+        rows.write_text('{"problem": "Three and four?", "answer": "7"}\n')
+        self.environment["MUSTER_DATA_DIR"] = str(self.folder / "data")
+        server = self.serve(lambda _: stream({"reasoning_content": r"\boxed{8}?"}, r"\boxed{7}"))
+        results = self.results(server.url, "--tasks", "muster_aime25")
+        self.assertEqual(results["results"]["muster_aime25"]["muster_acc_avg@16,math"], 1)
+        self.assertIn("Samples per question: 16.\nSampling: the server's own.\nToken limit: 32768", results["notes"])
+        self.assertEqual(len({chat.body["seed"] for chat in server.chats}), 16)
+        self.assertNotIn("temperature", server.chats[0].body)
 
     def test_log_likelihoods_are_refused_with_a_generative_variant(self) -> None:
         server = self.serve()
