@@ -257,6 +257,51 @@ class Upgrade(ReleasedTest):
         self.assert_fails(self.muster("rm", "--local", "choices", "texts"), 0)
         self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
 
+    def jobs_named(self, name: str) -> list[str]:
+        lines = self.command_lines("results", name, "--json")
+        return [line.get("job") or line["results"]["muster"]["job"] for line in lines if line["type"] == "done"]
+
+    @unittest.skipIf(IS_BEFORE_RELEASE_4, "this release has no names")
+    def test_names_become_experiments(self) -> None:
+        quiz = self.write("quiz.jsonl", [{"question": "Which?", "choices": ["a", "b"], "answer": "A"}])
+        tasks = ("--tasks", f"{quiz},tinyMMLU", "--num_fewshot", "0", "--limit", "1", "--redundancy", "1")
+
+        def evaluate(program: str, name: str, *flags: str) -> list[str]:
+            self.program = program
+            lines = self.run_job(*tasks, "--name", name, *flags, model=MODEL)
+            return [line["job"] for line in lines if line["type"] == "accepted"]
+
+        def serve(program: str, state: str) -> None:
+            self.server = self.start("server", "--storage_nodes", "1", program=program, state=self.path(state))
+            self.server.wait_for("serving on")
+            self.start("worker", "--threads", "1")
+            self.start("coordinator")
+            self.server.wait_for(" joined", 2)
+
+        serve(RELEASED, "server")
+        old = evaluate(MUSTER, "old")
+        self.assertEqual(self.jobs_named("old"), old)
+        self.forget_daemons()
+        self.program = RELEASED
+        self.command_lines("backup", self.path("old-backup"), "--state_dir", self.path("server"), "--json")
+        self.program = MUSTER
+        self.command_lines("restore", self.path("old-backup"), "--state_dir", self.path("restored"), "--json")
+
+        for state in ("server", "restored"):
+            serve(MUSTER, state)
+            # Each of these reuses the job of tinyMMLU, and gives it another name.
+            new = evaluate(MUSTER, "new", "--prompt", "Q: {question}")
+            of_released = evaluate(RELEASED, "released", "--prompt", "A: {question}")
+            self.assertEqual(self.jobs_named("released"), of_released)
+            self.program = MUSTER
+            self.assertEqual([self.jobs_named(name) for name in ("old", "new", "released")], [old, new, of_released])
+            self.forget_daemons()
+
+        self.command_lines("backup", self.path("new-backup"), "--state_dir", self.path("server"), "--json")
+        self.command_lines("restore", self.path("new-backup"), "--state_dir", self.path("again"), "--json")
+        serve(MUSTER, "again")
+        self.assertEqual([self.jobs_named(name) for name in ("old", "new")], [old, new])
+
     @unittest.skipIf(IS_BEFORE_RELEASE_4, "this release uploads a job with a directory's template")
     def test_stored_texts_of_a_directorys_template_are_for_the_owner(self) -> None:
         Model("gpt_neox").write(model := self.path("checkpoint"))

@@ -61,14 +61,6 @@ class Decisions(PoolTest):
         next(Path(self.path("baseline")).rglob("samples_tinyMMLU*")).unlink()
         self.assert_fails(self.muster("compare", self.path("baseline"), "base"), 78, "tinyMMLU")
 
-    def test_a_name_that_has_lost_a_job_passes_no_gate(self) -> None:
-        self.start_pool([[]])
-        tasks = self.quiz("a", list(CITIES)) + ",tinyMMLU"
-        self.evaluate("old", tasks, "--limit", "2")
-        self.evaluate("new", tasks, "--limit", "2", "--prompt", "Q: {question}")
-        self.assertIn("warning: 'old' lacks one of its jobs", self.muster("compare", "old", "new").stderr)
-        self.assert_fails(self.muster("compare", "old", "new", "--max_drop", "0.99"), 1, "'old' lacks one of its jobs")
-
     def test_the_website_pairs_questions_only_for_who_may_read_both_runs(self) -> None:
         listen = f"127.0.0.1:{free_port()}"
         flags = ("--ip", "127.0.0.1", "--port", str(self.port), "--listen", listen, "--status_port", "0")

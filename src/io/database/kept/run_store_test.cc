@@ -10,6 +10,7 @@
 
 #include "base/digest.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/jobs/page_archive.h"
 #include "io/database/kept/copy_run.h"
 #include "io/database/kept/kept_pages.h"
 #include "io/database/schema/packed_chunk.h"
@@ -106,6 +107,31 @@ class RunStoreTest : public ::testing::Test {
 
   Path folder_;
 };
+
+TEST_F(RunStoreTest, AnExperimentFollowsItsRunToAnotherNumber) {
+  const std::string job(16, 'a');
+  const LocalCommand first(folder_, "first"), second(folder_, "second");
+  PageArchive own(DatabaseAddress::of_file(second.file), {});
+  KeptPages pages(own, *second.store);
+  pb::Holder user;
+  user.set_role(pb::POOL_ROLE_OPERATOR);
+  pb::PutExperiment asked;
+  pb::ExperimentRun& run = *asked.mutable_experiment()->add_entries()->add_runs();
+  run.set_job(job);
+  run.set_run(1);
+
+  second.write(local_run(job, 20, pb::JOB_STATE_RUNNING), {});
+  asked.set_key("while it runs");
+  ASSERT_TRUE(pages.keep_experiment(user, asked));
+  first.finish(local_run(job, 10), {"a"});
+  second.finish(local_run(job, 20), {"b"});
+  asked.set_key("after its end");
+  ASSERT_TRUE(pages.keep_experiment(user, asked));
+
+  const pb::GetExperimentsReply kept = pages.experiments(user, {}).value();
+  ASSERT_EQ(kept.experiments_size(), 2);
+  for (const pb::Experiment& one : kept.experiments()) EXPECT_EQ(one.entries(0).runs(0).run(), 2U);
+}
 
 TEST_F(RunStoreTest, AnEndedRunMovesWithItsLongTextsAndARunningOneStays) {
   const LocalCommand first(folder_, "first"), second(folder_, "second");
