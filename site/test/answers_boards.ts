@@ -11,6 +11,7 @@ function board(seed: number, task: string, n: number, models: number[]): Board {
     const of = models.length - Number(is_odd);
     return {
       job: fx.hex(seed + 100 * i, 16), run: 1, model: fx.model(model), private: i === 1, ended_at_ms: fx.kNow - 60_000 * seed, value, interval: { low, high }, votes: i === 2 ? 1 : 2,
+      settings: is_odd ? [`${String(i)}-shot`, `prompt "#${fx.hex(i, 8)}"`] : [],
       rank: is_reported ? null : { best: Math.max(1, i), worst: Math.min(of, i + 2), of },
       ...(is_reported && { not_ranked: 'The submitter reported this score.' }), ...(i === 1 && { name: is_odd ? fx.kHostile.markup : 'tone/v2' }),
     };

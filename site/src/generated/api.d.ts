@@ -5231,6 +5231,8 @@ export interface components {
             rank: components["schemas"]["Rank"] | null;
             /** @description Why it has no rank. */
             not_ranked?: string;
+            /** @description Its settings beyond those of the board. */
+            settings: string[];
             /** @description The fewest votes that an item has. */
             votes: number;
         };

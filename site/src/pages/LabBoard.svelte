@@ -4,6 +4,7 @@
   import Definition from '../parts/display/Definition.svelte';
   import Empty from '../parts/display/Empty.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import Underscored from '../parts/display/Underscored.svelte';
   import When from '../parts/display/When.svelte';
   import BoardTables from '../parts/lab/BoardTables.svelte';
   import BoardTabs from '../parts/lab/BoardTabs.svelte';
@@ -40,7 +41,7 @@
         {#snippet children(data)}
           <div class="row">
             <div class="grow">
-              <h2 dir="auto">{data.board.task}</h2>
+              <h2 dir="auto"><Underscored text={data.board.task} /></h2>
               <p class="second small-text"><bdi>{describe_board(data.board, all)}</bdi></p>
             </div>
             {#if data.has_muster_acc || place.query.has('by')}
@@ -51,7 +52,7 @@
           </div>
           <BoardTables detail={data} />
           <p class="caption">
-            {session.is_local ? 'These are your own questions, not a public benchmark.' : 'These are the lab’s own questions, not a public benchmark. Visitors do not see this board.'}
+            {session.is_local ? 'These are your own questions, not a public benchmark.' : 'These are the lab’s own questions, not a public benchmark. Visitors see the scores of public runs, but not this board.'}
             A <Definition term="rank" text="rank" /> is a range where intervals overlap. The baseline is the first row.
           </p>
         {/snippet}
@@ -74,7 +75,7 @@
                 {#each list.items as one (one.id)}
                   <tr class={{ chosen: one.id === id }}>
                     <td>
-                      <a href={carrying(own_board_path(one), place.query, ['by'])} aria-current={one.id === id ? 'true' : undefined} dir="auto">{one.task}</a>
+                      <a href={carrying(own_board_path(one), place.query, ['by'])} aria-current={one.id === id ? 'true' : undefined} dir="auto"><Underscored text={one.task} /></a>
                       <bdi class="second">{describe_board(one, list.items)}</bdi>
                     </td>
                     <td class="right">{count(one.run_count)}</td>
@@ -93,4 +94,5 @@
 
 <style>
   td a { display: inline-block; min-height: 1.5rem; margin-right: 0.5rem }
+  td bdi { display: inline-block }
 </style>

@@ -131,6 +131,12 @@
       {/if}
       {#if pool.data && pool.data.left_out > 0}<p class="more small-text second">{left_out_sentence(pool.data.left_out)}</p>{/if}
     </section>
+    {#if session.user && boards.data?.items.length}
+      <section class="card">
+        <h2 class="row apart">The lab’s questions <a class="small-text all" href={kOwnBoards}>All boards</a></h2>
+        <BoardLeaders boards={boards.data.items} />
+      </section>
+    {/if}
     {#if here !== 0}
       <section class={['card', !pool.data && !pool.problem && 'machines-room']}>
         <h2>Machines</h2>
@@ -159,12 +165,6 @@
     {/if}
   </div>
   <div class="stack">
-    {#if session.user && boards.data?.items.length}
-      <section class="card">
-        <h2 class="row apart">The lab’s questions <a class="small-text all" href={kOwnBoards}>All boards</a></h2>
-        <BoardLeaders boards={boards.data.items} />
-      </section>
-    {/if}
     {#if pool.data?.settled}<SettledCard item={pool.data.settled} />{:else if !pool.data && !pool.problem}<div class="card settled-room"></div>{/if}
     {#if pool.data && pool.data.rates.items_per_s.some((value) => value > 0)}
       <section class="card">

@@ -385,10 +385,10 @@ TEST_P(BoardAudiencesTest, ABoardShowsOnlyWhatItsReaderSeesOfEachRun) {
       const std::string text = read(reader, path).body;
       EXPECT_TRUE(has(text, kFirst) && has(text, kSecond)) << text;
       EXPECT_FALSE(has(text, "secret"));
-      for (const char* own : {"cc000000", "org/cc", "nickname"})
-        EXPECT_EQ(has(text, own), is_owner);
-      for (const char* own : {"recipe", "password"})
-        EXPECT_EQ(has(text, own), is_owner && path != "/boards") << own;
+      for (const char* own : {"cc000000", "org/cc", "nickname", "password"})
+        EXPECT_EQ(has(text, own), is_owner) << own;
+      // The list has only the settings of a score, and this task is not marked as a file's.
+      EXPECT_EQ(has(text, "recipe"), is_owner && path != "/boards");
       EXPECT_TRUE(is_owner || !has(text, "hidden"));
     }
   }

@@ -12,6 +12,7 @@
 #include "results/ranking/question_boards.h"
 #include "results/ranking/ranking_columns.h"
 #include "results/ranking/ranking_view.h"
+#include "results/ranking/run_variants.h"
 #include "web/accounts/hub_copies.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
@@ -120,13 +121,18 @@ std::vector<QuestionBoard> find_lab_boards(const ApiSources& sources, const LabR
 }
 
 Json lab_run_json(const LabRuns& lab, const QuestionBoard::Table& table,
-                  const QuestionBoard::Row& row) {
+                  const QuestionBoard::Row& row, const std::vector<std::string>& shared_settings) {
+  std::vector<std::string> settings =
+      results::list_scored_settings(lab.runs[row.run].row, row.score.task);
+  std::erase_if(settings,
+                [&](const auto& one) { return std::ranges::count(shared_settings, one) > 0; });
   const auto ranked =
       std::ranges::count_if(table, [](const auto& one) { return one.rank.has_value(); });
   Json json = lab.labels[row.run];
   json.update({{"value", finite(row.score.metric.value())},
                {"interval", results::bounds_json(results::score_bounds(row.score))},
                {"rank", rank_json(row.rank, ranked)},
+               {"settings", settings},
                {"votes", row.score.task.least_votes()}});
   if (!row.not_ranked.empty()) json["not_ranked"] = row.not_ranked;
   return json;
@@ -136,6 +142,7 @@ Json lab_run_json(const LabRuns& lab, const QuestionBoard::Table& table,
 Json lab_board_json(const LabRuns& lab, const QuestionBoard& board, size_t max_tables,
                     size_t max_rows) {
   const results::MainScore& first = board.tables.front().front().score;
+  const std::vector<std::string> settings = board.shared_settings(lab.runs);
   Json runs = Json::array();
   size_t count = 0;
   int64_t latest_ms = 0;
@@ -144,7 +151,7 @@ Json lab_board_json(const LabRuns& lab, const QuestionBoard& board, size_t max_t
       ++count;
       latest_ms = std::max(latest_ms, lab.runs[row.run].row.ended_at_ms());
       if (i < max_tables && runs.size() < max_rows)
-        runs.push_back(lab_run_json(lab, board.tables[i], row));
+        runs.push_back(lab_run_json(lab, board.tables[i], row, settings));
     }
   }
   return {{"id", board.id},
@@ -154,7 +161,7 @@ Json lab_board_json(const LabRuns& lab, const QuestionBoard& board, size_t max_t
           {"is_subset", wire::is_subset(first.task)},
           {"metric", first.metric.name()},
           {"higher_is_better", !first.metric.traits().lower_is_better()},
-          {"settings", board.shared_settings(lab.runs)},
+          {"settings", settings},
           {"run_count", count},
           {"latest_ms", latest_ms},
           {"runs", std::move(runs)}};

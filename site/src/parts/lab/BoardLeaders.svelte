@@ -4,6 +4,7 @@
   import { counted, range, score } from '../../lib/format.ts';
   import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { rank } from '../../lib/words.ts';
+  import Underscored from '../display/Underscored.svelte';
   import { describe_board, own_board_path } from './boards.ts';
   let { boards }: { boards: Schemas['BoardSummary'][] } = $props();
 </script>
@@ -11,14 +12,15 @@
 <ul class="plain-list stack">
   {#each boards as board (board.id)}
     <li>
-      <a href={own_board_path(board)} dir="auto">{board.task}</a>
+      <a href={own_board_path(board)} dir="auto"><Underscored text={board.task} /></a>
       <p class="caption" dir="auto">{counted(board.run_count, 'run')} by {board.metric}{board.higher_is_better ? '' : ' ↓'} on {describe_board(board, boards)}</p>
       <ol class="plain-list small-text">
         {#each board.runs as run (`${run.job}.${String(run.run)}`)}
-          {@const label = with_options(checkpoint_label(run.model), run.model) + (run.name === undefined ? '' : ` (${run.name})`)}
+          {@const label = with_options(checkpoint_label(run.model), run.model)}
+          {@const own = run.settings.join(', ')}
           <li>
             <span class="rank second" title={run.not_ranked}><span class="visually-hidden">Rank </span>{rank(run.rank)}</span>
-            <span class="cut" title={label} dir="auto">{label}</span>
+            <span class="cut" title="{label} {own}"><bdi>{label}</bdi> <bdi class="second">{own}</bdi></span>
             <span class="no-wrap"><strong>{score(run.value)}</strong>{#if run.interval}<span class="interval second">({range(run.interval.low, run.interval.high)})</span>{/if}</span>
           </li>
         {/each}

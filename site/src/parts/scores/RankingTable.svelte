@@ -79,5 +79,5 @@
   .below { display: block }
   .table thead .rank, .table tbody .rank { width: 1%; white-space: nowrap }
   @media (max-width: 899px) { .plot { display: none } }
-  @media (max-width: 639px) { .wide { display: none } .table td .below, .table thead th { white-space: normal } }
+  @media (max-width: 639px) { .wide { display: none } .table td .below, .table thead th { white-space: normal; overflow-wrap: normal } }
 </style>
