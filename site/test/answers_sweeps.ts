@@ -24,20 +24,28 @@ export function model_sweeps({ organisation, name }: Record<string, string>, que
   return ok({ items: query.has('job') ? [limited] : [series(1, every(10_000, 14), 'step*'), limited, perplexity] });
 }
 
-// Six checkpoints on three tasks. The last checkpoint lacks its perplexity.
-export function checkpoint_table(scenario: fx.Scenario): Reply {
+// Six checkpoints on three tasks and a KL divergence. The last one lacks its perplexity, and has fewer items of the first task.
+export function checkpoint_scores(scenario: fx.Scenario): fx.Schemas['CheckpointTable'] {
   const steps = every(500, scenario.jobs === 'none' ? 0 : 6);
   const all = steps.length === 0 ? [] : [
     series(1, steps, 'checkpoint-*'),
     series(2, steps, 'checkpoint-*', { task: 'own_questions', metric: 'muster_acc', filter: 'contains', n: 25, documents: 25, chance: null }),
     series(3, steps.slice(0, -1), 'checkpoint-*', { task: 'wikitext', metric: 'word_perplexity', higher_is_better: false, chance: null, n: 62, documents: 62 }),
   ];
-  const columns = all.map(({ task, metric, filter, shots, n, higher_is_better }) => ({ task, metric, filter, shots, n, higher_is_better, settings_label: '', settings: [] }));
-  const rows = steps.map((step, i) => ({
-    model: { ...fx.model(13), name: `checkpoint-${step}`, label: `./runA/checkpoint-${step}` },
-    cells: all.flatMap(({ points }, column) => points.slice(i, i + 1).map(({ value, interval }) => ({ column, job: fx.hex(step, 16), run: 1, value, interval, notes: [] }))),
-  }));
-  return ok({ columns, rows, series: all, has_muster_acc: all.length > 0, is_complete: true });
+  const columns = all.map(({ id, task, metric, filter, shots, n, higher_is_better }) => ({ id, task, metric, filter, shots, n, higher_is_better, settings_label: '', settings: [], measures_divergence: false }));
+  if (all.length > 0) columns.push({ ...columns[2]!, id: 'kl', task: 'kl_divergence', measures_divergence: true }, { ...columns[0]!, id: 'limited', n: 10 });
+  const baseline = { job: fx.hex(500, 16), run: 1, label: './runA/checkpoint-500' };
+  const rows = steps.map((step, i) => {
+    const run = { job: fx.hex(step, 16), run: 1, notes: [] }, is_last = i === steps.length - 1;
+    const cells = all.flatMap(({ points }, column) => points.slice(i, i + 1).map(({ value, interval }) => ({ ...run, column: is_last && column === 0 ? 4 : column, value, interval })));
+    return { model: { ...fx.model(13), name: `checkpoint-${step}`, label: `./runA/checkpoint-${step}` }, cells: [...cells, { ...run, column: 3, value: 1.0883, interval: null, ...(!is_last && { baseline }) }] };
+  });
+  const others = all.length === 0 ? [] : ['lr4', ''].map((name, i) => {
+    const other = series(7 + i, every(400, 5 + i), 'checkpoint-*');
+    return { name, source: `./run${'BC'[i]}/`, plot: all[0]!.id, series: { ...other, points: other.points.map((point) => ({ ...point, job: fx.hex(point.step + i, 16) })) } };
+  });
+  const trainings = [...all.map((one) => ({ name: 'lr3', source: './runA/', plot: one.id, series: one })), ...others];
+  return { columns, rows, series: all, trainings, has_muster_acc: all.length > 0, is_complete: true };
 }
 
 type Column = fx.Schemas['RankedColumn'];
@@ -48,7 +56,7 @@ function column(title: string, role: Column['role'], format: Column['format'], c
   return whole.some(({ value }) => value !== null) ? [{ key: title.toLowerCase(), title, help, role, format, cells: whole }] : [];
 }
 
-// The runs are those of checkpoint_table(). On its own questions they stand for quantized files with a varied prompt.
+// The runs are those of checkpoint_scores(). On its own questions they stand for quantized files with a varied prompt.
 export function ranking(query: URLSearchParams): Reply {
   const words = query.get('runs')!.split(','), first = query.get('baseline') ?? words[0]!, task = query.get('task')!;
   const runs = [first, ...words.filter((word) => word !== first)].map((word) => {
@@ -64,7 +72,7 @@ export function ranking(query: URLSearchParams): Reply {
       difference: paired(gain), difference_interval: paired({ low: gain - 0.21, high: gain + 0.21 }), flipped: paired(gain + 0.08), changed: is_own ? paired(0.4 + gain) : null,
     };
   });
-  if (task === 'wikitext') {  // It stands for a KL divergence.
+  if (task === 'kl_divergence') {
     const measured = rows.map((row, index): fx.Schemas['RankedRow'] => {
       const value = 0.001 * 5 ** index, is_lower_bound = index === rows.length - 1;
       const divergence = { model: `./q/model-Q${9 - index}_0.gguf`, value, interval: is_lower_bound ? null : { low: 0.9 * value, high: 1.1 * value }, is_lower_bound, same_top_token: 1 - 0.1 * index, tokens: 7400 };

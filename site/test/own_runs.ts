@@ -27,8 +27,8 @@ async function download_samples(): Promise<string> {
 }
 
 async function manage_local_run(): Promise<void> {
-  const run = page.locator('main [data-row]', { hasText: name });
-  await run.waitFor();
+  await page.getByRole('heading', { name, level: 1 }).waitFor();
+  const run = page.getByRole('link', { name: 'questions', exact: true });
   await check_page();
   await run.click();
   await page.getByText(text).first().waitFor();

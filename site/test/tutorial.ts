@@ -31,6 +31,8 @@ async function with_list(act: () => Promise<unknown>) {
 
 try {
   await page.goto(link);
+  await page.getByRole('heading', { name: 'second', level: 1 }).waitFor();
+  await page.getByRole('link', { name: 'Checkpoints' }).click();
   const first = page.getByRole('link', { name: / first$/ });
   await first.waitFor();
   await photograph('1-runs');

@@ -1,6 +1,7 @@
 // Every page in every state: which URL, in which pool. `does` brings a page into its state after it was opened.
 import type { Page } from 'playwright-core';
 import { kDropped, kJobs, kOfPlugin, kOwnFile, kWithGroups, hex, model } from './fixtures.ts';
+import { experiment_id, kExperiments } from './fixtures_experiments.ts';
 import { kChatItem } from './fixtures_items.ts';
 
 export interface View { name: string; url: string; pool?: string; does?: (page: Page) => Promise<void>; expects?: number }
@@ -8,6 +9,7 @@ export interface View { name: string; url: string; pool?: string; does?: (page: 
 const run = (i: number) => `/jobs/${kJobs[i]?.job}/${kJobs[i]?.run}`;
 const word = (i: number) => `${kJobs[i]?.job}.${kJobs[i]?.run}`;
 const click = (name: string | RegExp) => async (page: Page) => page.getByRole('button', { name }).first().click();
+const sweep_link = `/models/EleutherAI/pythia-31m?sweep=${hex(1, 16)}&experiment=${experiment_id('training')}#steps`;
 const machine = (i: number) => `/machines/${hex(i + 1, 16)}`;
 
 // `expects`: the status that the page is about; the browser logs it, and that is no fault of the page.
@@ -21,9 +23,17 @@ export const kViews: View[] = [
   { name: 'start-menu', url: '/', does: async (page) => { const menu = page.getByRole('button', { name: 'Menu' }); if (await menu.isVisible()) await menu.click(); } },
   { name: 'start-keys', url: '/', does: async (page) => page.keyboard.press('?') },
   { name: 'viewer', url: '/viewer/', pool: 'user=lender' },
-  { name: 'viewer-selected', url: '/viewer/', pool: 'user=lender', does: async (page) => { for (const i of [0, 3]) await page.getByRole('checkbox').nth(i).check(); } },
-  { name: 'viewer-divergence', url: '/viewer/?rank=wikitext', pool: 'user=lender' },
+  ...kExperiments.slice(1).map((kind) => ({ name: `viewer-experiment-${kind}`, url: `/viewer/experiments/${experiment_id(kind)}`, pool: 'user=lender' })),
   { name: 'viewer-ranking', url: '/viewer/?rank=own_questions', pool: 'user=lender', does: async (page) => { await page.getByLabel('Baseline of the ranking').selectOption({ index: 1 }); } },
+  { name: 'viewer-checkpoints', url: '/viewer/checkpoints', pool: 'user=lender' },
+  { name: 'viewer-selected', url: '/viewer/checkpoints', pool: 'user=lender', does: async (page) => { for (const i of [0, 1]) await page.locator('tbody tr').nth(i).getByRole('checkbox').first().check(); } },
+  { name: 'viewer-setting', url: '/viewer/checkpoints?setting=limited', pool: 'user=lender' },
+  { name: 'experiments-none-found', url: '/experiments?q=zzzz', pool: 'user=operator' },
+  { name: 'experiments-error', url: '/experiments', pool: 'user=lender&fail=/experiments', expects: 503 },
+  { name: 'experiment-missing', url: '/experiments/0000000000000000', pool: 'user=lender', expects: 404 },
+  { name: 'experiment-signed-out', url: `/experiments/${experiment_id('models')}` },
+  { name: 'experiment-of-link', url: sweep_link, pool: 'user=lender', does: (page) => page.getByRole('heading', { name: 'lr3', level: 1 }).waitFor() },
+  { name: 'experiment-of-link-signed-out', url: sweep_link, does: (page) => page.getByRole('heading', { name: 'Scores over training' }).waitFor() },
   { name: 'viewer-empty', url: '/viewer/', pool: 'user=lender&jobs=none' },
   { name: 'viewer-unfinished', url: '/viewer/jobs?state=cancelled', pool: 'user=lender&unfinished=interrupted' },
   ...['running', 'interrupted'].map((state) => ({ name: `viewer-${state}`, url: `/viewer${run(6)}`, pool: `user=lender&unfinished=${state}` })),

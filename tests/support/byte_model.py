@@ -25,12 +25,12 @@ def _tokenizer(special_tokens: Sequence[str]) -> dict[str, object]:
     }
 
 
-def _weights(tokens: int) -> bytes:
+def _weights(tokens: int, seed: int) -> bytes:
     shapes = {"embed_tokens": [tokens, _WIDTH], "norm": [_WIDTH]}
     shapes |= {f"layers.0.{name}_layernorm": [_WIDTH] for name in ("input", "post_attention")}
     shapes |= {f"layers.0.self_attn.{name}_proj": [_WIDTH, _WIDTH] for name in "qkvo"}
     shapes |= {f"layers.0.mlp.{name}_proj": [_WIDTH, _WIDTH] for name in ("gate", "up", "down")}
-    generator = random.Random(1)
+    generator = random.Random(seed)
     header, data = {}, b""
     for name, shape in shapes.items():
         values = [generator.gauss(0, 0.3) if len(shape) > 1 else 1 for _ in range(math.prod(shape))]
@@ -42,7 +42,7 @@ def _weights(tokens: int) -> bytes:
     return struct.pack("<Q", len(text)) + text + data
 
 
-def write_byte_model(folder: Path, context: int, special_tokens: Sequence[str] = ()) -> str:
+def write_byte_model(folder: Path, context: int, special_tokens: Sequence[str] = (), seed: int = 1) -> str:
     tokens = END_TOKEN + 1 + len(special_tokens)
     config = {
         "architectures": ["LlamaForCausalLM"],
@@ -61,5 +61,5 @@ def write_byte_model(folder: Path, context: int, special_tokens: Sequence[str] =
     folder.mkdir()
     for name, content in (("config", config), ("tokenizer", _tokenizer(special_tokens)), ("tokenizer_config", special)):
         (folder / f"{name}.json").write_text(json.dumps(content))
-    (folder / "model.safetensors").write_bytes(_weights(tokens))
+    (folder / "model.safetensors").write_bytes(_weights(tokens, seed))
     return str(folder)

@@ -14,6 +14,7 @@ from contextlib import closing
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from tests.support.day_of_runs import day_of_runs
 from tests.support.earlier_rules import as_of_earlier_rules
 from tests.support.processes import Process, free_port
 from tests.support.programs import NEOX, ROOT
@@ -121,6 +122,20 @@ class View(OwnRunsTest):
         self.assertEqual(request(f"{link}api/v1/{path}")[0], 404)
         self.assertEqual((first.stop(), second.stop()), (0, 0))
         self.assertNotIn(link.split("/")[3], "".join(first.lines))
+
+    def test_after_a_day_of_runs(self):
+        require_browser()
+        env = os.environ | self.environment
+        for arguments in day_of_runs(Path(self.folder)):
+            command = [self.program, "run", "--local", *arguments]
+            done = subprocess.run(command, cwd=self.folder, env=env, capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.succeed("rm", "--local", "shots/v2")
+        link, page = self.view("lr3")[1].split("experiments/")
+        self.assertEqual(json.loads(request(f"{link}api/v1/experiments/{page}")[2])["name"], "lr3")
+        command = [NODE, "test/day_of_runs.ts", link]
+        done = subprocess.run(command, cwd=ROOT / "site", capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_the_browser_gets_a_private_file_and_no_key(self):
         opener = Path(self.path("bin", "xdg-open"))
