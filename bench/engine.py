@@ -2,9 +2,10 @@
 
 The native engine and llama.cpp are timed as whole processes, and the pool as one `muster run`. lm-eval's hf backend and
 the transformers engine are timed from the first request to the last answer, tokenizing included.
-The cases texts-N, context-N and long-texts time only generation steps, beside their limit and llama.cpp in BF16.
+The cases texts-N and context-N time a few generation steps, beside their limit and llama.cpp in BF16.
+long-texts times whole texts instead, including the growth of the KV cache.
 The cases gguf-* compare the llama engine with llama.cpp's own programs, on SmolLM2-1.7B-Instruct in Q4_K_M.
-gguf-long-texts has the random model of long-texts instead. gguf-limit compares two token limits on a narrow one.
+gguf-long-texts has the texts and model of long-texts. gguf-limit compares two token limits on a narrow one.
 The cases MODEL-generate time the transformers engine beside lm-eval.
 Exits with 1 if the answers differ.
 """

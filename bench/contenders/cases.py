@@ -37,7 +37,7 @@ CASES = {
 
 # The head is the embedding table, so a step reads every weight.
 DEEP = Llama(1024, 4096, num_hidden_layers=24, num_attention_heads=16, num_key_value_heads=4, tie_word_embeddings=True)
-# Its float32 cache for long-texts is as large as its weights.
+# At the end of long-texts, its float32 cache is as large as its weights.
 SHALLOW = Llama(1024, 4096, num_hidden_layers=6, num_attention_heads=8, num_key_value_heads=4, tie_word_embeddings=True)
 # It has the KV cache of Qwen3 8B.
 NARROW = Llama(1024, 256, 36, 8, 8, tie_word_embeddings=True, max_position_embeddings=40960)
@@ -45,11 +45,16 @@ NARROW = Llama(1024, 256, 36, 8, 8, tie_word_embeddings=True, max_position_embed
 
 @dataclass(frozen=True)
 class StepCase:
-    """Generation steps of so many texts, each after `context` tokens."""
+    """Each round generates `steps` tokens for so many texts, each after `context` tokens."""
 
     texts: int
     context: int
     model: Llama = DEEP
+    steps: int = 8
+    rounds: int = 5
+
+    def mean_length(self) -> int:
+        return self.context + self.steps // 2
 
 
 STEP_CASES = {
@@ -58,7 +63,8 @@ STEP_CASES = {
     "texts-16": StepCase(16, 32),
     "texts-64": StepCase(64, 32),
     "context-8192": StepCase(1, 8192),
-    "long-texts": StepCase(8, 1536, SHALLOW),
+    # In a second round, the cache would not have to grow.
+    "long-texts": StepCase(8, 32, SHALLOW, steps=1536, rounds=1),
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
 GGUF_CASES = ("gguf-hellaswag", "gguf-texts-1", "gguf-texts-16", "gguf-long-texts", "gguf-limit", "gguf-mmlu")

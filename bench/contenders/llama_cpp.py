@@ -29,14 +29,14 @@ def quantize(source: Path, target: Path, name: str) -> None:
     output_of([str(TOOLS / "llama-quantize"), str(source), str(target), name])
 
 
-def generation_speed(model: Path, threads: int, case: StepCase, steps: int) -> float:
+def generation_speed(model: Path, threads: int, case: StepCase) -> float:
     """The tokens per second that llama-batched-bench reports. They exclude the prompts and the choice of tokens.
 
     To save time, it computes one prompt and copies it into each text's own cache.
     """
     command = [str(TOOLS / "llama-batched-bench"), "--model", str(model), "--threads", str(threads)]
-    command += ["--output-format", "jsonl", "--ctx-size", str(case.texts * (case.context + steps))]
-    output = output_of([*command, "-pps", "-npp", str(case.context), "-ntg", str(steps), "-npl", str(case.texts)])
+    command += ["--output-format", "jsonl", "--ctx-size", str(case.texts * (case.context + case.steps))]
+    output = output_of([*command, "-pps", "-npp", str(case.context), "-ntg", str(case.steps), "-npl", str(case.texts)])
     return float(json.loads(next(line for line in output.splitlines() if line.startswith("{")))["speed_tg"])
 
 

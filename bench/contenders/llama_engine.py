@@ -5,6 +5,7 @@ import os
 import statistics
 import subprocess
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 
 from bench.contenders import llama_cpp
@@ -16,7 +17,7 @@ from bench.contenders.random_llama import Llama, write_model
 
 MODEL = DEPS / "smol-1.7b-gguf/Q4_K_M.gguf"
 END_TOKEN = 2
-ROUNDS, STEPS = 5, 12
+LIMIT_ROUNDS, SHORT_STEPS = 5, 12
 
 
 def usage_of(command: list[str], folder: Path) -> tuple[float, float]:
@@ -52,9 +53,9 @@ def compare_generation(bin_directory: Path, threads: int, case: StepCase, model:
     prompts, ours, theirs = distinct_prompts(case.texts, case.context), [], []
     with native_steps(bin_directory, model, threads, END_TOKEN) as engine:
         engine.generate(prompts, 1)
-        for _ in range(ROUNDS):
-            ours.append(case.texts / engine.seconds_per_step(prompts, STEPS))
-            theirs.append(llama_cpp.generation_speed(model, threads, case, STEPS))
+        for _ in range(case.rounds):
+            ours.append(case.texts / engine.seconds_per_step(prompts, case.steps))
+            theirs.append(llama_cpp.generation_speed(model, threads, case))
     for label, speeds in (("llama engine", ours), ("llama-batched-bench", theirs)):
         show(f"  {label:20}{statistics.median(speeds):7.1f} tokens/s  rounds: {min(speeds):.1f} to {max(speeds):.1f}")
     show(f"  the engine has {statistics.median(ours) / statistics.median(theirs):.0%} of the speed")
@@ -66,7 +67,7 @@ def compare_limits(bin_directory: Path, threads: int, folder: Path) -> None:
     seconds: dict[int, list[float]] = {256: [], 32_768: []}
     tokens = {}
     requests = [{"context": prompt, "noise_seed": seed} for seed, prompt in enumerate(distinct_prompts(16, 8))]
-    for _ in range(ROUNDS):
+    for _ in range(LIMIT_ROUNDS):
         for limit, rounds in seconds.items():
             settings = {"until": ["ter"], "max_gen_toks": limit, "do_sample": True}
             write_lines(folder / "requests", (request | settings for request in requests))
@@ -101,7 +102,9 @@ def run(name: str, bin_directory: Path, threads: int, items: int) -> None:
             compare_limits(bin_directory, threads, Path(folder))
         elif name == "gguf-mmlu":
             compare_computed_tokens(bin_directory, threads, items, Path(folder))
+        elif name == "gguf-long-texts":
+            case = STEP_CASES["long-texts"]
+            compare_generation(bin_directory, threads, case, random_gguf(case.model, Path(folder)))
         else:
-            case = STEP_CASES[name.removeprefix("gguf-")]
-            model = random_gguf(case.model, Path(folder)) if name == "gguf-long-texts" else MODEL
-            compare_generation(bin_directory, threads, case, model)
+            case = replace(STEP_CASES[name.removeprefix("gguf-")], steps=SHORT_STEPS)
+            compare_generation(bin_directory, threads, case, MODEL)

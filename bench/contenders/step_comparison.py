@@ -13,9 +13,6 @@ from bench.contenders.comparison import show
 from bench.contenders.native_steps import Steps, distinct_prompts, native_steps
 from bench.contenders.random_llama import write_model
 
-ROUNDS = 5
-STEPS = 8  # Per round.
-
 
 def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase, peer: Path | None, threads: int) -> None:
     """Shows the speed beside its limit, and beside llama.cpp's on the file `peer`.
@@ -24,16 +21,17 @@ def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase, peer: Path 
     """
     prompts = distinct_prompts(case.texts, case.context)
     engine.generate(prompts, 1)
-    step_bytes = case.model.weight_bytes() + case.model.cache_bytes(case.texts * case.context)
+    step_bytes = case.model.weight_bytes() + case.model.cache_bytes(case.texts * case.mean_length())
     # A weight has two bytes and takes two operations per token.
-    operations = case.model.weight_bytes() + 4 * case.model.hidden_size * case.model.num_hidden_layers * case.context
+    attention = 4 * case.model.hidden_size * case.model.num_hidden_layers * case.mean_length()
+    operations = case.model.weight_bytes() + attention
     before = limit.matrix_product_rate()
     rates, times, others = [bandwidth.measure()], [], []
-    for _ in range(ROUNDS):
-        times.append(engine.seconds_per_step(prompts, STEPS))
+    for _ in range(case.rounds):
+        times.append(engine.seconds_per_step(prompts, case.steps))
         rates.append(bandwidth.measure())
         if peer:
-            others.append(llama_cpp.generation_speed(peer, threads, case, STEPS))
+            others.append(llama_cpp.generation_speed(peer, threads, case))
     byte_rate, operation_rate = statistics.median(rates), (before + limit.matrix_product_rate()) / 2
     limits = {"memory": case.texts * byte_rate / step_bytes, "arithmetic": operation_rate / operations}
     speeds = [case.texts / seconds for seconds in times]
@@ -62,5 +60,5 @@ def compare_steps(names: list[str], contenders: Collection[str], bin_directory: 
             with native_steps(bin_directory, model, threads, shape.eos_token_id) as engine:
                 for name in group:
                     case, weights = STEP_CASES[name], shape.weight_bytes() / 2e9
-                    show(f"{name}: {weights:.2f} B bfloat16 weights, prompts of {case.context} tokens")
+                    show(f"{name}: {weights:.2f} B bfloat16 weights, {case.steps} steps after {case.context} tokens")
                     time_native(engine, bandwidth, case, peer, threads)
