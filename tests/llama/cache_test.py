@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests.llama.engine import Engine, generate
 from tests.llama.engine_test import letters
-from tests.llama.models import ARCHITECTURES, END_TOKEN, write_model
+from tests.llama.models import ARCHITECTURES, END_TOKEN, quantize, write_model
 from tests.support.programs import NEOX
 
 TOKEN_BYTES = 1036  # Of the two layers of a float32 model.
@@ -90,6 +90,13 @@ class Cache(unittest.TestCase):
                 requests = [generate(prompt, 2, suppressed_tokens=[end_token]) for prompt in prompts]
                 engine.ask([requests[0] | {"max_gen_toks": 1}, *requests[1:]])
                 self.assertGreaterEqual(engine.most_running, count - 1)
+
+    def test_the_attention_scores_of_a_float32_file_count_as_cache(self):
+        bound, scratch, scores = 100 * 10**6, 500 * 10**6, 4 * 512 * 4  # Of four heads and a whole batch.
+        with Engine(write_model(self.path), kv_cache_bytes=bound) as engine:
+            self.assertTrue(bound < engine.ready["cache_tokens"] * (TOKEN_BYTES + scores) < bound + scratch // 2)
+        with Engine(quantize(self.path, self.path.with_name("half.gguf"), "F16"), kv_cache_bytes=bound) as engine:
+            self.assertGreater(engine.ready["cache_tokens"], 65_536)
 
     def test_finished_conversations_stay_cached(self):
         with Engine(write_model(self.path)) as engine:

@@ -79,6 +79,12 @@ class Cards(HubPoolTest):
                 self.assertEqual(engine.ready["gpu_layers"], layers)
                 self.assertEqual(bool(self.placed("attn_q.weight")), layers > 0)
 
+    def test_a_card_that_attends_to_the_whole_cache_gets_a_smaller_one(self):
+        model = quantize(write_model(self.path("wide.gguf"), layers=1, context=640), self.path("m.gguf"))
+        for settings, tokens in (({}, 128 * 640), ({"old": "1"}, 65_536)):
+            with self.subTest(settings), Engine(model, self.cards(2 * RESERVE, **settings), device="cuda") as engine:
+                self.assertEqual(engine.ready["cache_tokens"], tokens)
+
     def deep_model(self):
         """It has 7 MB. Its whole cache takes 67 MB, and the smallest 8 MB."""
         return quantize(write_model(self.path("wide.gguf"), layers=32, context=64), self.path("m.gguf"))

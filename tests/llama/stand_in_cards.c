@@ -4,6 +4,7 @@
 //   STAND_IN_CARDS       for each card FREE:LEFT. It reports FREE bytes. Once it has freed a buffer
 //                        of more than LEFT bytes, another program takes all but those.
 //   STAND_IN_INTEGRATED  if set, the cards are integrated ones
+//   STAND_IN_OLD         if set, their attention takes no list of cells, as before NVIDIA's Turing
 //   STAND_IN_WRONG       if set, they change the sign of each graph's last result
 //   STAND_IN_LOG         a file that gets the name of each tensor that is placed on a card
 #include <ggml-backend-impl.h>
@@ -117,6 +118,8 @@ static ggml_backend_buffer_type_t memory_of(ggml_backend_dev_t device) {
   return &card_of(device)->memory;
 }
 static bool supports_operation(ggml_backend_dev_t device, const struct ggml_tensor* operation) {
+  const bool has_cell_list = operation->op == GGML_OP_FLASH_ATTN_EXT && operation->src[5] != NULL;
+  if (has_cell_list && getenv("STAND_IN_OLD") != NULL) return false;
   return ggml_backend_dev_supports_op(cpu(), operation);
 }
 static bool supports_memory(ggml_backend_dev_t device, ggml_backend_buffer_type_t memory) {

@@ -11,8 +11,14 @@ constexpr int64_t kQuestionSlots = 6;  // Four choices, and the spare ones.
 constexpr int64_t kMinContextTokens = 1024;
 // Up to this size, a cache keeps whole texts that have finished.
 constexpr int64_t kKeptBytes = 1'000'000'000;
-// Two masks in float32. The scratch memory covers them up to kMaxMaskedTokens.
-constexpr int64_t kMaskBytesPerToken = kBatchTokens * 2 * 4;
+
+// Attention has two masks and its scores, in float32. The scratch memory covers as much as the
+// masks take at kMaxMaskedTokens.
+int64_t bytes_beyond_scratch(const CacheCosts& costs, int64_t tokens) {
+  constexpr int64_t kMasks = 2, kColumnBytes = kBatchTokens * 4;
+  const int64_t columns = (kMasks + costs.scored_heads) * tokens;
+  return std::max<int64_t>(0, columns - kMasks * kMaxMaskedTokens) * kColumnBytes;
+}
 
 // A fork of a slot passes through a buffer of one more window.
 int64_t window_cells(const CacheCosts& costs, int64_t slots) {
@@ -36,7 +42,7 @@ bool CacheCosts::keeps_only_windows(const CacheShape& shape) const {
 int64_t CacheCosts::bytes(const CacheShape& shape) const {
   const int64_t cells = keeps_only_windows(shape) ? window_cells(*this, shape.slots) : shape.tokens;
   return shape.tokens * token_bytes + cells * window_token_bytes + shape.slots * slot_bytes +
-         std::max<int64_t>(0, shape.tokens - kMaxMaskedTokens) * kMaskBytesPerToken;
+         bytes_beyond_scratch(*this, shape.tokens);
 }
 
 // Large recurrent states may exceed the bound, so that the choices of a question stay together.

@@ -29,6 +29,8 @@ struct CacheCosts {
   int64_t window_token_bytes = 0;  // Per token, in the layers that see only the last `window`.
   int64_t window = 0;
   int64_t slot_bytes = 0;  // Per sequence: the state of recurrent layers.
+  // Without the flash kernel, attention holds a score for each of these heads, rows and tokens.
+  int64_t scored_heads = 0;
 
   // Whether a window for each slot is cheaper than all tokens, which the slots can share.
   [[nodiscard]] bool keeps_only_windows(const CacheShape& shape) const;

@@ -33,6 +33,14 @@ Result<std::unique_ptr<Context>> Context::create(llama_model* model, const Setti
     return false;
   };
   wanted.abort_callback_data = made.get();
+  if (settings.on_operation) {
+    wanted.cb_eval = [](ggml_tensor* node, bool, void* data) {
+      static_cast<Context*>(data)->settings_.on_operation(*node);
+      return false;
+    };
+    wanted.cb_eval_user_data = made.get();
+  }
+  made->settings_ = settings;
   take_error();
   made->context_ = {LLAMA(llama_init_from_model)(model, wanted), {LLAMA(llama_free)}};
   if (!made->context_) {
@@ -44,7 +52,6 @@ Result<std::unique_ptr<Context>> Context::create(llama_model* model, const Setti
     return fail(Code::kUnsupported, "this is not a causal language model");
   made->batch_ = {LLAMA(llama_batch_ext_init)(made->context_.get()), {LLAMA(llama_batch_ext_free)}};
   made->model_ = model;
-  made->settings_ = settings;
   made->settings_.batch_tokens = wanted.n_batch;
   made->slots_.resize(settings.slots);
   return made;

@@ -35,6 +35,7 @@ class Context {
     bool has_float32_cache = false;  // This also selects attention without the flash kernel.
     bool has_cache_on_gpu = true;
     bool keeps_only_windows = false;  // As in CacheCosts.
+    std::function<void(const ggml_tensor&)> on_operation{};  // Sees each node that is computed.
   };
   struct Row {
     Slot slot;

@@ -99,7 +99,6 @@ Status LlamaModel::load_within(MemoryBudget budget) {
   gpu_layers_ = budget.gpu_layers;
   expert_layers_in_ram_ = std::ssize(budget.experts_in_ram);
   if (gpu_layers_ == 0) cards_.clear();
-  budget.masks_whole_cache = !cards_.empty() && cards_.front().backend != "CUDA";
   budget.may_get_more_cards = !cards_.empty() && get_bool(options_, "may_spread").value_or(false);
   MUSTER_TRY_STATUS(adopt(file_.load(cards_, budget)));
   MUSTER_TRY(predictor_, LlamaPredictor::create(model_.get(), limits_, budget));

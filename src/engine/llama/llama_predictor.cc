@@ -35,13 +35,11 @@ Result<std::unique_ptr<LlamaPredictor>> LlamaPredictor::create(llama_model* mode
   settings.batch_outputs =
       std::clamp(kMaxLogitBytes / 4 / limits.vocabulary, kMaxSlots, settings.batch_tokens);
   MUSTER_TRY(const CacheCosts costs, made->measure_cache());
-  // Only the flash kernel can skip the cells of other texts.
-  const bool masks_all = budget.masks_whole_cache || settings.has_float32_cache;
   made->plan_.emplace(
       costs,
       CachePlan::Bounds{.bytes = budget.cache_bytes,
                         .max_bytes = budget.max_cache_bytes,
-                        .max_tokens = masks_all ? kMaxMaskedTokens : kMaxCacheTokens,
+                        .max_tokens = made->masks_whole_cache_ ? kMaxMaskedTokens : kMaxCacheTokens,
                         .takes_all_bytes = budget.gpu_layers > 0},
       limits);
   // If the cards are too full, the caller can still use fewer layers.
@@ -51,19 +49,31 @@ Result<std::unique_ptr<LlamaPredictor>> LlamaPredictor::create(llama_model* mode
   return made;
 }
 
-// The saved state of a sequence tells the sizes for any architecture.
+// The saved state of a sequence tells the sizes for any architecture. The graph tells which kind of
+// attention libllama has chosen for the model and the devices. Only the flash kernel can skip the
+// cells of other texts, and only if it gets a list of cells.
 Result<CacheCosts> LlamaPredictor::measure_cache() {
+  int64_t scored_heads = 0;
+  const auto on_operation = [&](const ggml_tensor& node) {
+    constexpr int kMask = 1, kCellList = 5;
+    const bool has_scores = node.op == GGML_OP_SOFT_MAX && node.src[kMask] != nullptr;
+    if (has_scores) scored_heads = std::max(scored_heads, node.ne[2]);
+    if (has_scores || (node.op == GGML_OP_FLASH_ATTN_EXT && node.src[kCellList] == nullptr))
+      masks_whole_cache_ = true;
+  };
   MUSTER_TRY(const auto context,
              Context::create(model_, {.slots = 2,
                                       .batch_tokens = 4,
-                                      .has_float32_cache = settings_.has_float32_cache}));
+                                      .has_float32_cache = settings_.has_float32_cache,
+                                      .on_operation = on_operation}));
   const Slot shorter = context->acquire({}), longer = context->acquire({});
   const Context::Row rows[] = {{shorter, 0, false}, {longer, 0, false}, {longer, 0, true}};
   MUSTER_TRY_STATUS(context->compute(rows, 1));
   if (context->logits(2) == nullptr) return fail(Code::kUnsupported, "the model gives no logits");
   const int64_t token_bytes = context->state_bytes(longer) - context->state_bytes(shorter);
   CacheCosts costs{.window = LLAMA(llama_model_n_swa)(model_),
-                   .slot_bytes = std::max<int64_t>(0, context->state_bytes(shorter) - token_bytes)};
+                   .slot_bytes = std::max<int64_t>(0, context->state_bytes(shorter) - token_bytes),
+                   .scored_heads = scored_heads};
   if (costs.window > 0) {
     costs.window_token_bytes =
         context->partial_state_bytes(longer) - context->partial_state_bytes(shorter);

@@ -61,7 +61,8 @@ class LlamaPredictor final : public Predictor {
   MemoryBudget budget_;
   Context::Settings settings_;  // Of all contexts, apart from their shapes.
   std::optional<CachePlan> plan_;
-  CacheShape texts_;  // What the latest batch of texts needs.
+  bool masks_whole_cache_ = false;  // Attention reads the cells of all texts.
+  CacheShape texts_;                // What the latest batch of texts needs.
   int64_t crowded_tokens_ =
       0;  // The size of the latest context that copies of a prefix have filled.
   int64_t computed_tokens_ = 0;

@@ -134,6 +134,18 @@ TEST(CachePlan, TheCacheStartsSmallAndExceedsTheMaskOnlyIfAllowed) {
             450'000);
 }
 
+TEST(CachePlan, TheScoresOfAllHeadsCountWithoutTheFlashKernel) {
+  constexpr CacheCosts kCosts{.token_bytes = 1000, .scored_heads = 32};
+  const CachePlan plan(kCosts, {kGb, 2 * kGb}, kLongContext);
+  const auto with_scores = [](int64_t tokens) { return tokens * (1000 + 32 * kBatchTokens * 4); };
+  EXPECT_EQ(plan.bytes_alone(2048), 2048 * 1000);
+  EXPECT_GT(with_scores(plan.max_tokens()), kGb);
+  EXPECT_LT(with_scores(plan.max_tokens()), kGb + kScratchBytes);
+  EXPECT_GT(with_scores(plan.room_tokens()), 2 * kGb);
+  EXPECT_LT(with_scores(plan.room_tokens()), 2 * kGb + kScratchBytes);
+  EXPECT_FALSE(plan.shape_for({kMaxMaskedTokens, 1}, {}));
+}
+
 // The guard outlives its engine for a moment.
 bool becomes_empty(const Path& folder) {
   for (int tries = 0; tries < 3000 && !std::filesystem::is_empty(folder); ++tries) ::usleep(10'000);

@@ -31,8 +31,7 @@ struct MemoryBudget {
   int64_t cache_bytes = 0;                // What a batch of texts may use.
   int64_t max_cache_bytes = 0;            // What a single sequence may use.
   int64_t ram_room = 0;                   // What the weights and the scratch memory leave.
-  // plan_budget() leaves these two to its caller.
-  bool masks_whole_cache = false;   // The backend's attention reads the cells of all texts.
+  // plan_budget() leaves this to its caller.
   bool may_get_more_cards = false;  // A sequence that outgrows the cards fails with kCacheTooSmall.
 };
 
