@@ -4,7 +4,7 @@ import os
 import socket
 import subprocess
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 import cbor2
 
@@ -14,7 +14,9 @@ from tests.support.programs import ENGINE, WITH_LLAMA
 class Engine:
     """`ready` is the reply to `load`. A GGUF file gets the llama engine, and a directory the native one."""
 
-    def __init__(self, model: Path | str, env: dict[str, str] | None = None, **options: object) -> None:
+    def __init__(
+        self, model: Path | str, env: dict[str, str] | None = None, log: TextIO | None = None, **options: object
+    ) -> None:
         self.connection, theirs = socket.socketpair()
         command = [
             ENGINE,
@@ -26,7 +28,7 @@ class Engine:
         ]
         with theirs:
             self.process = subprocess.Popen(
-                command, pass_fds=[theirs.fileno()], env=os.environ | WITH_LLAMA | (env or {})
+                command, pass_fds=[theirs.fileno()], env=os.environ | WITH_LLAMA | (env or {}), stderr=log
             )
         self.stream = self.connection.makefile("rb")
         self.computed_tokens = self.most_running = 0

@@ -8,6 +8,12 @@
 #include "engine/scoring/encoder.h"
 
 namespace muster::engine::llama {
+namespace {
+
+// On a CPU, attention reads runs of 16 cells as fast as a cache that holds a single text.
+constexpr size_t kRunTokens = 32;
+
+}  // namespace
 
 bool is_recurrent(const llama_model* model) {
   return LLAMA(llama_model_is_recurrent)(model) || LLAMA(llama_model_is_hybrid)(model);
@@ -137,6 +143,9 @@ void Context::restore(Contents contents) {
 
 Status Context::compute(std::span<const Row> rows, int threads, std::function<void()> progress) {
   constexpr int32_t kNoRoom = 1;
+  if (std::ranges::max_element(slots_, {}, &SlotState::scattered)->scattered >= kRunTokens)
+    MUSTER_TRY_STATUS(gather_cells());
+  count_scattered(rows);
   LLAMA(llama_batch_ext_clear)(batch_.get());
   for (const Row& row : rows) {
     const auto position = static_cast<llama_pos>(length(row.slot));
@@ -193,7 +202,9 @@ Slot Context::copy(Slot source, size_t tokens) {
   if (slot != source && source >= 0) {
     LLAMA(llama_memory_seq_cp)(memory_, source, slot, -1, -1);
     slots_[slot].tokens = slots_[source].tokens;
+    slots_[source].scattered = std::min(slots_[source].scattered, length(source) - tokens);
   }
+  slots_[slot].scattered = 0;
   if (tokens < length(slot)) {
     slots_[slot].tokens.resize(tokens);
     if (!LLAMA(llama_memory_seq_rm)(memory_, slot, static_cast<llama_pos>(tokens), -1)) erase(slot);
@@ -214,6 +225,57 @@ bool Context::copy_windows(Slot slot) {
   llama_context* context = context_.get();
   return LLAMA(llama_state_seq_get_data_ext)(context, state.get(), bytes, slot, kPartial) > 0 &&
          LLAMA(llama_state_seq_set_data_ext)(context, state.get(), bytes, slot, kPartial) > 0;
+}
+
+// libllama gives the rows of a batch the next free cells, so the tokens of a step lie side by side.
+void Context::count_scattered(std::span<const Row> rows) {
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const bool is_in_run = rows.size() == 1 || (i > 0 && rows[i - 1].slot == rows[i].slot);
+    size_t& scattered = slots_[rows[i].slot].scattered;
+    scattered = is_in_run ? 0 : scattered + 1;
+  }
+}
+
+// Takes the scattered tokens of all slots out of the cache, and puts them back slot by slot. They
+// pass through an idle slot, because libllama saves and restores only whole sequences.
+Status Context::gather_cells() {
+  struct Tail {
+    Slot slot;
+    llama_pos first;
+    std::vector<uint8_t> state{};
+  };
+  const Slot spare = oldest_idle(false);
+  const int64_t window = LLAMA(llama_model_n_swa)(model_);
+  std::vector<Tail> tails;
+  int64_t tokens = 0;
+  for (Slot slot = 0; slot < std::ssize(slots_); ++slot) {
+    const int64_t end = std::ssize(slots_[slot].tokens);
+    int64_t first = end - static_cast<int64_t>(std::exchange(slots_[slot].scattered, 0));
+    // A saved state omits what lies before the window or the chunk, and can_resume() would not see
+    // that gap.
+    if (window > 0) first = std::max(first, (end - 1) / window * window);
+    if (first >= end || slot == spare) continue;
+    tails.push_back({slot, static_cast<llama_pos>(first)});
+    tokens += end - first;
+  }
+  if (spare < 0 || tails.size() < 2 || tokens > settings_.max_gathered_tokens) return {};
+  erase(spare);
+  take_error();
+  for (auto& [slot, first, state] : tails) {
+    LLAMA(llama_memory_seq_cp)(memory_, slot, spare, first, -1);
+    state.resize(state_bytes(spare));
+    if (LLAMA(llama_state_seq_get_data)(context_.get(), state.data(), state.size(), spare) == 0)
+      return fail(Code::kFailed, "llama.cpp failed: " + take_error());
+    LLAMA(llama_memory_seq_rm)(memory_, spare, -1, -1);
+    LLAMA(llama_memory_seq_rm)(memory_, slot, first, -1);
+  }
+  for (const auto& [slot, first, state] : tails) {
+    if (LLAMA(llama_state_seq_set_data)(context_.get(), state.data(), state.size(), spare) == 0)
+      return fail(Code::kFailed, "llama.cpp failed: " + take_error());
+    LLAMA(llama_memory_seq_cp)(memory_, spare, slot, first, -1);
+    LLAMA(llama_memory_seq_rm)(memory_, spare, -1, -1);
+  }
+  return {};
 }
 
 void Context::erase(Slot slot) {

@@ -25,6 +25,8 @@ class Context {
   struct SlotState {
     std::vector<TokenId> tokens;
     uint64_t last_use = 0;  // 0 for a slot that is idle and empty.
+    // So many of its last tokens lie between those of other slots, in cells that it does not share.
+    size_t scattered = 0;
     bool is_busy = false, is_checkpoint = false;
   };
 
@@ -35,6 +37,8 @@ class Context {
     bool has_float32_cache = false;  // This also selects attention without the flash kernel.
     bool has_cache_on_gpu = true;
     bool keeps_only_windows = false;  // As in CacheCosts.
+    // The size of the buffer in which it sorts new cells by slot. 0 for a recurrent model.
+    int64_t max_gathered_tokens = 0;
     std::function<void(const ggml_tensor&)> on_operation{};  // Sees each node that is computed.
   };
   struct Row {
@@ -92,6 +96,8 @@ class Context {
   [[nodiscard]] Slot oldest_idle(bool with_tokens) const;
   Slot copy(Slot source, size_t tokens);
   bool copy_windows(Slot slot);
+  void count_scattered(std::span<const Row> rows);
+  Status gather_cells();
   void erase(Slot slot);
 
   Settings settings_;

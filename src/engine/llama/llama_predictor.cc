@@ -146,7 +146,13 @@ Context::Settings LlamaPredictor::settings_for(const CacheShape& shape) const {
   Context::Settings settings = settings_;
   settings.tokens = shape.tokens;
   settings.slots = shape.slots;
-  settings.keeps_only_windows = plan_->costs().keeps_only_windows(shape);
+  const CacheCosts& costs = plan_->costs();
+  settings.keeps_only_windows = costs.keeps_only_windows(shape);
+  // A card would need a transfer for each cell and layer, and a recurrent model cannot be cut.
+  if (budget_.gpu_layers == 0 && !masks_whole_cache_ && !is_recurrent(model_)) {
+    settings.max_gathered_tokens =
+        (budget_.ram_room - costs.bytes(shape)) / (costs.token_bytes + costs.window_token_bytes);
+  }
   return settings;
 }
 
