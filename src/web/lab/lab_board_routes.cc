@@ -38,7 +38,7 @@ using results::QuestionBoard;
 constexpr size_t kMaxLabRuns = 1000, kMaxLabBoardRows = 50, kMaxLabLeaders = 3;
 // As many rows as a ranking has are always paired. Further ones are while the marks stay this few.
 constexpr size_t kAlwaysPairedRows = 16, kMaxPairedMarks = 1'000'000;
-constexpr size_t kMaxQuestionReads = 64;
+constexpr size_t kMaxQuestionReads = 64, kMaxMatchedQuestions = 500'000;
 
 // The latest uploads that the caller may see, without what the caller may not see of them.
 struct LabRuns {
@@ -88,7 +88,8 @@ class QuestionMatcher {
 
   bool have_same_questions(size_t a, size_t b, const std::string& task) {
     const results::TaskQuestions *of_a = read(a, task), *of_b = read(b, task);
-    if (of_a == nullptr || of_b == nullptr) return false;
+    if (of_a == nullptr || of_b == nullptr || matched_ > kMaxMatchedQuestions) return false;
+    matched_ += of_a->documents.size();
     const results::QuestionPairs found = results::pair_questions(*of_a, *of_b);
     return found.pairs.size() == of_a->documents.size() && !found.targets_differ;
   }
@@ -109,6 +110,7 @@ class QuestionMatcher {
   std::span<const results::BoardRun> runs_;
   results::CompareSources sources_;
   std::map<std::pair<size_t, std::string>, Result<results::TaskQuestions>> read_;
+  size_t matched_ = 0;
 };
 
 std::vector<QuestionBoard> find_lab_boards(const ApiSources& sources, const LabRuns& lab,
