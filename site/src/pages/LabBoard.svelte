@@ -93,6 +93,6 @@
 {/if}
 
 <style>
-  td a { display: inline-block; min-height: 1.5rem; margin-right: 0.5rem }
+  td a { display: inline-block; min-width: 1.5rem; min-height: 1.5rem; margin-right: 0.5rem }
   td bdi { display: inline-block }
 </style>

@@ -30,7 +30,7 @@
 </ul>
 
 <style>
-  a { display: inline-block; min-height: 1.5rem }
+  a { display: inline-block; min-width: 1.5rem; min-height: 1.5rem }
   ol { margin-top: 0.25rem }
   ol li { display: grid; grid-template-columns: 2.5rem minmax(0, 1fr) auto; gap: 0.5rem; padding-block: 0.1rem }
   .rank { white-space: nowrap }

@@ -10,13 +10,13 @@
   import Notes from '../scores/Notes.svelte';
   import RankingTable from '../scores/RankingTable.svelte';
   import { carrying } from '../scores/verdict.ts';
-  import { model_details } from './boards.ts';
+  import { model_details, short_name } from './boards.ts';
   let { detail }: { detail: Schemas['BoardDetail'] } = $props();
 
   const board = $derived(detail.board);
   const run_at = (index: number) => board.runs[index] as Schemas['BoardRun'];
   const facts_of = (run: Schemas['BoardRun']) => [
-    run.name ?? '', ...model_details(run, board.runs), run.private ? 'private' : '',
+    short_name(run), ...model_details(run, board.runs), run.private ? 'private' : '',
     run.votes === 1 && !session.is_local ? 'not cross-checked' : '',
   ].filter((fact) => fact !== '').join(' · ');
 </script>

@@ -14,9 +14,15 @@ export function extent({ n, documents, is_subset }: Pick<Board, 'n' | 'documents
 
 // What tells a board from the others of its task. Two versions of a file can differ in nothing else than their ids.
 export function describe_board(board: Board, all: Board[]): string {
-  const words = (one: Board) => [extent(one), ...one.settings].join(', ');
+  const varies_prompt = (one: Board) => one.runs.some((run) => run.settings.some((setting) => setting.startsWith('prompt ')));
+  const words = (one: Board) => [extent(one), ...one.settings, ...(varies_prompt(one) ? ['several prompts'] : [])].join(', ');
   const has_twin = all.some((other) => other.id !== board.id && other.task === board.task && words(other) === words(board));
   return words(board) + (has_twin ? `, version ${board.id.slice(0, 4)}` : '');
+}
+
+// A sweep names its runs NAME/MODEL, and a row already shows the model.
+export function short_name({ name = '', model }: Pick<Schemas['BoardRun'], 'name' | 'model'>): string {
+  return name.includes(`/${model.name}`) ? name.slice(0, name.indexOf('/')) : name;
 }
 
 // The parts of a run's model that its label lacks, as far as they tell it from other rows.

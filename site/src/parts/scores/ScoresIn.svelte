@@ -21,7 +21,7 @@
         {#if value.votes < 2}<span class="caption caveat">{value.items_below > 0 && value.items_below < value.n ? 'partly' : 'not'} cross-checked</span>{/if}
         {#if value.notes}<span class="caveat"><NotesButton warns={value.has_warnings} notes={value.notes} about={value.task} /></span>{/if}
       {/each}
-      {#if job.uploaded}<span class="caption caveat">own questions or an uploaded task, not ranked</span>{/if}
+      {#if job.uploaded}<span class="caption caveat">own questions or an uploaded task</span>{/if}
       {#if job.ended_at_ms !== null}<span class="caption"><When ms={job.ended_at_ms} /></span>{/if}
     </li>
   {/each}
