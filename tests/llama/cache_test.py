@@ -32,8 +32,10 @@ class Cache(unittest.TestCase):
     def test_short_texts_with_a_high_limit_run_together(self):
         requests = [text | {"until": list("abcdefghijklmnop")} for text in texts(16, 32_768)]
         with Engine(write_model(self.path, context=40_000), kv_cache_bytes=6656 * TOKEN_BYTES) as engine:
-            lengths = sorted(result["tokens"] for result in engine.ask(requests))
-        self.assertEqual(engine.most_running, sum(length > lengths[0] for length in lengths))
+            replies = engine.replies(requests)
+        lengths = sorted(reply["results"][0]["tokens"] for reply in replies)
+        most_running = max(reply["running_texts"] for reply in replies)
+        self.assertEqual(most_running, sum(length > lengths[0] for length in lengths))
 
     def test_a_growing_cache_keeps_its_contents(self):
         requests = texts(6, 200, letters(9, 30))
