@@ -65,9 +65,10 @@ class ChatSet(ChatPoolTest, PagesTest):
         self.assertRegex(second["table"], r"Token limit: 32768 .*\[/THINK\]")
 
         self.open_website()
-        board = self.tell("/leaderboard?tasks=muster_aime24")
-        (column,) = board["columns"]
-        self.assertEqual(sorted(row["model"]["name"] for row in board["items"]), ["lab/first", "lab/second"], column)
+        board = self.tell("/leaderboard?task=muster_aime24&by=muster")
+        self.assertEqual([column["metric"] for column in board["columns"]], ["muster_acc_avg@16"])
+        ranked = [row["model"]["name"] for row in board["items"] if row["rank"]]
+        self.assertCountEqual(ranked, ["lab/first", "lab/second"])
 
 
 if __name__ == "__main__":
