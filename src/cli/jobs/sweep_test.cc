@@ -187,6 +187,18 @@ TEST(Sweep, TheSummarySeparatesScoresThatAreNotComparable) {
   EXPECT_THAT(summary.csv(), HasSubstr("\r\n\"'=c,\"\"d\"\"\",,not submitted,,,'-no,"));
 }
 
+TEST(Sweep, TheSummaryHasEachModelsProtocol) {
+  pb::JobRow greedy = run_at("step1");
+  task_in(greedy).set_task("muster_math500");
+  task_in(greedy).mutable_generation()->set_max_tokens(8);
+  pb::JobRow sampled = greedy;
+  task_in(sampled).mutable_generation()->set_do_sample(true);
+  task_in(sampled).mutable_generation()->set_temperature(1);
+  const results::Summary summary({{"a", "done", "", "", greedy}, {"b", "done", "", "", sampled}});
+  EXPECT_THAT(summary.legend(), testing::Contains("All: Samples per question: 1."));
+  EXPECT_THAT(summary.legend(), testing::Contains(HasSubstr("b: Sampling: temperature=1 (")));
+}
+
 TEST(Sweep, ANameFindsOneModelOrListsThoseThatFit) {
   pb::JobList jobs;
   for (const pb::JobRow& row :

@@ -10,6 +10,7 @@
 #include "results/csv_cell.h"
 #include "results/partial_json.h"
 #include "results/ranking/ranking.h"
+#include "results/score_notes.h"
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
@@ -17,6 +18,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/result_table.h"
+#include "wire/results/sampling_notes.h"
 #include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
 #include "wire/task_selection.h"
@@ -210,6 +212,9 @@ std::vector<std::string> Summary::legend() const {
     }
     lines.push_back(std::move(line));
   }
+  SharedNotes protocols;
+  for (const SummaryRow& row : rows_) protocols.add(row.label(), wire::protocol_lines(row.run));
+  for (std::string& line : protocols.lines(rows_.size(), "All")) lines.push_back(std::move(line));
   for (const SummaryRow& row : rows_) add_incomplete_notes(row, lines);
   for (std::string& note : notes()) lines.push_back(std::move(note));
   return lines;

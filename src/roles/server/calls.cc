@@ -30,6 +30,7 @@
 #include "wire/route.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
@@ -48,6 +49,10 @@ pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {
 }
 
 Error unfit_coordinator(const pb::JobRequest& request) {
+  if (wire::has_chat_task(request) && route_of(request).needs_lm_eval())
+    return {Code::kUnsupported,
+            "the pool's coordinator does not have lm-eval, or is too old for the chat tasks",
+            Cause::kNeedsClient};
   if (!request.lm_eval().template_files().empty())
     return {
         Code::kUnsupported,
