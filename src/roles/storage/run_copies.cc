@@ -57,7 +57,9 @@ void RunCopies::ask_due(Instant now, const std::string& source, uint64_t view, E
     const bool is_new = own == 0;
     const size_t room = is_full ? 0 : window_.bytes() - std::min(in_flight, window_.bytes());
     const size_t bytes = std::min(request_bytes(copy.feed), is_new ? SIZE_MAX : own + room);
-    is_full |= is_new && in_flight > 0 && in_flight + bytes > window_.bytes();
+    // A record that is larger than the window would otherwise leave most of the window unused.
+    const size_t needed = sends_whole_batches_ ? bytes : std::min(bytes, window_.bytes() / 2);
+    is_full |= is_new && in_flight > 0 && in_flight + needed > window_.bytes();
     if (is_new && is_full) continue;
     pb::Subscribe* request = copy.feed.ask(now, source, copy.run.key, bytes, window_, effects);
     if (request == nullptr) continue;

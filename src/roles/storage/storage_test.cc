@@ -184,6 +184,22 @@ TEST_F(StorageTest, CopiesLiveRunsFirstAndSaysWhenItHasThem) {
   EXPECT_EQ(progress.bytes(), seal(1).ByteSizeLong());
 }
 
+TEST(RunCopies, ALargeRecordDoesNotWaitForAnEmptyWindow) {
+  RunCopies copies(0, {{.key = {"small", 1}}, {.key = {"large", 1}}});
+  Effects first, second;
+  copies.ask_due(Instant(), "other", 1, first);
+  pb::Feed feed;
+  feed.set_job("large");
+  feed.set_run(1);
+  feed.set_copying(true);
+  feed.set_next_bytes(2 * LinkWindow::kMinBytes);
+  ASSERT_TRUE(copies.expects(Instant(), feed));
+  copies.take(Instant(), feed, {}, false, false);
+  copies.ask_due(Instant(), "other", 1, second);
+  ASSERT_EQ(second.send.size(), 1u);
+  EXPECT_EQ(second.send[0].envelope.subscribe().max_bytes(), feed.next_bytes());
+}
+
 TEST(SentCopy, CountsTheSameRecordsTwiceAtMost) {
   pb::Feed feed;
   feed.set_next(1);
