@@ -5587,7 +5587,7 @@ export interface components {
         metric: string;
         /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
         filter: string;
-        /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+        /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
         by: "main" | "muster";
         /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
@@ -7213,7 +7213,7 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
@@ -7345,7 +7345,7 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
@@ -7394,7 +7394,7 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
@@ -7862,7 +7862,7 @@ export interface operations {
                 task?: components["schemas"]["TaskName"];
                 /** @description The items to list. `changed` is only_a and only_b together. Defaults to all. */
                 only?: "both_right" | "only_a" | "only_b" | "both_wrong" | "changed";
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];

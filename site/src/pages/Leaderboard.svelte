@@ -38,7 +38,7 @@
     task: place.query.get('task')?.split(',').filter((name) => name !== '').slice(0, 4),
     metric: place.query.get('metric') ?? undefined, filter: place.query.get('filter') ?? undefined, shots: place.query.has('shots') ? Number(place.query.get('shots')) : undefined, q: place.query.get('q') ?? undefined,
     show: place.query.get('show') === 'all' ? ('all' as const) : undefined, pin: place.query.get('pin') ?? undefined, settings: place.query.get('settings') ?? undefined,
-    by: place.query.get('by') === 'muster' ? ('muster' as const) : undefined,
+    by: (['main', 'muster'] as const).find((word) => word === place.query.get('by')),
   });
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const board = resource((signal) => GET('/leaderboard', { params: { query: { ...view, cursor, limit: 50 } }, signal }));

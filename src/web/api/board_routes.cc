@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/digest.h"
+#include "eval/tasks/task_sets.h"
 #include "web/accounts/accounts.h"
 #include "web/accounts/hub_copies.h"
 #include "web/api/api.h"
@@ -35,7 +36,7 @@ struct Asked {
   std::string text;
   std::string pin;  // "JOB.RUN"; empty: none.
   bool with_partial = false;
-  bool by_scorer = false;               // muster's metric replaces the main one where there is one.
+  std::optional<bool> by_scorer;        // muster's metric replaces the main one where there is one.
   std::optional<std::string> settings;  // As in ColumnKey.
 };
 
@@ -45,8 +46,9 @@ Asked read_asked(Parameters& parameters) {
               .filter = parameters.text("filter", kMostText),
               .shots = parameters.number("shots", 0, kMostShots),
               .text = parameters.text("q", kMostText).value_or(""),
-              .with_partial = parameters.word("show", {"full", "all"}) == "all",
-              .by_scorer = parameters.word("by", {"main", "muster"}) == "muster"};
+              .with_partial = parameters.word("show", {"full", "all"}) == "all"};
+  const bool by_scorer = parameters.word("by", {"main", "muster"}) == "muster";
+  if (parameters.text("by", kMostText)) asked.by_scorer = by_scorer;
   const std::set<std::string> tasks(asked.tasks.begin(), asked.tasks.end());
   if (tasks.size() < asked.tasks.size()) parameters.refuse("task", "List each task only once.");
   asked.settings = parameters.text("settings", kMostText);
@@ -93,7 +95,8 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
     first = plain;
   for (ColumnKey& column : query.columns) {
     const bool is_named = &column == &first && (asked.metric || asked.filter);
-    if (is_named ? column.metric == wire::kScorerMetric : asked.by_scorer)
+    const bool by_scorer = asked.by_scorer.value_or(eval::is_chat_task(column.task));
+    if (is_named ? column.metric == wire::kScorerMetric : by_scorer)
       column = scorer_column(board, column).value_or(column);
   }
   if (name.filter != "none" && !has_filter(board, first.task, name.filter)) {

@@ -65,7 +65,9 @@ class ChatSet(ChatPoolTest, PagesTest):
         self.assertRegex(second["table"], r"Token limit: 32768 .*\[/THINK\]")
 
         self.open_website()
-        board = self.tell("/leaderboard?task=muster_aime24&by=muster")
+        (column,) = self.tell("/leaderboard?task=muster_aime24&by=main")["columns"]
+        self.assertRegex(column["metric"], "^exact_match")
+        board = self.tell("/leaderboard?task=muster_aime24")
         self.assertEqual([column["metric"] for column in board["columns"]], ["muster_acc_avg@16"])
         ranked = [row["model"]["name"] for row in board["items"] if row["rank"]]
         self.assertCountEqual(ranked, ["lab/first", "lab/second"])

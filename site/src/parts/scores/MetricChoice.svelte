@@ -1,12 +1,12 @@
 <script lang="ts">
   // Switches the leaderboard between each task's main metric and muster's. `path` gives the page for a value of `by`.
   import ScorerNote from './ScorerNote.svelte';
-  let { by_muster, path }: { by_muster: boolean; path: (by: 'muster' | null) => string } = $props();
+  let { by_muster, path }: { by_muster: boolean; path: (by: 'main' | 'muster') => string } = $props();
 </script>
 
 <div class="row">
   <nav class="row small-text no-print" aria-label="Metric">
-    <a href={path(null)} aria-current={by_muster ? undefined : 'true'}>lm-eval’s metric</a>
+    <a href={path('main')} aria-current={by_muster ? undefined : 'true'}>lm-eval’s metric</a>
     <a href={path('muster')} aria-current={by_muster ? 'true' : undefined}>muster_acc</a>
   </nav>
   <div class="grow"><ScorerNote /></div>
