@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -675,6 +676,10 @@ Status Sweep::conclude() {
 Status Sweep::exit_status() const {
   std::vector<const SweepJob*> failed = deciding_jobs(jobs_);
   const size_t models = failed.size();
+  // `muster results` has a row for each job, also if they are of one model.
+  std::set<std::string> labels;
+  for (const SweepJob* job : failed) labels.insert(job->label());
+  const char* rows = jobs_.front().shown_variant().empty() ? " models" : " variants";
   std::erase_if(failed, [](const SweepJob* job) { return !job->error; });
   if (failed.empty()) return {};
   const Error& first = *failed.front()->error;
@@ -685,7 +690,7 @@ Status Sweep::exit_status() const {
       failed.size() == models || first.code == Code::kTryLater || first.code == Code::kDisk;
   const Code code = is_one_kind && keeps_code ? first.code : Code::kFailed;
   const std::string count = std::to_string(failed.size()) + " of " + std::to_string(models) +
-                            (jobs_.front().shown_variant().empty() ? " models" : " variants");
+                            (labels.size() < models ? " jobs" : rows);
   const bool all_run = std::ranges::all_of(
       failed, [](const SweepJob* job) { return job->row.state() == pb::JOB_STATE_RUNNING; });
   if (all_run && code == Code::kTryLater)
