@@ -20,6 +20,7 @@ from tests.faults.models import Model
 from tests.support import stand_in_lm_eval
 from tests.support.programs import MUSTER, ROOT
 from tests.support.released import MODEL, PASSWORD, USER, ReleasedTest
+from tests.support.waiting import eventually
 
 RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
 VERSION = subprocess.check_output([RELEASED, "--version"], text=True)
@@ -256,6 +257,18 @@ class Upgrade(ReleasedTest):
         self.assert_fails(self.muster("compare", "--local", "choices", "longer"), 0)
         self.assert_fails(self.muster("rm", "--local", "choices", "texts"), 0)
         self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
+
+    @unittest.skipIf(IS_BEFORE_RELEASE_4 or VERSION.startswith("muster 0.4."), "this release lists no interrupted runs")
+    def test_an_interrupted_local_run_stays_listed(self) -> None:
+        self.program = RELEASED
+        run = self.begin_run("--local", "--llm_name", MODEL, *LONG_JOB, "--json")
+        eventually(lambda: run.printed, "the job was not accepted")
+        job = json.loads(run.printed[0])["job"]
+        run.stop(signal.SIGKILL)
+
+        self.program = MUSTER
+        eventually(lambda: [(line["job"], line["state"]) for line in self.command_lines("jobs", "--local", "--json")]
+                   == [(job, "interrupted")], "the interrupted run is not listed")
 
     def jobs_named(self, name: str) -> list[str]:
         lines = self.command_lines("results", name, "--json")
