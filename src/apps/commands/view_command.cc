@@ -75,12 +75,15 @@ Result<std::vector<pb::JobRow>> search_kept_runs(const std::string& text) {
 Result<std::string> experiment_view_page(const std::string& name) {
   constexpr size_t kMaxNamesakes = 100;  // Later experiments may have names in its group.
   const io::ExperimentFilter filter{.viewer = wire::JobViewer::all_seeing(), .name = name};
-  MUSTER_TRY(const auto found, io::Archive(kept_runs_address()).experiments(filter, kMaxNamesakes));
+  io::Archive archive(kept_runs_address());
+  MUSTER_TRY(const auto found, archive.experiments(filter, kMaxNamesakes));
   const auto named = std::ranges::find(found, name, &pb::Experiment::name);
   if (named == found.end()) return "";
   if (named->entries_size() == 1 && named->entries(0).runs_size() == 1) {
     const pb::ExperimentRun& run = named->entries(0).runs(0);
-    if (wire::is_present(run) && run.accepted_at_ms() == 0)
+    MUSTER_TRY(const auto kept, archive.run(run.job(), run.run(), filter.viewer));
+    // Until its command has kept the run, an earlier run may have that number.
+    if (kept && (run.accepted_at_ms() == 0 || run.accepted_at_ms() == kept->accepted_at_ms()))
       return "jobs/" + run.job() + "/" + std::to_string(run.run());
   }
   return "experiments/" + named->id();
