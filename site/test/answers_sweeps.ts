@@ -85,7 +85,7 @@ export function ranking(query: URLSearchParams): Reply {
     const described = { measure: 'nats per token (lower is closer)', extent: '8 texts with 7400 tokens', columns };
     return ok({ runs, tasks: [{ task, metric: 'bits_per_byte', higher_is_better: false, rows: measured, notes: [], ...described }], warnings: [], run_notes: [] });
   }
-  const notes = [`Every interval includes 0, so these ${n} items cannot tell any run from the baseline.`];
+  const notes = [`Each difference's interval includes 0, so these ${n} items cannot tell any run's score from the baseline's.`];
   const columns = [
     ...column('Score', 'level', 'score', rows),
     ...column('Difference', 'distance', 'signed', rows.map((row) => ({ value: row.difference, interval: row.difference_interval })), 'One whose interval includes 0 may be chance.'),

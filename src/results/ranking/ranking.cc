@@ -271,10 +271,11 @@ std::vector<std::string> Ranking::notes_on(const Task& task) const {
   if (rows.size() < 2) return {};
   const int64_t documents = wire::document_count(task.baseline().score.task);
   if (documents != 1 && !std::ranges::all_of(rows, may_be_equal)) return {};
-  std::vector<std::string> all{
-      documents == 1 ? "One item cannot tell any run from the baseline."
-                     : "Every interval includes 0, so these " + std::to_string(documents) +
-                           " items cannot tell any run from the baseline."};
+  std::vector<std::string> all{documents == 1
+                                   ? "One item cannot tell any run from the baseline."
+                                   : "Each difference's interval includes 0, so these " +
+                                         std::to_string(documents) +
+                                         " items cannot tell any run's score from the baseline's."};
   if (is_quantized && task.baseline().variant.empty() &&
       std::ranges::none_of(tasks, &Task::measures_divergence))
     all.emplace_back("To choose a file, use more questions or --tasks kl_divergence.");
