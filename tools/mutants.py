@@ -5,7 +5,7 @@ A mutant is a patch of src/ whose first lines, before the diff, say what a good 
 wrong. Each is applied to a copy of the tree, built, and run; prints one line a mutant and closes with
 'N passed, N failed', a mutant that survives having failed. One whose words say "Seen in the rates of N items" makes
 no run wrong by itself, and is held against `muster sim --liars N`. With "Seen in the script NAME", that interaction
-script must fail. --check only sees that the patches apply."""
+script must fail, and with "Seen in the test PROGRAM SUITE.NAME", that unit test. --check only sees that the patches apply."""
 import argparse
 import os
 import re
@@ -86,17 +86,20 @@ def verdict_of_rates(items):
     return True, f"caught by the rates  {(odd or ['CRASHED'])[0][:90]}"
 
 
-def script_of(name: str) -> str:
-    """The interaction script that shows this mutant, or an empty string."""
+def named_test(name: str) -> tuple[str, str] | None:
+    """The program and the filter of the script or unit test that shows this mutant."""
     with open(os.path.join(PATCHES, name)) as file:
-        found = re.search(r"Seen in the script (\w+)", file.read())
-    return found[1] if found else ""
+        text = file.read()
+    if script := re.search(r"Seen in the script (\w+)", text):
+        return "interaction_test", f"*/{script[1]}"
+    unit = re.search(r"Seen in the test (\w+) (\w+\.\w+)", text)
+    return (unit[1], unit[2]) if unit else None
 
 
-def verdict_of_script(script: str) -> tuple[bool, str]:
-    done = subprocess.run([f"{COPY}/build/release/bin/interaction_test", f"--gtest_filter=*/{script}"], capture_output=True)
+def verdict_of_test(program: str, test: str) -> tuple[bool, str]:
+    done = subprocess.run([f"{COPY}/build/release/bin/{program}", f"--gtest_filter={test}"], capture_output=True)
     caught = done.returncode != 0
-    return caught, f"{'caught by' if caught else 'SURVIVES'} the script {script}"
+    return caught, f"{'caught by' if caught else 'SURVIVES'} {program} {test}"
 
 
 def verdict_of_seeds():
@@ -124,13 +127,13 @@ def plant(name):
         print(f"{name:44} does not apply: {done.stdout.strip()}", flush=True)
         return False
     try:
-        script = script_of(name)
-        built = build("interaction_test" if script else "sim_seeds")
+        test = named_test(name)
+        built = build(test[0] if test else "sim_seeds")
         if built.returncode != 0:
             print(f"{name:44} does not build:\n{built.stdout[-2000:]}", flush=True)
             return False
         items = rates_of(name)
-        caught, verdict = verdict_of_script(script) if script else verdict_of_rates(items) if items else verdict_of_seeds()
+        caught, verdict = verdict_of_test(*test) if test else verdict_of_rates(items) if items else verdict_of_seeds()
     finally:
         patch(name, "-R")
     print(f"{name:44} {verdict}", flush=True)
