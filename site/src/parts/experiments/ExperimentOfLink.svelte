@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A sweep's link names its experiment. Whoever may read that is taken there, and others stay with the plot.
+  // A sweep's link names its experiment. Users who may read it are redirected there; others see the plot.
   import { GET } from '../../lib/api.ts';
   import { resource } from '../../lib/resource.svelte.ts';
   import { go, place } from '../../lib/router.svelte.ts';
