@@ -144,13 +144,13 @@ class Sources(DataTest):
     def test_a_listed_file_that_the_hub_forbids_names_data_dir(self):
         self.publish(ARC)
         self.hub.data_trouble = "forbidden"
-        self.assert_fails(self.requests(), 78, ARC, "403", "--data_dir")
+        self.assert_fails(self.requests(), 78, ARC, "403", "--data_dir or MUSTER_DATA_DIR")
 
     def test_a_damaged_cache_is_not_used(self):
         content = self.publish(ARC)[ARC_TEST]
         self.assert_reads()
         self.cached().write_bytes(content[:100] + bytes([content[100] ^ 1]) + content[101:])
-        self.assert_fails(self.requests(HF_HUB_OFFLINE="1"), 75, "--data_dir")
+        self.assert_fails(self.requests(HF_HUB_OFFLINE="1"), 75, "--data_dir or MUSTER_DATA_DIR")
         self.assert_reads()
         self.assertEqual(self.cached().read_bytes(), content)
 
