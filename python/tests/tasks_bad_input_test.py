@@ -317,3 +317,12 @@ def test_tasks_that_execute_answers_themselves_are_scored_in_the_sandbox(child, 
 def test_the_sandbox_ends_code_that_forks_or_sleeps(forks, seconds, problem):
     code = f"import os, time\nfor _ in range({forks}): os.fork()\ntime.sleep(60)"
     assert sandbox.run_python(["-S", "-c", code], b"", sandbox.Limits(10, seconds, 1 << 30)).problem == problem
+
+
+def test_the_sandbox_sees_a_linked_package_but_not_the_folder_around_it(tmp_path, monkeypatch):
+    for name in ("home/package", "home/secret", "cache/site-packages/other", "own/site-packages"):
+        (tmp_path / name).mkdir(parents=True)
+    (tmp_path / "own/site-packages/package").symlink_to(tmp_path / "home/package")
+    (tmp_path / "own/site-packages/other").symlink_to(tmp_path / "cache/site-packages/other")
+    monkeypatch.setattr(sandbox.site, "getsitepackages", lambda: [str(tmp_path / "own/site-packages")])
+    assert set(sandbox._linked_packages()) == {str(tmp_path / "home/package"), str(tmp_path / "cache/site-packages")}

@@ -83,8 +83,13 @@ def _module_folders() -> list[str]:
 
 
 def _linked_packages() -> list[str]:
-    """A checkout's environment consists of links, whose targets are outside it."""
-    return [str(path) for folder in site.getsitepackages() for path in Path(folder).glob("*") if path.is_symlink()]
+    """A checkout's environment consists of links, whose targets are outside it.
+
+    The targets in another environment share one mount, because bubblewrap reads all mounts again for each new one.
+    """
+    links = [path for folder in site.getsitepackages() for path in Path(folder).glob("*") if path.is_symlink()]
+    targets = [link.resolve() for link in links]
+    return [str(target.parent if target.parent.name == "site-packages" else target) for target in targets]
 
 
 def _environment(folder: str) -> dict[str, str]:
