@@ -11,6 +11,16 @@ namespace {
 
 constexpr unsigned long long kPasses = 2;
 
+Result<std::string> new_hash(const std::string& composed) {
+  char out[crypto_pwhash_STRBYTES];
+  if (crypto_pwhash_str_alg(out, composed.data(), composed.size(), kPasses, Passwords::kBytes,
+                            crypto_pwhash_ALG_ARGON2ID13) != 0) {
+    return fail(Code::kTryLater,
+                "The server does not have enough memory to hash the password. Try again.");
+  }
+  return std::string(out);
+}
+
 }  // namespace
 
 // One of those who compute.
@@ -47,33 +57,24 @@ class Passwords::Turn {
   bool is_mine_ = false;
 };
 
-Passwords::Passwords() {
-  MUSTER_CHECK(sodium_init() >= 0);
-  const auto nobodys = hash("a password that nobody has");
-  if (nobodys) nobodys_ = *nobodys;
-}
+Passwords::Passwords() { MUSTER_CHECK(sodium_init() >= 0); }
 
 Result<std::string> Passwords::hash(std::string_view password) {
   const Turn turn(*this);
   MUSTER_TRY_STATUS(turn.check());
-  const std::string composed = io::composed(password);
-  char out[crypto_pwhash_STRBYTES];
-  if (crypto_pwhash_str_alg(out, composed.data(), composed.size(), kPasses, kBytes,
-                            crypto_pwhash_ALG_ARGON2ID13) != 0) {
-    return fail(Code::kTryLater,
-                "The server does not have enough memory to hash the password. Try again.");
-  }
-  return std::string(out);
+  return new_hash(io::composed(password));
 }
 
 Result<bool> Passwords::fits(const std::string& hash, std::string_view password) {
   const Turn turn(*this);
   MUSTER_TRY_STATUS(turn.check());
   const std::string composed = io::composed(password);
-  const std::string& against = hash.empty() ? nobodys_ : hash;
-  const bool fits =
-      crypto_pwhash_str_verify(against.c_str(), composed.data(), composed.size()) == 0;
-  return fits && !hash.empty();
+  if (hash.empty()) {
+    // This takes as long as a check, so the time does not reveal that the name is unknown.
+    (void)new_hash(composed);
+    return false;
+  }
+  return crypto_pwhash_str_verify(hash.c_str(), composed.data(), composed.size()) == 0;
 }
 
 Status Passwords::check(std::string_view password) {

@@ -20,7 +20,6 @@ class Passwords {
   static constexpr size_t kBytes = 32 << 20, kAtOnce = 2, kMostWaiting = 1;
   static constexpr size_t kLeast = 12, kMost = 1024;  // Characters.
 
-  // Hashes one: for names that nobody has.
   Passwords();
 
   Result<std::string> hash(std::string_view password);
@@ -35,7 +34,6 @@ class Passwords {
   std::mutex mutex_;  // Guards what follows.
   std::condition_variable freed_;
   size_t computing_ = 0, waiting_ = 0;
-  std::string nobodys_;  // Set once.
 };
 
 // Whether it is among some hundreds of which everybody who guesses begins; letters without case.
