@@ -16,6 +16,9 @@
 namespace muster::web {
 
 inline constexpr const char* kPassword = "correct Horse 7 staple";
+// Its hash with the least memory and one pass, so that a test's sign-in takes no time.
+inline constexpr const char* kPasswordHash =
+    "$argon2id$v=19$m=8,t=1,p=1$pqoSTm6iLVM5NNPuiVc4mw$XxJYn2mJ1j+7FqXUQWwsGTcQWr4lE5yQMjYLPWtad6E";
 
 // A browser, with its cookie and what its page knows.
 struct Browser {
@@ -144,10 +147,9 @@ class AccountsStage : public io::MigratedDatabaseTest {
     return ask(method, path, browser.fields(), body.is_null() ? "" : body.dump());
   }
   void add(const std::string& name, io::PersonRole role = io::PersonRole::kResearcher) {
-    static const std::string hash = *Passwords().hash(kPassword);
     io::SharedConnection connection(address());
     io::People people(connection);
-    ASSERT_EQ(*people.create({name, name + "@example.org", hash, role}, {"", "", 1000}),
+    ASSERT_EQ(*people.create({name, name + "@example.org", kPasswordHash, role}, {"", "", 1000}),
               io::People::Came::kNew);
   }
   [[nodiscard]] Browser sign_in(const std::string& login,
