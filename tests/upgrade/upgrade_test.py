@@ -29,6 +29,11 @@ HAS_TIMED_PAUSES = not VERSION.startswith(tuple(f"muster 0.{release}." for relea
 HAS_SUBSETS = not VERSION.startswith(tuple(f"muster 0.{release}." for release in range(1, 7)))
 HAS_REUSABLE_ANSWERS = not VERSION.startswith(("muster 0.1.", "muster 0.2."))
 IS_BEFORE_RELEASE_4 = VERSION.startswith(("muster 0.1.", "muster 0.2.", "muster 0.3."))
+RELEASE, CURRENT_RELEASE = (
+    int(version.split(".")[1]) for version in (VERSION, subprocess.check_output([MUSTER, "--version"], text=True))
+)
+# A server refuses a machine that is more than one release ahead.
+NEWEST_ADMITTED = MUSTER if CURRENT_RELEASE <= RELEASE + 1 else RELEASED
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
 LONG_JOB = ("--tasks", "tinyMMLU", "--limit", "40")
 NODES = {
@@ -155,8 +160,8 @@ class Upgrade(ReleasedTest):
     def test_a_released_servers_pause_outlasts_the_upgrade(self) -> None:
         self.server = self.start("server", program=RELEASED, state=self.path("server"))
         self.server.wait_for("serving on")
-        worker = self.start("worker")
-        worker.wait_for("connected to")
+        worker = self.start("worker", program=NEWEST_ADMITTED, state=self.path("worker"))
+        self.server.wait_for("worker .* joined")
         (machine,) = self.machines()
         if HAS_TIMED_PAUSES:
             self.assert_fails(self.muster("machine", "pause", machine, "--for", "1h"), 0)
@@ -164,6 +169,9 @@ class Upgrade(ReleasedTest):
             self.assert_fails(self.muster("machine", "pause", machine, "--for", "1s"), 78, "ignores --for")
         self.server.stop()
         self.server = self.start("server", state=self.path("server"))
+        if NEWEST_ADMITTED != MUSTER:
+            worker.stop()
+            worker = self.start("worker", state=self.path("worker"))
         if HAS_TIMED_PAUSES:
             self.server.wait_for("worker .* joined")
             (row,) = self.command_lines("status", "--json")[0]["machines"]
@@ -287,8 +295,9 @@ class Upgrade(ReleasedTest):
         def serve(program: str, state: str) -> None:
             self.server = self.start("server", "--storage_nodes", "1", program=program, state=self.path(state))
             self.server.wait_for("serving on")
-            self.start("worker", "--threads", "1")
-            self.start("coordinator")
+            nodes = NEWEST_ADMITTED if program == RELEASED else MUSTER
+            self.start("worker", "--threads", "1", program=nodes)
+            self.start("coordinator", program=nodes)
             self.server.wait_for(" joined", 2)
 
         serve(RELEASED, "server")
