@@ -18,9 +18,11 @@ torch_wheel() {
   run $DEPS/python/bin/pip install -q --no-deps --no-compile --target $DEPS/torch "${RELEASED_TORCH[@]}"
 }
 
-# The programs of a release, without its tests and web pages.
+# Builds the programs of a release into build/released/COMMIT/$BIN, without its tests and web pages. The upgrade test
+# gives them little work, so they get the preset that compiles soonest. The first release has no such preset.
 build_released() {  # COMMIT
-  local tree=build/released/$1
+  local tree=build/released/$1 preset=(--preset demo)
+  [ "$1" != "${RELEASES[0]}" ] || preset=(--preset release -DMUSTER_TESTS=OFF -DCMAKE_CXX_FLAGS_RELWITHDEBINFO="-O0 -w")
   once torch "${RELEASED_TORCH[*]}" torch_wheel
   if [ ! -d "$tree" ]; then
     run mkdir -p "$tree.part"
@@ -32,13 +34,14 @@ build_released() {  # COMMIT
   if [ "$1" != "${RELEASES[0]}" ] && [ ! -f "$tree/build/release/build.ninja" ]; then
     from_wheels "$tree/tools/make_bundle.py" "$tree/$DEPS/bundle" "$OLMO" "$LM_EVAL"
   fi
-  run env -C "$tree" cmake --preset release --no-warn-unused-cli -DMUSTER_TESTS=OFF \
+  run env -C "$tree" cmake "${preset[@]}" -B build/release --no-warn-unused-cli \
     "-DMUSTER_TORCH=$PWD/$DEPS/torch/torch" "-DMUSTER_ARROW=$PWD/$DEPS/arrow/pyarrow" > /dev/null
   GLIBC_TUNABLES=$HUGE_PAGES run cmake --build "$tree/build/release" -j "$CORES" -- --quiet
 }
 
 system_upgrade() {
   local release folder folders status=0
+  debian clang
   setup_build
   build release --target programs
   IFS=: read -ra folders <<< "${MUSTER_RELEASED_BIN:-}"
