@@ -22,7 +22,7 @@ make_packages() {  # BUILD
 portable_packages() (
   conda_toolchain
   # The Python environments are shared with other commands, so they use the same Python as those.
-  [ "$TOOLCHAIN" = debian ] && python3 -c 'import ensurepip, tomllib' 2> /dev/null || PATH=$PWD/build/conda/bin:$PATH
+  [ "$TOOLCHAIN" = debian ] && "$(base_python)" -c 'import ensurepip, tomllib' 2> /dev/null || PATH=$PWD/build/conda/bin:$PATH
   # shellcheck disable=SC2317  # The setup steps call it.
   debian() { :; }
   setup_programs

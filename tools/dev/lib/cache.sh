@@ -78,9 +78,15 @@ cached_files() {
   once "${1##*/}" "$({ printf '%s\n' "${@:2}"; declare -f "$3"; } | digest)" copy_entry "$@"
 }
 
+# Prints the Python that makes the environments and runs the tests. Debian's comes first, because it is compiled with
+# profile-guided optimization. A version manager's usually is not, and then starts and imports more slowly.
+base_python() {
+  if [ "$TOOLCHAIN" = debian ] && /usr/bin/python3 -Sc 'import ensurepip' 2> /dev/null; then echo /usr/bin/python3; else echo python3; fi
+}
+
 install_environment() {  # FOLDER PIP_ARGUMENT...
   say "making a Python environment with ${*:2}"
-  run python3 -m venv "$1"
+  run "$(base_python)" -m venv "$1"
   run "$1/bin/python" -m pip install -q --no-compile "${@:2}"
 }
 
@@ -88,7 +94,7 @@ install_environment() {  # FOLDER PIP_ARGUMENT...
 link_environment() {  # FOLDER
   local program copy
   rm -rf "$1"
-  python3 -m venv --without-pip "$1"
+  "$(base_python)" -m venv --without-pip "$1"
   ln -s "$ENTRY"/lib/python*/site-packages/* "$1"/lib/python*/site-packages/
   rm -f "$1"/lib/python*/site-packages/__pycache__
   for program in "$ENTRY"/bin/*; do
@@ -107,7 +113,7 @@ link_environment() {  # FOLDER
 # cached_environment NAME WORDS PIP_ARGUMENT...: makes build/deps/NAME a Python environment with these packages.
 cached_environment() {
   local interpreter=
-  [ -n "$DRY" ] || interpreter=$(python3 -Sc 'import sys; print(sys.base_prefix, sys.version)')
+  [ -n "$DRY" ] || interpreter=$("$(base_python)" -Sc 'import sys; print(sys.base_prefix, sys.version)')
   cache_entry "$1" "$2 $interpreter" install_environment "${@:3}"
   [ -x "$DEPS/$1/bin/python" ] || run rm -f "$DEPS/$1.stamp"
   once "$1" "$ENTRY" run link_environment "$DEPS/$1"

@@ -38,7 +38,7 @@ bundle() {  # FOLDER WHEEL...
 
 setup_bundle() {
   cached_environment python "" "${BUILD_TOOLS[@]}"
-  cached_files $DEPS/arrow "$ARROW $(python3 -V)" arrow_wheel
+  cached_files $DEPS/arrow "$ARROW $("$(base_python)" -V)" arrow_wheel
   cached_files $DEPS/bundle "$(cat data/*.csv tools/{*_wheel*,make_bundle}.py | digest)" bundle "$OLMO" "$LM_EVAL"
 }
 
@@ -60,6 +60,8 @@ configure() {  # PRESET
     # The files of a new environment have old dates, so ninja would not notice them.
     [ "build/$1/build.ninja" -nt build/conda/stamp ] || run rm -rf "build/$1"
     flags=(--toolchain "$PWD/cmake/portable.cmake" -DMUSTER_WERROR=OFF -DMUSTER_ALL_TESTS=ON)
+  elif [[ $1 =~ ^(release|quick)$ ]]; then
+    flags=("-DPython3_EXECUTABLE=$(type -P "$(base_python)")")
   fi
   [ "build/$1/build.ninja" -nt CMakePresets.json ] || run cmake --preset "$1" "${flags[@]}" > /dev/null
 }

@@ -6,7 +6,7 @@ VLLM=$DEPS/vllm
 
 vllm_environment() {
   say "installing the vLLM engine (downloads several GB)"
-  run python3 -m venv --clear $VLLM
+  run "$(base_python)" -m venv --clear $VLLM
   run $VLLM/bin/python -m pip install -q --no-compile "./python[vllm]" "$(pin vllm)"
   run $VLLM/bin/vllm download-kernels || say "some kernels are missing; run '$VLLM/bin/vllm download-kernels' later"
   run install -m 755 python/launcher.sh $VLLM/bin/muster-engine-vllm
@@ -22,7 +22,7 @@ setup_vllm() {
 # It has no muster-engine-vllm, so workers do not find it.
 vllm_test_environment() {
   say "installing vLLM without its GPU packages (1.6 GB)"
-  run python3 -m venv --without-pip $VLLM
+  run "$(base_python)" -m venv --without-pip $VLLM
   [ -z "$DRY" ] || return 0
   local packages='import site; print(site.getsitepackages()[0])'
   $DEPS/transformers/bin/python -c "$packages" > "$($VLLM/bin/python -c "$packages")/shared.pth"
