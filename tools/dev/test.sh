@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #: test                the tests that CI runs
-#: test all            those and the long ones
+#: test all            those and the long ones; without micromamba, it skips those on Ollama and llama-server
 #: test WORD           the tests whose name has WORD in it, including long ones; builds only what they need, without optimization
 #: test --release WORD   the same in the optimized build; --sanitize: with sanitizers
 #: test roles          the roles' interaction scripts and unit tests
@@ -225,6 +225,7 @@ cmd_test() {
   [[ ! $names =~ ^\.?$ || ${#presets[@]} = 1 ]] || is_everything=1
   [ -z "$is_everything" ] || build_and_install_for_tests install_for_tests
   setup_build
+  [[ $names != . || -z $CONDA ]] || setup_chat_servers
   [[ $TOOLCHAIN = debian || -n $DRY ]] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
   if [ -n "$is_everything" ]; then test_everything "$names"; else test_selected "$names" "${presets[@]}"; fi
   [ -n "$DRY" ] && return
