@@ -326,3 +326,8 @@ def test_the_sandbox_sees_a_linked_package_but_not_the_folder_around_it(tmp_path
     (tmp_path / "own/site-packages/other").symlink_to(tmp_path / "cache/site-packages/other")
     monkeypatch.setattr(sandbox.site, "getsitepackages", lambda: [str(tmp_path / "own/site-packages")])
     assert set(sandbox._linked_packages()) == {str(tmp_path / "home/package"), str(tmp_path / "cache/site-packages")}
+
+
+def test_the_sandbox_sees_a_python_that_is_installed_outside_the_system(tmp_path, monkeypatch):
+    monkeypatch.setattr(sandbox.sys, "base_prefix", str(tmp_path / "versions/3.12"))
+    assert str(tmp_path / "versions/3.12") in sandbox._bubblewrap(str(tmp_path / "work"), [])
