@@ -1,1 +1,1 @@
-muster_library(base FOLDERS disk gpu http LIBS crypto utf8proc)
+muster_library(base FOLDERS disk gpu http unicode LIBS crypto utf8proc)

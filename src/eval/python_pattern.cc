@@ -4,7 +4,9 @@
 
 #include <map>
 
+#include <array>
 #include "base/printable.h"
+#include "base/unicode/characters.h"
 
 namespace muster::eval {
 namespace {
@@ -32,11 +34,36 @@ OnigSyntaxType* python_syntax() {
   return &syntax;
 }
 
+// The members of a set, without what Unicode added to these general categories after version 14,
+// which Python 3.11 has. Later versions of Oniguruma would match those characters too.
+std::string in_unicode_14(const std::string& members,
+                          std::initializer_list<std::string_view> categories) {
+  std::string later;
+  const auto append = [&](uint32_t code) {
+    std::array<uint8_t, 4> bytes{};
+    later.append(bytes.begin(),
+                 bytes.begin() + utf8proc_encode_char(static_cast<int32_t>(code), bytes.data()));
+  };
+  for (const unicode::CodePoints& range : unicode::added_after_unicode_14()) {
+    for (const std::string_view category : categories) {
+      if (!std::string_view(range.category).starts_with(category)) continue;
+      append(range.first);
+      later += '-';
+      append(range.last);
+    }
+  }
+  return members + "&&[^" + later + "]";
+}
+
 // Python's \w has no combining marks but all numbers, and its \s includes U+001C to U+001F.
 std::string translate_escape(char letter, bool in_set) {
-  std::string word = R"([\p{L}\p{N}_])";
+  static const std::string kWord = in_unicode_14(R"(\p{L}\p{N}_)", {"L", "N"});
+  static const std::string kDigit = in_unicode_14(R"(\d)", {"Nd"});
+  std::string word = "[" + kWord + "]";
   if (letter == 'w') return word;
-  if (letter == 'W') return R"([^\p{L}\p{N}_])";
+  if (letter == 'W') return "[^" + kWord + "]";
+  if (letter == 'd') return "[" + kDigit + "]";
+  if (letter == 'D') return "[^" + kDigit + "]";
   if (letter == 's') return R"([\s\x1c-\x1f])";
   if (letter == 'S') return R"([^\s\x1c-\x1f])";
   if (in_set || (letter != 'b' && letter != 'B')) return {'\\', letter};

@@ -67,6 +67,20 @@ TEST(PythonPattern, MatchesWhatPythonMatches) {
   }
 }
 
+// Python 3.11 knows neither the letter U+1E4D0 nor the digit U+11F50, which came with Unicode 15.
+TEST(PythonPattern, ClassesDoNotDependOnOnigurumasVersion) {
+  const std::string later = "\U0001E4D0\U00011F50";
+  const auto without = [&](const char* pattern) {
+    return PythonPattern::compile(pattern).value().erase_all("é٣-" + later).value();
+  };
+  EXPECT_EQ(without(R"(\w)"), "-" + later);
+  EXPECT_EQ(without(R"(\W)"), "é٣");
+  EXPECT_EQ(without(R"([\d-])"), "é" + later);
+  EXPECT_EQ(without(R"(\D)"), "٣");
+  EXPECT_EQ(without(R"([^\W\d])"), "٣-" + later);
+  EXPECT_EQ(without(R"(-\B)"), "é٣" + later);
+}
+
 TEST(PythonPattern, RefusesInvalidAndLongPatterns) {
   EXPECT_THAT(PythonPattern::compile("(a").error().message, HasSubstr("invalid pattern '(a'"));
   EXPECT_THAT(PythonPattern::compile(std::string(1025, 'a')).error().message, HasSubstr("1024"));

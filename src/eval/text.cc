@@ -3,13 +3,14 @@
 #include <utf8proc.h>
 
 #include <algorithm>
+#include "base/unicode/characters.h"
 
 namespace muster::eval {
 namespace {
 
 bool is_space(int32_t c) {
   if (c < 0x80) return c == ' ' || (c >= 9 && c <= 13) || (c >= 28 && c <= 31);
-  const auto category = utf8proc_category(c);
+  const auto category = unicode::category(c);
   return c == 0x85 || category == UTF8PROC_CATEGORY_ZS || category == UTF8PROC_CATEGORY_ZL ||
          category == UTF8PROC_CATEGORY_ZP;
 }
@@ -38,14 +39,14 @@ void append(std::string& out, int32_t code_point) {
 template <typename Iterator>
 bool starts_with_cased(const Iterator& begin, const Iterator& end) {
   const Iterator first = std::find_if(begin, end, [](char32_t c) {
-    const auto category = utf8proc_category(static_cast<int32_t>(c));
+    const auto category = unicode::category(static_cast<int32_t>(c));
     return category != UTF8PROC_CATEGORY_MN && category != UTF8PROC_CATEGORY_ME &&
            category != UTF8PROC_CATEGORY_CF && category != UTF8PROC_CATEGORY_LM &&
            category != UTF8PROC_CATEGORY_SK &&
            std::u32string_view(U"'.:\u00b7\u2018\u2019").find(c) == std::u32string_view::npos;
   });
   if (first == end) return false;
-  const auto category = utf8proc_category(static_cast<int32_t>(*first));
+  const auto category = unicode::category(static_cast<int32_t>(*first));
   return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_LT;
 }
 
@@ -70,7 +71,7 @@ std::string strip(std::string_view text) {
 std::string capitalize(std::string_view text) {
   std::string out;
   for_each_character(text, [&](int32_t c, size_t at, size_t) {
-    append(out, at == 0 ? utf8proc_totitle(c) : utf8proc_tolower(c));
+    append(out, at == 0 ? unicode::to_title(c) : unicode::to_lower(c));
   });
   return out;
 }
@@ -89,7 +90,7 @@ std::string lower(std::string_view text) {
                !starts_with_cased(at + 1, all.end())) {
       out += "\u03c2";  // Sigma at the end of a word.
     } else {
-      append(out, utf8proc_tolower(static_cast<int32_t>(*at)));
+      append(out, unicode::to_lower(static_cast<int32_t>(*at)));
     }
   }
   return out;

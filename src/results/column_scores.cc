@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/name_key.h"
 #include "eval/files/column_path.h"
 #include "eval/files/conversation.h"
-#include "eval/files/encoding.h"
 #include "eval/files/messages.h"
 #include "eval/files/table.h"
 #include "eval/metric.h"
@@ -83,8 +83,7 @@ class ColumnGrouper {
     if (has_lists_) column_.notes.push_back("each whole list is one group; " + tags_advice());
     std::map<std::string, std::string> by_lower_case;
     for (const std::string& value : column_.groups) {
-      const auto [other, is_new] =
-          by_lower_case.emplace(eval::lower(files::composed(value)), value);
+      const auto [other, is_new] = by_lower_case.emplace(eval::lower(composed(value)), value);
       if (is_new) continue;
       column_.notes.push_back(files::quote_all({other->second, value}) +
                               " differ only in letter case, and are separate groups");
@@ -114,13 +113,12 @@ class ColumnGrouper {
   }
 
   size_t group_of(const std::string& value) {
-    const std::string key = without_last_zeros(files::composed(value));
+    const std::string key = without_last_zeros(composed(value));
     const auto [entry, is_new] = by_key_.emplace(key, column_.groups.size());
     if (is_new) column_.groups.push_back(value);
     std::string& shown = column_.groups[entry->second];
     // Versions such as 3.1 and 3.10 look like that too.
-    if (shown != value && key.find('.') != key.npos &&
-        files::composed(shown) != files::composed(value))
+    if (shown != value && key.find('.') != key.npos && composed(shown) != composed(value))
       merged_ = {shown, value};
     if (value.size() < shown.size()) shown = value;
     return entry->second;

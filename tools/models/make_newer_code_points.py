@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes src/engine/tokenizer/newer_code_points.inc: what tokenizers' own Oniguruma knows of Unicode and Debian 12's
+"""Writes src/base/unicode/newer_code_points.inc: what tokenizers' own Oniguruma knows of Unicode and Debian 12's
 (6.9.8, Unicode 14) does not.
 
     make_newer_code_points.py OUT

@@ -7,25 +7,75 @@
 #include <cstdio>
 #include <iterator>
 #include <map>
+#include <utility>
+#include "base/unicode/characters.h"
 
 namespace muster::engine {
 namespace {
 
-struct CodePoints {
-  uint32_t first, last;
-  const char* category;
-};
+using unicode::CodePoints;
 
-constexpr CodePoints kNewer[] = {
-#include "engine/tokenizer/newer_code_points.inc"
-};
+// The properties whose values for older characters Unicode 15 or 16 revised, and those characters.
+constexpr std::string_view kRevisedProperties[] = {"alnum",
+                                                   "alpha",
+                                                   "alphabetic",
+                                                   "cased",
+                                                   "caseignorable",
+                                                   "changeswhencasemapped",
+                                                   "changeswhentitlecased",
+                                                   "changeswhenuppercased",
+                                                   "ci",
+                                                   "cwcm",
+                                                   "cwt",
+                                                   "cwu",
+                                                   "dia",
+                                                   "diacritic",
+                                                   "ext",
+                                                   "extender",
+                                                   "graphemebase",
+                                                   "graphemeextend",
+                                                   "grbase",
+                                                   "grext",
+                                                   "idc",
+                                                   "idcontinue",
+                                                   "lower",
+                                                   "lowercase",
+                                                   "oalpha",
+                                                   "ogrext",
+                                                   "oidc",
+                                                   "olower",
+                                                   "otheralphabetic",
+                                                   "othergraphemeextend",
+                                                   "otheridcontinue",
+                                                   "otherlowercase",
+                                                   "sentenceterminal",
+                                                   "sterm",
+                                                   "term",
+                                                   "terminalpunctuation",
+                                                   "xidc",
+                                                   "xidcontinue"};
+constexpr std::pair<uint32_t, uint32_t> kRevisedCodePoints[] = {
+    {0x19b, 0x19b},     {0x264, 0x264},     {0x363, 0x36f},     {0x836, 0x836},
+    {0xa71, 0xa71},     {0xafb, 0xafb},     {0xc04, 0xc04},     {0xcc0, 0xcc0},
+    {0xcc7, 0xcc8},     {0xcca, 0xccb},     {0xe3a, 0xe3a},     {0xf82, 0xf83},
+    {0x10fc, 0x10fc},   {0x1715, 0x1715},   {0x1734, 0x1734},   {0x17d4, 0x17d5},
+    {0x1a60, 0x1a60},   {0x1b3b, 0x1b3b},   {0x1b3d, 0x1b3d},   {0x1b43, 0x1b44},
+    {0x1baa, 0x1baa},   {0x1be6, 0x1be6},   {0x1bf2, 0x1bf3},   {0x1dd3, 0x1de6},
+    {0x200c, 0x200d},   {0x2024, 0x2024},   {0x2cf9, 0x2cfb},   {0x30fb, 0x30fb},
+    {0xa7f2, 0xa7f4},   {0xa806, 0xa806},   {0xa82c, 0xa82c},   {0xa953, 0xa953},
+    {0xa9c0, 0xa9c0},   {0xab69, 0xab69},   {0xfe12, 0xfe12},   {0xfe15, 0xfe16},
+    {0xff65, 0xff65},   {0x10a38, 0x10a3a}, {0x10a3f, 0x10a3f}, {0x11080, 0x11081},
+    {0x111c0, 0x111c0}, {0x11235, 0x11235}, {0x11237, 0x11237}, {0x1133b, 0x1133b},
+    {0x1134d, 0x1134d}, {0x116b6, 0x116b6}, {0x1171e, 0x1171e}, {0x1193d, 0x1193d},
+    {0x16ff0, 0x16ff1}, {0x1d166, 0x1d166}, {0x1d16d, 0x1d16d}};
+
 // Was a mark without a place of its own in Unicode 14 and has one now; else no category changed.
 constexpr char kNoLongerMn[] = "\\x{1171e}";
 
 // The ranges of some general categories as they stand between brackets. "L" are all that begin so.
 std::string ranges_of(const std::vector<std::string>& categories) {
   std::string ranges;
-  for (const CodePoints& newer : kNewer) {
+  for (const CodePoints& newer : unicode::added_after_unicode_14()) {
     const bool in = std::any_of(categories.begin(), categories.end(), [&](const std::string& c) {
       return std::string_view(newer.category).starts_with(c);
     });
@@ -233,6 +283,7 @@ class Rewriter {
     const auto known = categories_by_name().find(plain(name));
     if (known == categories_by_name().end()) {
       out_.is_exact = false;
+      out_.has_revised_property |= std::ranges::count(kRevisedProperties, plain(name)) > 0;
       keep(end + 1);
       return {};
     }
@@ -251,7 +302,8 @@ Result<RewrittenPattern> with_newer_code_points(std::string_view pattern) {
   return Rewriter(pattern).run();
 }
 
-bool has_newer_code_points(std::string_view text) {
+bool has_newer_code_points(std::string_view text, bool or_revised) {
+  const auto added = unicode::added_after_unicode_14();
   const auto* bytes = reinterpret_cast<const utf8proc_uint8_t*>(text.data());
   auto left = static_cast<utf8proc_ssize_t>(text.size());
   while (left > 0) {
@@ -259,10 +311,14 @@ bool has_newer_code_points(std::string_view text) {
     const utf8proc_ssize_t used = utf8proc_iterate(bytes, left, &read);
     if (used <= 0) return false;
     const auto code_point = static_cast<uint32_t>(read);
-    const auto* next =
-        std::upper_bound(std::begin(kNewer), std::end(kNewer), code_point,
+    const auto next =
+        std::upper_bound(added.begin(), added.end(), code_point,
                          [](uint32_t c, const CodePoints& newer) { return c < newer.first; });
-    if (next != std::begin(kNewer) && code_point <= std::prev(next)->last) return true;
+    if (next != added.begin() && code_point <= std::prev(next)->last) return true;
+    const auto contains = [&](const auto& range) {
+      return range.first <= code_point && code_point <= range.second;
+    };
+    if (or_revised && std::ranges::any_of(kRevisedCodePoints, contains)) return true;
     bytes += used;
     left -= used;
   }

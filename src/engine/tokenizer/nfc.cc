@@ -3,10 +3,11 @@
 #include <utf8proc.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <iterator>
 #include <utility>
 
+#include "base/printable.h"
+#include "base/unicode/characters.h"
 #include "engine/tokenizer/newer_code_points.h"
 #include "engine/tokenizer/white_space.h"
 
@@ -39,17 +40,8 @@ bool is_inert(std::string_view character) {
          has_newer_code_points(character);
 }
 
-Status append_composed(std::string_view text, std::string& out) {
-  if (text.empty()) return {};
-  utf8proc_uint8_t* composed = nullptr;
-  const utf8proc_ssize_t size =
-      utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-                   static_cast<utf8proc_ssize_t>(text.size()), &composed,
-                   static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
-  if (size < 0) return fail(Code::kDataLoss, "a text could not be normalised to NFC");
-  out.append(reinterpret_cast<char*>(composed), static_cast<size_t>(size));
-  std::free(composed);
-  return {};
+void append_composed(std::string_view text, std::string& out) {
+  out += unicode::normalized(text, UTF8PROC_COMPOSE);
 }
 
 }  // namespace
@@ -57,6 +49,7 @@ Status append_composed(std::string_view text, std::string& out) {
 // An ASCII character never combines with what precedes it. So only runs of other characters go to
 // utf8proc, each with the character before it.
 Result<std::string> to_nfc(std::string_view text) {
+  if (!is_utf8(text)) return fail(Code::kDataLoss, "a text could not be normalised to NFC");
   std::string out;
   out.reserve(text.size());
   while (true) {
@@ -68,13 +61,13 @@ Result<std::string> to_nfc(std::string_view text) {
     while (end < text.size() && !is_ascii_byte(text[end])) {
       const std::string_view character = first_character(text.substr(end));
       if (is_inert(character)) {
-        MUSTER_TRY_STATUS(append_composed(text.substr(begin, end - begin), out));
+        append_composed(text.substr(begin, end - begin), out);
         out += character;
         begin = end + character.size();
       }
       end += character.size();
     }
-    MUSTER_TRY_STATUS(append_composed(text.substr(begin, end - begin), out));
+    append_composed(text.substr(begin, end - begin), out);
     text.remove_prefix(end);
   }
   out += text;

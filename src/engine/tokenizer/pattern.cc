@@ -47,6 +47,7 @@ std::string escaped(const std::string& literal) {
 struct Pattern::Compiled {
   std::string shown;
   bool is_exact = true;
+  bool has_revised_property = false;
   regex_t* regex = nullptr;
   OnigRegion* region = onig_region_new();
   OnigMatchParam* limits = onig_new_match_param();
@@ -71,6 +72,7 @@ Result<Pattern> Pattern::compile(const std::string& pattern) {
   auto rewritten = with_newer_code_points(pattern);
   if (!rewritten) return fail(rewritten.error().code, compiled->shown + rewritten.error().message);
   compiled->is_exact = rewritten->is_exact;
+  compiled->has_revised_property = rewritten->has_revised_property;
   const std::string& text = rewritten->text;
   OnigErrorInfo info;
   const int error = onig_new(&compiled->regex, bytes(text), bytes(text) + text.size(),
@@ -90,10 +92,12 @@ Result<Pattern> Pattern::compile(const std::string& pattern) {
 Result<Pattern> Pattern::literal(const std::string& text) { return compile(escaped(text)); }
 
 Status Pattern::check(std::string_view text) const {
-  if (compiled_->is_exact || !has_newer_code_points(text)) return {};
-  return fail(Code::kUnsupported, compiled_->shown +
-                                      "a text has a character newer than Unicode 14, which the "
-                                      "native engine cannot match against this pattern");
+  if (compiled_->is_exact || !has_newer_code_points(text, compiled_->has_revised_property))
+    return {};
+  return fail(Code::kUnsupported,
+              compiled_->shown +
+                  "a text has a character newer than Unicode 14 or revised since, which the "
+                  "native engine cannot match against this pattern");
 }
 
 Error Pattern::gave_up(int error) const {

@@ -211,6 +211,14 @@ TEST(Pattern, AClassHasNoOtherCaseBecauseOfNewerCharacters) {
             (std::vector<std::pair<size_t, size_t>>{{0, 2}, {2, 4}}));
 }
 
+// U+0C04 is older, but alphabetic only since Unicode 15.
+TEST(Pattern, RefusesACharacterWhosePropertyWasRevised) {
+  std::vector<Span> spans;
+  EXPECT_FALSE(Pattern::compile(R"(\p{Alphabetic})").value().find_all("\u0c04", spans));
+  EXPECT_TRUE(Pattern::compile(R"(\p{Alphabetic})").value().find_all("\u0c05", spans));
+  EXPECT_TRUE(Pattern::compile(R"(\p{Telugu})").value().find_all("\u0c04", spans));
+}
+
 // A tokenizer.json of 64 MiB may have nothing but this in it.
 TEST(Pattern, IsRefusedWhereItWouldTakeGigabytes) {
   const auto repeated = [](size_t times) {

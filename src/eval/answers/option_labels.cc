@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/unicode/characters.h"
 #include "eval/answers/language.h"
 #include "eval/answers/marks.h"
 #include "eval/answers/numerals.h"
@@ -34,7 +35,7 @@ std::string plain_circled_digit(char digit, int32_t previous, std::string_view t
 // Japanese has no spaces, so only further katakana make a word of one.
 bool joins_label(char32_t label, char32_t neighbour) {
   if (label >= U'ァ') return neighbour >= U'ァ' && neighbour <= U'ヿ' && neighbour != U'・';
-  const auto category = utf8proc_category(static_cast<int32_t>(neighbour));
+  const auto category = unicode::category(static_cast<int32_t>(neighbour));
   return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_ME;
 }
 
@@ -43,7 +44,7 @@ bool is_one_letter_word(int32_t label, std::string_view lead, std::string_view t
   if (!take(tail, {" "}) || opens_with(tail, kAnd) || opens_with(tail, kOr) ||
       !(starts_letter(tail, 0) || is_digit(char_at(tail, 0))))
     return false;
-  const auto category = utf8proc_category(label);
+  const auto category = unicode::category(label);
   return category == UTF8PROC_CATEGORY_LL ||
          (category == UTF8PROC_CATEGORY_LU &&
           (lead.empty() || closes_with(lead, {".", "!", "?", "\n"})));
@@ -133,7 +134,7 @@ PlainLabel plain_label_at(std::string_view labels, std::string_view text, size_t
       (!tail.empty() && joins_label(label.code, character_at(tail, 0).code)) ||
       is_one_letter_word(label.code, text.substr(0, at), tail))
     return {};
-  const char first = utf8proc_category(label.code) == UTF8PROC_CATEGORY_LL ? 'a' : 'A';
+  const char first = unicode::category(label.code) == UTF8PROC_CATEGORY_LL ? 'a' : 'A';
   return {std::string(1, static_cast<char>(first + index)), text.size() - tail.size() - at};
 }
 

@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/unicode/characters.h"
 #include "eval/answers/option_labels.h"
 #include "eval/answers/text.h"
 
@@ -13,8 +14,8 @@ namespace muster::eval::answers {
 namespace {
 
 bool is_superscript(int32_t code) {
-  return utf8proc_get_property(code)->decomp_type == UTF8PROC_DECOMP_TYPE_SUPER &&
-         utf8proc_category(code) >= UTF8PROC_CATEGORY_NO && code < 0x2100;
+  return unicode::decomposition_type(code) == UTF8PROC_DECOMP_TYPE_SUPER &&
+         unicode::category(code) >= UTF8PROC_CATEGORY_NO && code < 0x2100;
 }
 
 // Empty if the character stays. `previous` is the one before it.
@@ -28,20 +29,20 @@ std::string plain_character(int32_t code, int32_t previous) {
   for (const auto& [sign, plain] : kSigns) {
     if (code == sign) return plain;
   }
-  const utf8proc_property_t& property = *utf8proc_get_property(code);
-  if (property.category == UTF8PROC_CATEGORY_ND) {
+  const auto category = unicode::category(code);
+  if (category == UTF8PROC_CATEGORY_ND) {
     int count = 0;  // Unicode encodes decimal digits in runs from 0 to 9.
-    while (utf8proc_category(code - count - 1) == UTF8PROC_CATEGORY_ND) ++count;
+    while (unicode::category(code - count - 1) == UTF8PROC_CATEGORY_ND) ++count;
     return std::to_string(count % 10);
   }
-  if (property.category == UTF8PROC_CATEGORY_ZS) return " ";
-  if (property.category == UTF8PROC_CATEGORY_PD) return code == U'–' || code == U'—' ? "" : "-";
-  const auto form = property.decomp_type;
+  if (category == UTF8PROC_CATEGORY_ZS) return " ";
+  if (category == UTF8PROC_CATEGORY_PD) return code == U'–' || code == U'—' ? "" : "-";
+  const auto form = unicode::decomposition_type(code);
   std::string plain;
   if (is_superscript(code)) {
     if (previous > ' ' && !is_superscript(previous)) plain += '^';
   } else if (form == UTF8PROC_DECOMP_TYPE_FRACTION) {
-    if (utf8proc_category(previous) == UTF8PROC_CATEGORY_ND) plain += ' ';
+    if (unicode::category(previous) == UTF8PROC_CATEGORY_ND) plain += ' ';
   } else if (form != UTF8PROC_DECOMP_TYPE_WIDE && form != UTF8PROC_DECOMP_TYPE_SUB &&
              form != UTF8PROC_DECOMP_TYPE_SQUARE && code != U'℃' && code != U'℉') {
     return "";

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstring>
 
+#include "base/unicode/characters.h"
 #include "eval/answers/numerals.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/text.h"
@@ -16,7 +17,7 @@ namespace {
 using namespace std::string_view_literals;
 
 bool is_foreign_letter(int32_t code) {
-  const auto category = utf8proc_category(code);
+  const auto category = unicode::category(code);
   return code >= 0xC0 && category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NL;
 }
 

@@ -1,7 +1,6 @@
 #include "eval/files/encoding.h"
 
 #include <iconv.h>
-#include <utf8proc.h>
 
 #include <algorithm>
 #include <array>
@@ -162,18 +161,6 @@ Result<DecodedText> decode_text(std::string_view bytes, const std::string& encod
                     ": a zero byte; the file must be CSV, TSV, JSON Lines or Parquet");
   }
   return decoded;
-}
-
-std::string composed(const std::string& text) {
-  utf8proc_uint8_t* bytes = nullptr;
-  const auto size =
-      utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-                   static_cast<utf8proc_ssize_t>(text.size()), &bytes,
-                   static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
-  if (size < 0) return text;
-  std::string result(reinterpret_cast<const char*>(bytes), static_cast<size_t>(size));
-  std::free(bytes);
-  return result;
 }
 
 }  // namespace muster::eval::files

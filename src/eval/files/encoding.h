@@ -21,7 +21,4 @@ struct DecodedText {
 // encoding, or are a workbook or an archive (with advice).
 Result<DecodedText> decode_text(std::string_view bytes, const std::string& encoding);
 
-// UTF-8 text in Unicode's normal form C, in which equal texts have equal bytes.
-std::string composed(const std::string& text);
-
 }  // namespace muster::eval::files
