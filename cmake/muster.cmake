@@ -85,14 +85,14 @@ function(muster_unit_suites target prefix excluded)
     COMMAND "${program}" --gtest_list_tests --gtest_filter=-${excluded} > "${listing}")
   file(CONFIGURE OUTPUT ${target}.cmake @ONLY CONTENT [[
 include("@CMAKE_SOURCE_DIR@/cmake/unit_suites.cmake")
-add_unit_suites(@prefix@ "@program@" "@listing@" @excluded@)
+add_unit_suites(@prefix@ "@program@" "@listing@" "@excluded@")
 ]])
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${CMAKE_CURRENT_BINARY_DIR}/${target}.cmake")
 endfunction()
 
-# ALONE and BATCH_SIZE are those of muster_sources().
+# ALONE and BATCH_SIZE are those of muster_sources(). POSTGRES_CASES is a GoogleTest filter of the cases that need PostgreSQL.
 function(muster_library name)
-  cmake_parse_arguments(ARG "" "BATCH_SIZE" "ALONE;DEPS;FOLDERS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "" "BATCH_SIZE;POSTGRES_CASES" "ALONE;DEPS;FOLDERS;LIBS" ${ARGN})
   list(TRANSFORM ARG_FOLDERS APPEND "/*.cc")
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cc ${ARG_FOLDERS})
   set(tests ${sources})
@@ -117,9 +117,7 @@ function(muster_library name)
   elseif(name MATCHES "^(compat|wire|results|identity|roles|host|sim|io|client|served|web)")
     muster_precompile(muster_${name} messages)
   endif()
-  # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.
-  if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR MUSTER_ALL_TESTS OR
-      name MATCHES "^(engine_(llama|model|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
+  if(tests AND MUSTER_TESTS)
     add_executable(${name}_test)
     muster_sources(${name}_test ${tests} TESTS)
     target_link_options(${name}_test PRIVATE ${MUSTER_TEST_LINKER})
@@ -135,11 +133,11 @@ function(muster_library name)
     if(name MATCHES "^roles")
       set(prefix "${name}.parts.")  # ./dev test parts
     endif()
-    muster_unit_suites(${name}_test ${prefix} */OnPostgres)
+    muster_unit_suites(${name}_test ${prefix} "${ARG_POSTGRES_CASES}")
     file(APPEND "${CMAKE_BINARY_DIR}/unit_tests.txt" "${name}_test;${prefix};${CMAKE_CURRENT_SOURCE_DIR};${tests}\n")
-    if(name MATCHES "^(io_database|web)$")  # One process shares one PostgreSQL, whose start takes longer than most cases.
-      add_test(NAME ${prefix}OnPostgres COMMAND ${name}_test --gtest_filter=*/OnPostgres --gtest_brief=1)
-      set_tests_properties(${prefix}OnPostgres PROPERTIES TIMEOUT 900 LABELS builds.${name}_test)
+    if(ARG_POSTGRES_CASES)  # One process shares one PostgreSQL, whose start takes longer than most cases.
+      add_test(NAME ${prefix}OnPostgres COMMAND ${name}_test --gtest_filter=${ARG_POSTGRES_CASES} --gtest_brief=1)
+      set_tests_properties(${prefix}OnPostgres PROPERTIES TIMEOUT 900 LABELS "builds.${name}_test;needs.postgres")
     endif()
   endif()
 endfunction()

@@ -41,10 +41,13 @@ def conda_environment_of(build: Path) -> Path | None:
     return ROOT / "build/conda" if "cmake/portable.cmake" in (build / "CMakeCache.txt").read_text() else None
 
 
-def make_packages(build: Path, scratch: Path, is_fast: bool) -> None:
+def make_packages(build: Path, scratch: Path, is_fast: bool, is_wheel_only: bool) -> None:
     stage = scratch / "muster"
     say("collecting the programs, their libraries and the licences")
     make_stage(build, stage, conda_environment_of(build))
+    if is_wheel_only:
+        make_wheel(stage, scratch)
+        return
     version = output(stage / "bin/muster", "--version").split()[-1]
     write_help_files(stage, version)
     # The .deb comes first, because it sets the modes of the stage's files. Only its compressor uses several cores.
@@ -72,11 +75,12 @@ def main() -> None:
     parser.add_argument("build", type=Path, help="the build directory")
     parser.add_argument("dist", type=Path, help="the directory for the packages")
     parser.add_argument("--fast", action="store_true", help="compress the .deb and the tarball less")
+    parser.add_argument("--wheel_only", action="store_true", help="make neither the .deb nor the tarball")
     args = parser.parse_args()
     try:
         args.dist.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(prefix=".making-", dir=args.dist.resolve()) as scratch:
-            make_packages(args.build, Path(scratch), args.fast)
+            make_packages(args.build, Path(scratch), args.fast, args.wheel_only)
             replace_packages(Path(scratch), args.dist)
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"package: cannot make the packages: {error}")

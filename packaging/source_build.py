@@ -59,7 +59,7 @@ def check_system_packages(folders: list[Path]) -> None:
     missing += [package for package, header in HEADERS.items() if not any((one / header).exists() for one in folders)]
     if missing:
         sys.exit(
-            "muster cannot be built because system packages are missing. On Debian 12, install them with:\n\n"
+            "muster cannot be built because system packages are missing. On Debian or Ubuntu, install them with:\n\n"
             f"    sudo apt-get install --no-install-recommends {' '.join(missing)}\n\n"
             "Then repeat this command."
         )

@@ -21,33 +21,31 @@ endif()
 if(MUSTER_SANITIZE)
   add_subdirectory(fuzz)  # The targets measure memory through the sanitizers' hooks.
 endif()
-if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
-  # From rows and answers to the result files, which spans several layers.
-  add_executable(lm_eval_results_test scoring/lm_eval_results_test.cc)
-  target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results source_folder GTest::gmock GTest::gtest_main)
-  muster_precompile(lm_eval_results_test tests)
-  muster_test(eval.lm_eval_results lm_eval_results_test)
-  # Real roles over simulated ports, as text. One test a script.
-  add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc
-    interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc
-    interaction/open_job_test.cc interaction/lopsided_pool_test.cc)
-  target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-  # libc comes first for its regcomp(), as in cmake/muster.cmake.
-  target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim source_folder GTest::gmock GTest::gtest_main)
-  muster_precompile(interaction_test tests)
-  muster_test(roles.interaction interaction_test --gtest_filter=Commands.*)
-  muster_test(roles.sweep interaction_test --gtest_filter=SimulatedSweep.*)
-  muster_test(roles.partial_job interaction_test --gtest_filter=PartialJob.*)
-  muster_test(roles.open_job interaction_test --gtest_filter=OpenJob*)
-  muster_test(roles.repeated_job interaction_test --gtest_filter=Kinds/RepeatedJob.*)
-  muster_test(roles.lopsided_pool interaction_test
-    --gtest_filter=Shapes/Lopsided.*:ProvisionalScore.*:TrustedRedundancy.*:ReferenceClass.*)
-  file(GLOB scripts CONFIGURE_DEPENDS interaction/*.txt)
-  foreach(script ${scripts})
-    get_filename_component(name "${script}" NAME_WE)
-    muster_test(roles.interaction.${name} interaction_test --gtest_filter=interaction/Script.PrintsWhatItSays/${name})
-  endforeach()
-endif()
+# From rows and answers to the result files, which spans several layers.
+add_executable(lm_eval_results_test scoring/lm_eval_results_test.cc)
+target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results source_folder GTest::gmock GTest::gtest_main)
+muster_precompile(lm_eval_results_test tests)
+muster_test(eval.lm_eval_results lm_eval_results_test)
+# Real roles over simulated ports, as text. One test a script.
+add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc
+  interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc
+  interaction/open_job_test.cc interaction/lopsided_pool_test.cc)
+target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
+# libc comes first for its regcomp(), as in cmake/muster.cmake.
+target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim source_folder GTest::gmock GTest::gtest_main)
+muster_precompile(interaction_test tests)
+muster_test(roles.interaction interaction_test --gtest_filter=Commands.*)
+muster_test(roles.sweep interaction_test --gtest_filter=SimulatedSweep.*)
+muster_test(roles.partial_job interaction_test --gtest_filter=PartialJob.*)
+muster_test(roles.open_job interaction_test --gtest_filter=OpenJob*)
+muster_test(roles.repeated_job interaction_test --gtest_filter=Kinds/RepeatedJob.*)
+muster_test(roles.lopsided_pool interaction_test
+  --gtest_filter=Shapes/Lopsided.*:ProvisionalScore.*:TrustedRedundancy.*:ReferenceClass.*)
+file(GLOB scripts CONFIGURE_DEPENDS interaction/*.txt)
+foreach(script ${scripts})
+  get_filename_component(name "${script}" NAME_WE)
+  muster_test(roles.interaction.${name} interaction_test --gtest_filter=interaction/Script.PrintsWhatItSays/${name})
+endforeach()
 if(MUSTER_WHOLE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   set(bin "${CMAKE_BINARY_DIR}/bin")
@@ -59,6 +57,7 @@ if(MUSTER_WHOLE)
   set(tools_python "${CMAKE_SOURCE_DIR}/build/deps/tools/bin/python")
   # add_python_test(NAME PYTHON FILE ARGUMENT... [LABELS LABEL...]) runs a file as a module from the repository's root, so
   # that it can import tests.support. ./dev test runs a test with the label `long` only by name or with `all`.
+  # Labels such as `needs.torch` name what must be installed for it: see tools/dev/lib/test_needs.sh.
   function(add_python_test name python file)
     cmake_parse_arguments(ARG "" "" "LABELS" ${ARGN})
     cmake_path(ABSOLUTE_PATH file NORMALIZE)
@@ -123,15 +122,15 @@ if(MUSTER_WHOLE)
   add_rows(faults "${python3}")
   # The wheel, the .deb and the tarball. ./dev test install adds the installations that download or compile.
   add_python_test(install.packages "${python3}" install/packages_test.py --verbose
-    LABELS builds.environment builds.llama builds.programs)
+    LABELS needs.llama needs.torch)
   # The documentation tools, and that the command reference matches the help texts.
   add_test(NAME docs.tools COMMAND "${python3}" "${CMAKE_SOURCE_DIR}/tools/docs_test.py")
   add_test(NAME docs.cli_reference COMMAND "${python3}" "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"
     --check --bin "${bin}")
   # The examples of the README and the manual.
   add_python_test(docs.transcript "${python3}" docs/transcript_test.py)
-  add_python_test(docs.examples "${python3}" docs/examples.py)
-  add_python_test(docs.slow_examples "${python3}" docs/examples.py --slow LABELS long)
+  add_python_test(docs.examples "${python3}" docs/examples.py LABELS needs.torch)
+  add_python_test(docs.slow_examples "${python3}" docs/examples.py --slow LABELS long needs.torch needs.harnesses)
   set_tests_properties(docs.examples docs.slow_examples PROPERTIES TIMEOUT 1800)
   # Longer, and with other seeds: ./dev chaos.
   add_python_test(system.chaos "${python3}" "${CMAKE_SOURCE_DIR}/tools/chaos.py"
@@ -139,9 +138,9 @@ if(MUSTER_WHOLE)
   set_tests_properties(system.chaos PROPERTIES RUN_SERIAL ON)
   # The pages, on a stand-in for the server: units, sizes, and what they do in a browser. The rest: ./dev site walk.
   add_test(NAME website.pages COMMAND "${CMAKE_SOURCE_DIR}/dev" site)
-  set_tests_properties(website.pages PROPERTIES LABELS "builds.environment;long" RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.pages PROPERTIES LABELS "builds.environment;needs.site;needs.browser;long" RUN_SERIAL ON TIMEOUT 1200)
   add_test(NAME website.quick COMMAND "${CMAKE_SOURCE_DIR}/dev" site quick)
-  set_tests_properties(website.quick PROPERTIES LABELS builds.environment RUN_SERIAL ON TIMEOUT 1200)
+  set_tests_properties(website.quick PROPERTIES LABELS "builds.environment;needs.site" RUN_SERIAL ON TIMEOUT 1200)
   # A large job, smaller here; whole by ./dev bench large.
   add_python_test(system.large "${tools_python}"
     "${CMAKE_SOURCE_DIR}/bench/large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4
@@ -155,7 +154,7 @@ if(MUSTER_WHOLE)
       COMMAND "${transformers_python}" -m pytest -q -rfEs ${files})
     set_tests_properties(models.${name} PROPERTIES ENVIRONMENT
       "MUSTER_BIN=${bin};MUSTER_MODELS=${models};OMP_NUM_THREADS=1" TIMEOUT 900)
-    set_property(TEST models.${name} APPEND PROPERTY LABELS ${ARG_LABELS})
+    set_property(TEST models.${name} APPEND PROPERTY LABELS needs.torch ${ARG_LABELS})
   endfunction()
   add_models_test(architectures architectures sharing generation batching cards LABELS long)
   add_models_test(native_engine native_families native_engine text_rules sampling steps gpu_use notes model_sources
@@ -170,6 +169,7 @@ if(MUSTER_WHOLE)
   # `muster serve`. The Python of its clients runs the tests, except those that import the endpoint's code.
   function(add_serve_test name environment file)
     add_python_test(serve.${name} "${CMAKE_SOURCE_DIR}/build/deps/${environment}/bin/python" serve/${file}_test.py --verbose ${ARGN})
+    set_property(TEST serve.${name} APPEND PROPERTY LABELS needs.torch needs.harnesses)
   endfunction()
   add_serve_test(parsing transformers parsing)
   add_serve_test(families transformers families)
@@ -193,13 +193,13 @@ if(MUSTER_WHOLE)
   file(GLOB files CONFIGURE_DEPENDS llama/*_test.py)
   foreach(file ${files})
     string(REGEX REPLACE ".*/(.*)_test.py" "llama.\\1" name "${file}")
-    add_file_test(${name} "${transformers_python}" "${file}" LABELS builds.environment builds.llama builds.programs)
+    add_file_test(${name} "${transformers_python}" "${file}" LABELS needs.llama needs.torch)
   endforeach()
   # The native tokenizer against transformers.
   add_executable(engine_tokenizer_probe tokenizer/probe.cc)
   target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)
   add_python_test(engine.tokenizers "${transformers_python}" tokenizer/transformers_test.py --verbose
-    LABELS builds.environment builds.engine_tokenizer_probe)
+    LABELS builds.environment builds.engine_tokenizer_probe needs.torch)
   set_property(TEST engine.tokenizers APPEND PROPERTY ENVIRONMENT "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>")
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)

@@ -21,7 +21,7 @@ DEPS = TOOLS.parent / "build/deps"
 EXEMPT_LIST = Path("tools/unchecked_files.txt")
 MOVED_LIST = Path("tools/moved_files.txt")
 EXEMPT_LIST_SHA256 = "24b931f09066bf3a566ebdc979980667eb42bbf36cb274dde6b03b757b813717"
-# Compile commands of the release and sanitize presets. Most unit tests appear only in the second.
+# Compile commands of the release and sanitize presets. The fuzz targets appear only in the second.
 CPP_BUILDS = (Path("build/lint"), Path("build/lint-sanitize"))
 
 
@@ -114,12 +114,13 @@ def compiled_files(build: Path) -> set[Path]:
 
 
 def clang_tidy(files: list[Path], options: argparse.Namespace) -> Iterator[Command]:
-    """Checks each file with the flags of the first preset that compiles it, and its headers unless they are exempt."""
+    """Checks each file with a preset's flags, for a test the sanitizers', and its headers unless they are exempt."""
     compiled = {build: compiled_files(build) for build in CPP_BUILDS}
     by_build: dict[Path, list[Path]] = defaultdict(list)
     for path in files:
         # clang-tidy infers the flags of a file that no preset compiles from its neighbours.
-        build = next((build for build in CPP_BUILDS if path.resolve() in compiled[build]), CPP_BUILDS[0])
+        builds = CPP_BUILDS[::-1] if path.stem.endswith("_test") or path.parts[0] == "tests" else CPP_BUILDS
+        build = next((build for build in builds if path.resolve() in compiled[build]), CPP_BUILDS[0])
         by_build[build].append(path)
     exempt_headers = "|".join(re.escape(str(path)) for path in sorted(exempt_files()) if path.suffix == ".h")
     flags = [f"--exclude-header-filter=/({exempt_headers})$", *(["--anew"] if options.anew else [])]

@@ -38,7 +38,7 @@ class Dev(unittest.TestCase):
         self.assertCountEqual(names, set(names))
 
     def test_a_failure_of_either_parallel_step_stops_it_and_the_command(self):
-        script = """set -euo pipefail; DRY=1; say() { echo "$*" >&2; }; source tools/dev/lib/all_tests.sh
+        script = """set -euo pipefail; DRY=1; source tools/dev/lib/steps.sh
             good() { echo good; }; bad() { false; echo continued; }; in_parallel "$@"; echo finished"""
         for steps, code, output in (
             ("good good", 0, "good good finished"),
@@ -50,7 +50,7 @@ class Dev(unittest.TestCase):
             self.assertEqual("the step bad failed" in done.stderr, code == 1)
 
     def test_an_unknown_command_prints_the_help(self):
-        for command in ("nothing", "lib/install", "bench", "bench flight", "system", "setup nothing"):
+        for command in ("nothing", "lib/packages", "bench", "bench flight", "system", "setup nothing"):
             done = run("./dev", "-n", *command.split())
             self.assertEqual((done.returncode, done.stdout, done.stderr), (2, "", run("./dev").stdout), command)
 

@@ -54,7 +54,7 @@ def build(target: str):
     if not os.path.lexists(f"{COPY}/build/deps"):  # It has the bundle.
         os.makedirs(f"{COPY}/build", exist_ok=True)
         os.symlink(os.path.abspath("build/deps"), f"{COPY}/build/deps")
-    options = ["-DMUSTER_SIM_ONLY=ON", "-DMUSTER_ALL_TESTS=ON", "-DMUSTER_BATCH_SIZE=0"]
+    options = ["-DMUSTER_SIM_ONLY=ON", "-DMUSTER_BATCH_SIZE=0"]
     subprocess.run(["cmake", "--preset", "release", *options], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
     return subprocess.run(["cmake", "--build", "--preset", "release", "--target", target, "--", "--quiet"],
                           cwd=COPY, capture_output=True, text=True)

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Prints what the tests whose names match a pattern need: CMake targets, and `environment` for Python tests.
+"""Prints what the tests whose names match a pattern need.
 
-    tools/test_plan.py BUILD PATTERN
+    tools/test_plan.py BUILD PATTERN [CTEST FLAG...]
 
-BUILD is configured, but need not be built. A test names its targets in labels such as `builds.sim_seeds`, and one
-without such a label needs the programs. Prints nothing if no test matches.
+BUILD is configured, but need not be built. A test names its CMake targets in labels such as `builds.sim_seeds`. One
+without such a label needs `programs`, and `environment`: the test models and data. Labels such as `needs.torch` are
+printed as they are (see tools/dev/lib/test_needs.sh). Prints nothing if no test matches.
 """
 
 import json
@@ -36,13 +37,14 @@ def unit_test_programs(build: Path, pattern: re.Pattern[str]) -> Iterator[str]:
             yield target
 
 
-def needs_of_listed_tests(build: Path, pattern: str) -> Iterator[str]:
-    command = ["ctest", "--show-only=json-v1", "-R", pattern, "-E", "_NOT_BUILT$"]
+def needs_of_listed_tests(build: Path, pattern: str, flags: list[str]) -> Iterator[str]:
+    command = ["ctest", "--show-only=json-v1", "-R", pattern, "-E", "_NOT_BUILT$", *flags]
     listing = subprocess.check_output(command, cwd=build, env=os.environ | {"MUSTER_TEST_PATTERN": pattern})
     for test in json.loads(listing)["tests"]:
         labels = [label for one in test.get("properties", []) if one["name"] == "LABELS" for label in one["value"]]
         targets = [label.removeprefix("builds.") for label in labels if label.startswith("builds.")]
         yield from targets or ["programs", "environment"]
+        yield from (label for label in labels if label.startswith("needs."))
 
 
 def main() -> None:
@@ -51,7 +53,7 @@ def main() -> None:
         pattern = re.compile(text)
     except re.error as error:
         sys.exit(f"dev: '{text}' is not a regular expression: {error}")
-    print(*sorted({*unit_test_programs(build, pattern), *needs_of_listed_tests(build, text)}))
+    print(*sorted({*unit_test_programs(build, pattern), *needs_of_listed_tests(build, text, sys.argv[3:])}))
 
 
 if __name__ == "__main__":

@@ -12,6 +12,8 @@ from pathlib import Path
 LISTED = """
 add_test(web_test_NOT_BUILT missing)
 add_test(system.queue_test missing)
+add_test(system.backup_test missing)
+set_tests_properties(system.backup_test PROPERTIES LABELS needs.postgres)
 add_test(sim.liars missing)
 set_tests_properties(sim.liars PROPERTIES LABELS "builds.sim_seeds;long")
 """
@@ -58,10 +60,12 @@ class Plan(unittest.TestCase):
             "web.Both/Rows.Open": "web_test",
             "liars": "sim_seeds",
             "[Qq]ueue": "environment programs web_test",
+            "system": "environment needs.postgres programs",
+            "system -LE needs": "environment programs",
             "absent": "",
         }
         for pattern, plan in plans.items():
-            command = [sys.executable, Path(__file__).with_name("test_plan.py"), build, pattern]
+            command = [sys.executable, Path(__file__).with_name("test_plan.py"), build, *pattern.split()]
             self.assertEqual(subprocess.check_output(command, text=True).strip(), plan, pattern)
 
 

@@ -10,8 +10,8 @@ namespace muster {
 
 // The end of a message about another machine that lacks the transformers engine.
 inline constexpr char kInstallTransformersEngine[] =
-    "install it with the wheel's extra [transformers], or in a checkout with "
-    "'./dev setup transformers'";
+    "install it with './dev install --extras transformers', or with the wheel's extra "
+    "[transformers]";
 
 // The program muster-engine-transformers, or an empty path if it is not installed.
 std::filesystem::path find_transformers_engine();
@@ -24,12 +24,12 @@ std::string transformers_engine_conflict();
 std::string transformers_engine_advice();
 
 inline constexpr char kInstallVllmEngine[] =
-    "install it with the wheel's extra [vllm], or in a checkout with './dev setup vllm'";
+    "install it with './dev install --extras vllm', or with the wheel's extra [vllm]";
 std::filesystem::path find_vllm_engine();
 std::string vllm_engine_advice();
 
 inline constexpr char kInstallLlamaEngine[] =
-    "install it with the wheel's extra [gguf], or in a checkout with './dev setup llama'";
+    "install it with './dev install --extras gguf', or with the wheel's extra [gguf]";
 // The program muster-engine-llama, or an empty path if it or llama.cpp's library is missing.
 std::filesystem::path find_llama_engine();
 std::string llama_engine_advice();

@@ -23,7 +23,7 @@ set_source_files_properties(pages/pages.cc PROPERTIES
 set_source_files_properties(http/http_server.cc PROPERTIES
   COMPILE_DEFINITIONS "BOOST_ASIO_HAS_CO_AWAIT=1;BOOST_ASIO_HAS_STD_COROUTINE=1")
 
-muster_library(web FOLDERS * ALONE pages/pages.cc http/http_server.cc
+muster_library(web FOLDERS * ALONE pages/pages.cc http/http_server.cc POSTGRES_CASES */OnPostgres
   DEPS muster_io_database muster_eval muster_eval_answers muster_eval_statistics muster_results
     muster_mail muster_wire
   LIBS sodium ssl crypto z)

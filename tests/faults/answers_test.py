@@ -1,4 +1,5 @@
 """Right answers in sentences count, on every route, and a low score says why (docs/reference/answers.md)."""
+# ctest: LABELS needs.torch
 
 import json
 import unittest
@@ -123,7 +124,7 @@ class Answers(ChatPoolTest):
         self.assertRegex(done["table"], "muster_acc is left out: .*math-verify")
         self.assertEqual([key for key in done["results"]["results"]["formulas"] if "muster" in key], [])
         asked = ("run", "--llm_name", "lab/chat", *job, "--scorer", "math")
-        self.assert_fails(self.muster(*asked, env=self.env | {"MUSTER_LM_EVAL": ""}), 78, "pip install")
+        self.assert_fails(self.muster(*asked, env=self.env | {"MUSTER_LM_EVAL": ""}), 78, "./dev install")
         here = self.json_lines(*asked)[-1]["results"]["results"]["formulas"]
         self.assertEqual(here["muster_acc,math"], 0.5, "this machine has what the coordinator lacks")
 

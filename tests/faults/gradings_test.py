@@ -1,4 +1,5 @@
 """A function's or a judge's verdicts are kept with their run (docs/reference/answers.md)."""
+# ctest: LABELS needs.torch
 
 import json
 import unittest

@@ -1,4 +1,5 @@
 """What a judge is asked, and how it is tested (docs/reference/answers.md#the-judge)."""
+# ctest: LABELS needs.torch
 
 import json
 import struct

@@ -1,4 +1,5 @@
 """Users' files are read as they are meant (docs/reference/benchmark-files.md)."""
+# ctest: LABELS needs.torch
 
 import json
 import unittest

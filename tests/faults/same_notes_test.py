@@ -1,4 +1,5 @@
 """A task's counts and notes do not depend on whether a pool, a server or a samples file gave the texts."""
+# ctest: LABELS needs.torch
 
 import json
 import subprocess

@@ -1,4 +1,5 @@
 """lm-eval's tasks on a served model, and `muster serve` as the server."""
+# ctest: LABELS needs.torch
 
 import json
 import shlex

@@ -1,5 +1,5 @@
 """Ollama and llama-server, with a context of 256 tokens."""
-# ctest: LABELS builds.chat_servers builds.programs long
+# ctest: LABELS needs.chat_servers long
 
 import json
 import unittest

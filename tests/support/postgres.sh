@@ -7,13 +7,14 @@
 # `stop`; `kill` ends it as a crash does, after which `start` goes on with what it had. Nothing is synced, since no
 # test cuts the power, unless MUSTER_POSTGRES_FSYNC=on.
 set -euo pipefail
+[[ -z ${MUSTER_TEST_NO_NEEDS:-} || $1 = check ]] || { echo "this test lacks the label needs.postgres" >&2; exit 1; }
 PROGRAMS=$(echo /usr/lib/postgresql/*/bin | awk '{print $NF}')
-CONDA_PROGRAMS=$(realpath -m "$(dirname "$0")/../../build/conda-tests/bin")
+CONDA_PROGRAMS=$(realpath -m "$(dirname "$0")/../../build/conda-postgres/bin")
 [ ! -x "$CONDA_PROGRAMS/initdb" ] || PROGRAMS=$CONDA_PROGRAMS
 OWNER=$(id -un postgres 2> /dev/null || echo nobody)
 ACTION=$1 DIR=${2:-} PORT=${3:-}
 EMPTY=$(dirname "$0")/../../build/deps/postgres-$(basename "$(dirname "$PROGRAMS")")-$(id -u)
-[ -x "$PROGRAMS/initdb" ] || { echo "no PostgreSQL here: ./dev setup installs it" >&2; exit 1; }
+[ -x "$PROGRAMS/initdb" ] || { echo "no PostgreSQL here: ./dev test rest installs it" >&2; exit 1; }
 
 as_owner() {
   if [ "$(id -u)" = 0 ]; then

@@ -12,10 +12,13 @@ BIN = os.path.abspath(os.environ.get("MUSTER_BIN", "build/release/bin"))
 MODELS = os.path.abspath(os.environ.get("MUSTER_MODELS", "build/models"))
 MUSTER, ENGINE = (os.path.join(BIN, name) for name in ("muster", "muster-engine"))
 SMOL, NEOX = (os.path.join(MODELS, name) for name in ("SmolLM2-135M-Instruct", "random-neox"))
+# ./dev test hides what a test must declare with a label `needs.NAME`, because a new machine lacks it.
+HAS_NO_NEEDS = bool(os.environ.get("MUSTER_TEST_NO_NEEDS"))
+_OPTIONAL = os.path.join(os.path.dirname(MODELS), "this-test-lacks-a-needs-label" if HAS_NO_NEEDS else "deps")
 # Tests use the native engine alone, whatever is installed, unless they give a process this environment.
-WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-engine-transformers")}
-WITH_LM_EVAL = {"MUSTER_LM_EVAL": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-lm-eval")}
-WITH_LLAMA = {"MUSTER_LLAMA_LIBRARY": os.path.join(os.path.dirname(MODELS), "deps/llama")}
+WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(_OPTIONAL, "transformers/bin/muster-engine-transformers")}
+WITH_LM_EVAL = {"MUSTER_LM_EVAL": os.path.join(_OPTIONAL, "transformers/bin/muster-lm-eval")}
+WITH_LLAMA = {"MUSTER_LLAMA_LIBRARY": os.path.join(_OPTIONAL, "llama")}
 # The flags of a worker whose MUSTER_TRANSFORMERS_ENGINE is a stand-in.
 STAND_IN_FLAGS = ["--engine", "transformers", "--device", "cpu"]
 os.environ["MUSTER_LM_EVAL"] = os.environ["MUSTER_LLAMA_LIBRARY"] = ""

@@ -19,8 +19,7 @@
 #: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N --step S
 #: bench served        asking a server: rate, rate limits, kill -9, and parity with lm-eval on llama-server; --cases A,B --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
-source tools/dev/lib/tests.sh
-source tools/dev/lib/transformers.sh
+source tools/dev/lib/test_needs.sh
 
 large_gguf() {  # FOLDER NAME
   download_model "$1/original" "$2" "${PRETRAINED_FILES[@]}"
@@ -61,14 +60,14 @@ cmd_bench() {
       for model in "$MODELS"/*; do
         run python3 -m bench.parity $BIN "$model" "tests/data/parity_$(basename "$model").jsonl.gz" "$@"
       done ;;
-    pool) setup_models; build release --target programs bench_submits; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
+    pool) setup_models; need_postgres; build release --target programs bench_submits; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
     scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
     cards | pause | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
-    served) setup_tests; setup_chat_servers; measure python3 served "$@" ;;
+    served) setup_tests; need_chat_servers; measure python3 served "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
     pairing | search) measure python3 "$name" "$@" ;;
-    website) debian wrk; measure python3 website "$@" ;;
+    website) debian wrk; need_postgres; measure python3 website "$@" ;;
     *) usage_error ;;
   esac
 }

@@ -12,9 +12,9 @@ cmd_demo() {
     build_programs
   else
     bin=build/demo/bin
-    setup_programs clang
+    setup_programs clang mold
     [[ " $* " != *" --keep "* ]] || setup_pages
-    say "building the demo's programs, of which only the engine is optimized; ./dev build makes the real ones"
+    say "compiling the demo's programs, which takes several minutes the first time"
     build demo
   fi
   run exec python3 -m tools.demo --bin $bin --model EleutherAI/pythia-14m "$@"

@@ -25,7 +25,7 @@ lint_build() {  # PRESET FOLDER
 }
 
 cmd_lint() {
-  needs_debian lint
+  needs_debian_12 lint
   if [ "${1:-}" = new ]; then lint_new "${@:2}"; return; fi
   setup_build
   debian "${SANITIZE_PACKAGES[@]}"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #: package             the wheel, the .deb and the tarball, into dist; the tarball and the worker's image, if built, into downloads
-#: package debian      the same from the release build, without conda-forge; these packages need glibc 2.36
+#: package debian      the same from the release build, without conda-forge; these packages need this system's glibc
 source tools/dev/lib/programs.sh
 
 # A worker needs no benchmark data.
@@ -37,7 +37,7 @@ portable_packages() (
 cmd_package() {  # [debian]
   [[ ${1:-} =~ ^(debian)?$ ]] || usage_error
   if [ $# = 0 ] && [ -z "$CONDA" ] && [ "$TOOLCHAIN" = debian ]; then
-    say "these packages will need glibc 2.36; for glibc 2.28, put micromamba, mamba or conda on PATH"
+    say "these packages will need this system's glibc; for glibc 2.28, put micromamba, mamba or conda on PATH"
     set -- debian
   fi
   if [ $# = 0 ]; then portable_packages; else needs_debian "package debian"; build_programs; tools hatchling; make_packages build/release; fi

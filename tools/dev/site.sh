@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #: site [WORK]         check, build and test the website's pages; WORK: quick (no browser tests), walk (screenshots), stand_in, types or dev
-source tools/dev/lib/tests.sh
+source tools/dev/lib/test_needs.sh
 
 # The website's pages, on a stand-in for the server: see site/README.md.
 cmd_site() {
@@ -9,10 +9,10 @@ cmd_site() {
     all | quick) ;;
     types | build | stand_in) run npm --prefix site run --silent "$1" -- "${@:2}"; return ;;
     dev) run npx --prefix site vite site; return ;;
-    walk) debian "${BROWSER[@]}"; run npm --prefix site run --silent build; run npm --prefix site run --silent walk -- "${@:2}"; return ;;
+    walk) need_browser; run npm --prefix site run --silent build; run npm --prefix site run --silent walk -- "${@:2}"; return ;;
     *) usage_error ;;
   esac
-  debian "${BROWSER[@]}"
+  [ "${1:-}" = quick ] || need_browser
   run npm --prefix site run --silent types
   run git diff --exit-code site/src/generated/api.d.ts  # Made from docs/openapi.json: must not differ.
   local steps=(check test build sizes)

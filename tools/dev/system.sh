@@ -6,8 +6,7 @@
 #: system systemd      install the Debian package on containers that boot systemd, and use, upgrade and reboot them; needs root
 #: system upgrade      build each earlier release, let it write a pool, and open all of it with the current programs
 #:                     MUSTER_RELEASED_BIN=DIR:DIR: use these released programs instead of building them
-source tools/dev/lib/tests.sh
-source tools/dev/lib/transformers.sh
+source tools/dev/lib/test_needs.sh
 
 RELEASES=(b6a1391 7b70951 52c8a4a5 a84d1539 70f18eec c639e56d)
 RELEASED_TORCH=("$(pin torch)" "$(pin nvidia-cuda-runtime)" "$(pin nvidia-cuda-cupti)")
@@ -43,6 +42,7 @@ system_upgrade() {
   local release folder folders status=0
   debian clang
   setup_build
+  need_postgres
   build release --target programs
   IFS=: read -ra folders <<< "${MUSTER_RELEASED_BIN:-}"
   if [ ${#folders[@]} = 0 ]; then
@@ -60,7 +60,7 @@ system_upgrade() {
 }
 
 cmd_system() {
-  needs_debian system
+  needs_debian_12 system
   case "${1:-}" in
     upgrade) system_upgrade "${@:2}"; return ;;
     slurm) with_slurm tests.slurm.real_test --verbose "${@:2}"; return ;;

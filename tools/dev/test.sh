@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-#: test                the tests that CI runs
-#: test all            those and the long ones; without micromamba, it skips those on Ollama and llama-server
+#: test                muster's own tests, which need no PyTorch, llama.cpp, browser or server
+#: test rest           the other tests that CI runs, and the sanitizers (downloads about 4 GB)
+#: test all            both, and the long ones; without micromamba, it skips those on Ollama and llama-server
 #: test WORD           the tests whose name has WORD in it, including long ones; builds only what they need, without optimization
 #: test --release WORD   the same in the optimized build; --sanitize: with sanitizers
 #: test roles          the roles' interaction scripts and unit tests
@@ -25,50 +26,10 @@
 #: test --rewrite      accept new output of the interaction scripts, and regenerate the tables of options and engines; then read the diff
 #: test reference      compute the reference values of the tests again, with transformers
 #: test reference statistics  only those of src/eval/statistics, with scipy and statsmodels
-source tools/dev/lib/all_tests.sh
+source tools/dev/lib/ctest.sh
+source tools/dev/lib/test_needs.sh
 source tools/dev/lib/versions.sh
 source tools/dev/lib/vllm.sh
-
-# Runs one preset's tests and adds to PASSED, FAILED and SKIPPED.
-PASSED=0 FAILED=0 SKIPPED=0
-UNAVAILABLE=  # Matches the tests that cannot run on this machine.
-LOGS=()
-ctest_preset() {  # PRESET [WORD]
-  local log=build/$1/ctest.log filter=() total failed counts unavailable=0 jobs=$CORES status=0
-  local -x MUSTER_TEST_PATTERN=${2:-}  # For cmake/unit_suites.cmake.
-  [ "$1" != release ] || jobs=$((CORES + 1))  # Pools of processes wait more than they compute.
-  if [ -n "${2:-}" ]; then filter=(-R "$2"); else filter=(-LE '^long$'); fi
-  if [ -n "$UNAVAILABLE" ]; then
-    unavailable=$(ctest --test-dir "build/$1" -N "${filter[@]}" | grep -cE "^ *Test +#.*($UNAVAILABLE)" || true)
-  fi
-  # ctest has a placeholder for each test program that was not needed.
-  filter+=(--no-label-summary -E "_NOT_BUILT\$${UNAVAILABLE:+|$UNAVAILABLE}")
-  LOGS+=("$log")
-  if [ -n "$DRY" ]; then run ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}"; return; fi
-  ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}" 2>&1 | tee "$log" || status=$?
-  total=$(sed -n 's/.* tests failed out of \([0-9]*\)$/\1/p' "$log")
-  failed=$(sed -n 's/.*tests passed, \([0-9]*\) tests failed out of .*/\1/p' "$log")
-  counts=$(python3 tools/count_cases.py "build/$1/Testing/Temporary/LastTest.log" "${total:-0}" "${failed:-0}")
-  read -ra counts <<< "$counts"
-  PASSED=$((PASSED + counts[0])) FAILED=$((FAILED + counts[1])) SKIPPED=$((SKIPPED + counts[2] + unavailable))
-  if [ $status != 0 ] && [ "${failed:-0}" = 0 ]; then
-    say "ctest exited with code $status before it finished the $1 tests"
-    FAILED=$((FAILED + 1))
-  fi
-}
-
-# Fails if a test failed or none was found.
-print_totals() {
-  local skipped=
-  [ $SKIPPED = 0 ] || skipped=", $SKIPPED skipped"
-  echo "$PASSED passed, $FAILED failed$skipped"
-  [ $FAILED = 0 ] && [ $((PASSED + SKIPPED)) -gt 0 ]
-}
-
-print_costliest_tests() {
-  sed -nE 's/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec$/\2 \1/p' "${LOGS[@]}" | LC_ALL=C sort -rn |
-    awk 'NR <= 20 && $1 >= 1 { if (NR == 1) print "The costliest tests:"; printf "%6d s  %s\n", $1, $2 }'
-}
 
 # The last two alternatives are the engine's fault and fuzz tests, whose names lack the word.
 ENGINE_TESTS='engine|^parity\.|^faults\.(files|machine|models|tokens)\.'
@@ -153,44 +114,53 @@ test_reference() {  # [statistics]
   run $DEPS/transformers/bin/python -m tools.models.make_fault_tokens tests/data/faults_tokens.json $MODELS
 }
 
-test_with_sanitizers() {  # WORD
-  # The release tests mostly wait for processes, so the sanitizer build uses the idle time.
-  (renice -n 19 -p $BASHPID > /dev/null; build sanitize -- --quiet) &
-  local sanitize_build=$!
-  ctest_preset release "$1"
-  wait $sanitize_build
-  ctest_preset sanitize "$1"
+# Installs first, so that a missing network or sudo shows before the long build.
+prepare_planned() {  # PRESET
+  install_planned
+  [ ${#TARGETS[@]} = 0 ] || { say "compiling in build/$1"; compile "$1" --target "${TARGETS[@]}"; }
+  [[ $TOOLCHAIN = debian || ${SETUP_STEPS[*]} != *need_postgres* ]] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
 }
 
-test_everything() {  # PATTERN
-  # conda's toolchain has no sanitizers, so its release build has the unit tests too.
-  if [ "$TOOLCHAIN" = conda ]; then ctest_preset release "$1"; else test_with_sanitizers "$1"; fi
+prepare_release() {  # CTEST FLAG...
+  setup_release "${TEST_PACKAGES[@]}"
+  setup_build
+  plan_tests release . "$@"
+  prepare_planned release
+}
+
+test_own() {
+  local filter=(-LE '^(long$|needs\.)')
+  prepare_release "${filter[@]}"
+  # Pools of processes wait more than they compute. The variable makes a test fail if it uses an undeclared need.
+  MUSTER_TEST_NO_NEEDS=1 TEST_JOBS=$((CORES + 3)) ctest_preset release . "${filter[@]}"
+}
+
+test_with_sanitizers() {  # [CTEST FLAG...]: the flags select among the release tests
+  local sanitize_build
+  debian "${SANITIZE_PACKAGES[@]}"
+  prepare_release "$@"
+  # conda's toolchain has no sanitizers. With Debian's, their build uses the time in which the release tests wait.
+  (renice -n 19 -p $BASHPID > /dev/null; [ "$TOOLCHAIN" = conda ] || compile sanitize 2>&1 | cat >&2) &
+  sanitize_build=$!
+  TEST_JOBS=$((CORES + 1)) ctest_preset release . "$@"
+  wait $sanitize_build
+  [ "$TOOLCHAIN" = conda ] || ctest_preset sanitize .
 }
 
 # Runs the matching tests of the first preset that has any. Only the release build has the simulations, and only the
 # sanitizer build has the fuzz targets.
 test_selected() {  # PATTERN PRESET...
-  local preset need needs=programs targets=()
-  debian "${SANITIZE_PACKAGES[@]}"
+  local preset
+  setup_build
   for preset in "${@:2}"; do
-    configure "$preset"
-    run ninja -C "build/$preset" build.ninja > /dev/null
-    [ -n "$DRY" ] || needs=$(python3 tools/test_plan.py "build/$preset" "$1")
-    [ -z "$needs" ] || break
+    plan_tests "$preset" "$1"
+    [ -n "${TARGETS[*]}${SETUP_STEPS[*]}" ] || continue
+    prepare_planned "$preset"
+    ctest_preset "$preset" "$1"
+    return
   done
-  [ -n "$needs" ] || { say "no test's name matches '$1' in the builds: ${*:2}"; exit 2; }
-  for need in $needs; do
-    case $need in
-      environment) setup_tests; setup_transformers_tests; continue ;;
-      chat_servers) setup_chat_servers; continue ;;
-      llama) setup_llama_tests; continue ;;
-      engine_*) setup_models ;;
-      programs | muster | web_test) setup_pages ;;
-    esac
-    targets+=("$need")
-  done
-  [ ${#targets[@]} = 0 ] || compile "$preset" --target "${targets[@]}"
-  ctest_preset "$preset" "$1"
+  say "no test's name matches '$1' in the builds: ${*:2}"
+  exit 2
 }
 
 cmd_test() {
@@ -221,15 +191,13 @@ cmd_test() {
     models) names='^models\.' ;;
     engine) names=$ENGINE_TESTS ;;
   esac
-  local is_everything=
-  [[ ! $names =~ ^\.?$ || ${#presets[@]} = 1 ]] || is_everything=1
-  [ -z "$is_everything" ] || build_and_install_for_tests install_for_tests
-  setup_build
-  [[ $names != . || -z $CONDA ]] || setup_chat_servers
-  [[ $TOOLCHAIN = debian || -n $DRY ]] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
-  if [ -n "$is_everything" ]; then test_everything "$names"; else test_selected "$names" "${presets[@]}"; fi
+  if [[ ! $names =~ ^(\.|rest)?$ || ${#presets[@]} = 1 ]]; then test_selected "$names" "${presets[@]}"
+  elif [ "$names" = . ]; then test_with_sanitizers
+  elif [ "$names" = rest ]; then test_with_sanitizers -L '^needs\.' -LE '^long$'
+  else test_own; fi
   [ -n "$DRY" ] && return
   [ -z "$UNAVAILABLE" ] || say "skipped every test with Postgres in its name, because PostgreSQL cannot run here"
-  print_costliest_tests
+  [ -z "$names" ] || print_costliest_tests
   print_totals
+  [ -n "$names" ] || echo "The tests with PyTorch, llama.cpp, a browser, servers or sanitizers: ./dev test rest"
 }

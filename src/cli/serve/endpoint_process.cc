@@ -52,8 +52,7 @@ Result<Path> find_endpoint_program() {
   return fail(Code::kUnsupported,
               "'muster serve' needs muster's Python package with the extra [serve]" +
                   (found.conflict.empty() ? "" : " (" + found.conflict + ")") +
-                  "; install it with: pip install \"$(ls dist/*.whl)[serve]\" (muster's wheel), or "
-                  "in a checkout with './dev setup transformers'");
+                  "; install it with './dev install --extras serve'");
 }
 
 void watch_signals_for_endpoint() {

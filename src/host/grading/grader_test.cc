@@ -89,7 +89,7 @@ TEST_F(Grader, MathNamesWhatToInstall) {
     const Status status = check_has_scorer(Scorer::kMath, {.program = program});
     ASSERT_FALSE(status);
     EXPECT_EQ(status.error().code, Code::kUnsupported);
-    EXPECT_THAT(status.error().message, HasSubstr("pip install"));
+    EXPECT_THAT(status.error().message, HasSubstr("./dev install"));
   }
 }
 

@@ -14,8 +14,7 @@ namespace muster::host {
 
 // The end of a message about a missing lm-eval.
 inline constexpr char kInstallLmEval[] =
-    "install it with: pip install \"$(ls dist/*.whl)[lm-eval]\" (muster's wheel), or in a checkout "
-    "with './dev setup transformers'";
+    "install it with './dev install --extras lm-eval', or with the wheel's extra [lm-eval]";
 
 // The program muster-lm-eval, or an empty path. MUSTER_LM_EVAL names it; an empty value disables
 // it.

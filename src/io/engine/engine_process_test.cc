@@ -459,7 +459,7 @@ TEST_F(EngineProcessTest, WhyAModelCannotBeLoadedDoesNotSayWhereItLies) {
   EXPECT_EQ(loaded.numeric_class.error().code, Code::kUnsupported);
   EXPECT_EQ(loaded.numeric_class.error().message,
             "first/config.json: odd; the transformers engine may run this model: install it with "
-            "the wheel's extra [transformers], or in a checkout with './dev setup transformers'");
+            "'./dev install --extras transformers', or with the wheel's extra [transformers]");
 }
 
 TEST_F(EngineProcessTest, WhatIsOddAboutAModelIsSaidOfThatOneAlone) {

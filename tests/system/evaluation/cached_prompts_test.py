@@ -1,4 +1,5 @@
 """A repeated local run does not render its chat template again, unless the prompts may have changed."""
+# ctest: LABELS needs.torch
 
 import json
 import os

@@ -85,7 +85,7 @@ class ChatRuns(PoolTest):
     def test_the_client_scores_what_the_coordinator_must_not(self):
         self.begin(**CHILD)
         for flags in (["unsafe"], ["unsafe", "--apply_chat_template"], ["quiz", "--include_path", self.folder]):
-            self.assert_fails(self.attempt("--tasks", *flags), 78, "pip install", "[lm-eval]")
+            self.assert_fails(self.attempt("--tasks", *flags), 78, "./dev install", "[lm-eval]")
             results = self.done("--tasks", *flags, "--repeats", "2", *SAMPLING, env=CHILD)["results"]
             self.assertTrue(results["muster"]["uploaded"])
             self.assertEqual(results["results"][flags[0]]["acc_pass@2,none"], 0.5)

@@ -1,4 +1,5 @@
 """--tasks muster_chat through a pool, on invented rows, with two scripted models whose thinking ends differently."""
+# ctest: LABELS needs.torch
 
 import json
 import unittest

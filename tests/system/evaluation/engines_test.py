@@ -1,4 +1,5 @@
 """The two engines behind one command and in one pool."""
+# ctest: LABELS needs.torch
 import json
 import os
 import shutil
@@ -11,7 +12,7 @@ from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
 PYTHIA = os.path.join(MODELS, "pythia-14m")
-INSTALL = "./dev setup transformers"
+INSTALL = "./dev install --extras transformers"
 COMPUTE, STORES = ["--role", "compute"], [["--role", "storage"]] * 2
 
 
@@ -54,7 +55,7 @@ class OneCommand(PoolTest):
         self.start_pool([], coordinator=False)
         worker = self.start("worker", "--engine", "transformers")
         self.assertEqual(worker.wait(), 78)
-        self.assertEqual(worker.count("dev setup transformers"), 1)
+        self.assertEqual(worker.count("dev install --extras transformers"), 1)
 
 
 class MixedPool(PoolTest):

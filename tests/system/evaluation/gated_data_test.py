@@ -1,5 +1,5 @@
 """Who can read the samples of a gated task, with the real lm-eval child."""
-# ctest: LABELS long
+# ctest: LABELS long needs.torch
 
 import json
 import unittest

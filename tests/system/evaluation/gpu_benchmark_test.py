@@ -1,5 +1,5 @@
 """`muster doctor --benchmark`, with the real engines on the CPU and with stand-in cards that answer wrongly."""
-# ctest: LABELS long
+# ctest: LABELS long needs.torch
 
 import json
 import os

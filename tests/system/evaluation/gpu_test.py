@@ -1,5 +1,6 @@
 """A machine whose GPU cannot be used: it computes on its CPU and says why, or, told --device cuda, does not compute.
 What the transformers engine does on a GPU is tested in python/tests, where there is one."""
+# ctest: LABELS needs.torch
 import json
 import os
 import subprocess
@@ -41,7 +42,7 @@ class Gpu(PoolTest):
                 self.assertIn("computing on the CPU: " + why, said)
                 code, none, said = self.score("cuda")
                 self.assertEqual((code, none), (1, ""))
-                self.assertIn("no GPU to compute on: " + why if driver else "./dev setup transformers", said)
+                self.assertIn("no GPU to compute on: " + why if driver else "./dev install --extras transformers", said)
 
     def test_that_there_is_none_is_not_worth_a_word(self):
         make_driver(self.path("driver"), init=NO_DEVICE)

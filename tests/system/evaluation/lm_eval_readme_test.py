@@ -1,4 +1,5 @@
 """The README's command for a pool runs as written, with the real lm-eval child and the native engine."""
+# ctest: LABELS needs.torch
 
 import json
 import re

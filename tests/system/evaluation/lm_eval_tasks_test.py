@@ -1,5 +1,6 @@
 """Every built-in task against lm-eval itself, on the same rows and with the same answers: requests, documents,
 configurations, metrics and groups."""
+# ctest: LABELS needs.torch
 
 import json
 import os

@@ -1,4 +1,5 @@
 """A user's benchmark files, from the command line through a pool (docs/reference/benchmark-files.md)."""
+# ctest: LABELS needs.torch
 
 import csv
 import glob

@@ -1,4 +1,5 @@
 """The leading verdict, a file's own columns and questions without targets, from the run to the comparison."""
+# ctest: LABELS needs.torch
 
 import json
 import unittest

@@ -1,4 +1,5 @@
 """Benchmark files in workbooks and in gzip, through `muster requests` (docs/reference/benchmark-files.md)."""
+# ctest: LABELS needs.torch
 
 import gzip
 import json

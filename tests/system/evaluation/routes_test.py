@@ -6,6 +6,7 @@ A key may be added, but none may change or disappear. To run one route:
 
 With MUSTER_REWRITE=1 the test writes the record instead; see tests/data/README.md.
 """
+# ctest: LABELS needs.torch
 
 import contextlib
 import gzip

@@ -1,5 +1,5 @@
 """--share_weights: workers evaluate a model that they cannot read by themselves."""
-# ctest: LABELS long
+# ctest: LABELS long needs.torch
 import glob
 import json
 import os
@@ -215,7 +215,7 @@ class Sharing(SharingTest):
         os.rename(f"{self.checkpoint}/model.safetensors", f"{self.checkpoint}/pytorch_model.bin")
         code, _, complaints = self.share(env={"MUSTER_TRANSFORMERS_ENGINE": ""}).end()
         self.assertEqual(code, 78, complaints)
-        self.assertIn("./dev setup transformers", complaints)
+        self.assertIn("./dev install --extras transformers", complaints)
         self.assertEqual(shared_files(self.server), [])
 
     @unittest.skipUnless(os.path.exists(TORCH_PYTHON), "needs ./dev setup transformers")

@@ -1,4 +1,5 @@
 """--subset takes the documented questions on each route, with the full run's prompts, and reuses their answers."""
+# ctest: LABELS needs.torch
 
 import hashlib
 import json

@@ -1,4 +1,5 @@
 """Random tables with awkward cells are written by csv, json, pandas and pyarrow, and must be read back unchanged."""
+# ctest: LABELS needs.torch
 
 import csv
 import json

@@ -1,4 +1,5 @@
 """--vary runs and ranks variants of a prompt, and every column of the ranking follows the shown grading."""
+# ctest: LABELS needs.torch
 
 import csv
 import json

@@ -1,4 +1,5 @@
 """A pool in a file: taken while it runs, restored into either kind of database."""
+# ctest: LABELS needs.postgres
 import json
 import os
 import shutil

@@ -1,4 +1,5 @@
 """A pool whose state is in PostgreSQL: that comes and goes, hangs, and tells nobody what became of a COMMIT."""
+# ctest: LABELS needs.postgres needs.pgbouncer
 import os
 import threading
 import unittest

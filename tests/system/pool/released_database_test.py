@@ -1,4 +1,5 @@
 """A database that the last release wrote opens whole. `./dev system upgrade` is the full test and renews the data."""
+# ctest: LABELS needs.postgres
 
 import gzip
 import json

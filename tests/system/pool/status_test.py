@@ -1,4 +1,5 @@
 """What daemons tell those who watch over them."""
+# ctest: LABELS needs.promtool
 import contextlib
 import json
 import os

@@ -1,7 +1,7 @@
 """Accounts beside a pool of real processes, on both kinds of database: from registering to being deleted, and what
 nobody can do to another."""
 # ctest: RESOURCE_LOCK interfaces
-# ctest: LABELS long
+# ctest: LABELS long needs.postgres needs.browser
 import email
 import http.client
 import json

@@ -1,7 +1,7 @@
 """The website's API is held against docs/openapi.json: whatever is asked that the contract allows, or does not, the answer is one that it describes, and
 never a fault. On requests that schemathesis makes up, for an operator, who may ask everything; MUSTER_EXAMPLES=N has more of them, and asks as a
 stranger, too."""
-# ctest: LABELS long
+# ctest: LABELS long needs.schemathesis
 import http.client
 import json
 import os

@@ -1,5 +1,6 @@
 """A researcher's way through a pool in a real browser, at both widths: registering, the mail, a machine of his own, a run that is
 watched, an item with its votes, the leaderboard, a comparison, and out (site/test/journey.ts)."""
+# ctest: LABELS needs.browser
 # ctest: RESOURCE_LOCK interfaces
 import email
 import json

@@ -1,4 +1,5 @@
 """A lab that has run only its own files finds them ranked, and can paste them into a paper."""
+# ctest: LABELS needs.browser
 
 import json
 import os

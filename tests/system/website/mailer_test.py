@@ -1,4 +1,5 @@
 """Mails of a pool of real processes: through Debian's exim4, and through a mail server that refuses, stalls and drops."""
+# ctest: LABELS needs.exim
 import email
 import json
 import os

@@ -2,6 +2,7 @@
 
 The two models are tiny stand-ins with scripted replies. The screenshots are saved to build/site/tutorial.
 """
+# ctest: LABELS needs.torch needs.browser
 # ctest: RESOURCE_LOCK interfaces
 
 import csv

@@ -1,4 +1,5 @@
 """A user reads their own runs on the website: with `muster view`, and by the link that a run prints in their pool."""
+# ctest: LABELS needs.browser
 # ctest: RESOURCE_LOCK interfaces
 
 import http.client

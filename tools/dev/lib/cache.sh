@@ -87,7 +87,7 @@ base_python() {
 install_environment() {  # FOLDER PIP_ARGUMENT...
   say "making a Python environment with ${*:2}"
   run "$(base_python)" -m venv "$1"
-  run "$1/bin/python" -m pip install -q --no-compile "${@:2}"
+  from_registry PyPI "$1/bin/python" -m pip install -q --no-compile "${@:2}"
 }
 
 # Makes a virtual environment whose packages are links to those of ENTRY, and whose scripts start its own Python.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Environments with packages of conda-forge, for the portable packages and for systems other than Debian 12.
+# Environments with packages of conda-forge, for the portable packages and for systems whose own packages muster does not use.
 
 CONDA=$(type -P micromamba "${MAMBA_EXE:-mamba}" "${CONDA_EXE:-conda}" | head -n 1 || true)
 
@@ -16,7 +16,7 @@ conda_environment() {
   say "installing packages of conda-forge into $folder"
   run rm -rf "$folder"
   # The override excludes builds that need a newer glibc.
-  run env CONDA_OVERRIDE_GLIBC=2.28 "$CONDA" create -y -q -p "$(pwd -P)/$folder" --override-channels -c conda-forge "${specs[@]}"
+  from_registry conda-forge env CONDA_OVERRIDE_GLIBC=2.28 "$CONDA" create -y -q -p "$(realpath -m "$folder")" --override-channels -c conda-forge "${specs[@]}"
   [ -n "$DRY" ] || echo "${specs[*]}" > "$folder/stamp"
 }
 
@@ -29,6 +29,6 @@ conda_toolchain() {
 
 # Programs that tests start. They have an environment of their own, so that they do not constrain the libraries.
 conda_test_programs() {
-  conda_environment build/conda-tests postgresql=15 curl libfaketime openssl patch procps-ng
+  conda_environment build/conda-tests curl libfaketime openssl patch procps-ng
   export PATH=$PATH:$PWD/build/conda-tests/bin
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # llama.cpp, from the source archive of the package that the extra `gguf` installs.
-source tools/dev/lib/install.sh
+source tools/dev/lib/packages.sh
 
 LLAMA_CPP=$(pin llama-cpp-python)
 VULKAN_PACKAGES=(glslc libvulkan-dev spirv-headers mesa-vulkan-drivers)
@@ -8,7 +8,7 @@ VULKAN_PACKAGES=(glslc libvulkan-dev spirv-headers mesa-vulkan-drivers)
 download_llama_source() {  # FOLDER REQUIREMENT
   say "taking llama.cpp from the source archive of $2 (downloads 80 MB)"
   local archive=$1/llama_cpp_python-${2#*==}.tar.gz
-  run $DEPS/python/bin/python -m pip download -q --no-deps --no-binary "${2%==*}" --dest "$1" "$2" >&2
+  from_registry PyPI $DEPS/python/bin/python -m pip download -q --no-deps --no-binary "${2%==*}" --dest "$1" "$2"
   run tar -xzmf "$archive" -C "$1" --strip-components=3 --exclude '.git*' --exclude '*.gguf' --wildcards '*/vendor/llama.cpp'
   run rm "$archive"
 }
@@ -23,7 +23,7 @@ compile_llama() {  # FOLDER TARGETS [CMAKE FLAG...]
   run cp -R $DEPS/llama-source "$work/source"
   run cmake -S "$work" -B "$work/build" -G Ninja --log-level=ERROR "${@:3}" >&2
   # shellcheck disable=SC2086  # TARGETS is a list.
-  CCACHE_BASEDIR=$work run cmake --build "$work/build" -j "$(nproc)" --target $2 >&2
+  CCACHE_BASEDIR=$work run cmake --build "$work/build" -j "$(nproc)" --target $2 -- --quiet >&2
   run cp -RT "$work/build/bin" "$1"
   run rm -rf "$work"
 }

@@ -10,7 +10,7 @@ LIBRARIES=(libgrpc++-dev libprotobuf-dev protobuf-compiler-grpc libsoci-dev libb
 PROGRAM_PACKAGES=(g++ cmake ninja-build pkg-config protobuf-compiler "${LIBRARIES[@]}" ca-certificates python3 python3-venv python3-pip)
 # The release preset configures the tests even if they are not built.
 RELEASE_PACKAGES=(ccache mold libgtest-dev libgmock-dev)
-TEST_PACKAGES=(postgresql-15 prometheus patch iproute2 libfaketime openssl exim4-daemon-light pgbouncer bindfs bubblewrap)
+TEST_PACKAGES=(patch iproute2 libfaketime openssl bindfs bubblewrap curl procps)
 ARROW=$(pin pyarrow)
 OLMO=$(pin ai2-olmo)
 LM_EVAL=$(pin lm_eval)
@@ -23,11 +23,11 @@ HUGE_PAGES=glibc.malloc.hugetlb=1
 
 arrow_wheel() {  # FOLDER [PIP FLAG...]
   say "unpacking the pyarrow wheel (downloads about 50 MB)"
-  run $DEPS/python/bin/pip install -q --no-deps --no-compile --target "$@" "$ARROW" >&2
+  from_registry PyPI $DEPS/python/bin/pip install -q --no-deps --no-compile --target "$@" "$ARROW"
 }
 
 from_wheels() {  # TOOL FOLDER WHEEL...
-  run $DEPS/python/bin/pip download --no-deps --only-binary :all: --dest $DEPS/wheels "${@:3}" >&2
+  from_registry PyPI $DEPS/python/bin/pip download --no-deps --only-binary :all: --dest $DEPS/wheels "${@:3}"
   run env PYTHONPATH=$DEPS/arrow $DEPS/python/bin/python "$1" $DEPS/wheels "$2"
 }
 
@@ -42,10 +42,29 @@ setup_bundle() {
   cached_files $DEPS/bundle "$(cat data/*.csv tools/{*_wheel*,make_bundle}.py | digest)" bundle "$OLMO" "$LM_EVAL"
 }
 
-setup_programs() {  # [PACKAGE...]
+setup_toolchain() {  # [PACKAGE...]
+  [ -n "$DRY" ] || [ -d $DEPS/bundle ] || { require_space 2 .; require_space 1 "$(cache_folder)"; }
   run mkdir -p $DEPS
   debian "${PROGRAM_PACKAGES[@]}" "$@"
+}
+
+setup_programs() {  # [PACKAGE...]
+  setup_toolchain "$@"
   setup_bundle
+}
+
+setup_build_inputs() {
+  setup_bundle
+  setup_llama_source
+}
+
+# All that the release build reads. Downloads leave the processors idle, so the pages are built meanwhile.
+# shellcheck disable=SC2120  # The tests pass packages.
+setup_release() {  # [PACKAGE...]
+  [ -d build/release ] || require_space 3 .
+  setup_toolchain "${RELEASE_PACKAGES[@]}" "$@"
+  in_parallel setup_pages setup_build_inputs
+  setup_site  # Puts Node.js on this shell's PATH.
 }
 
 setup_build() {
@@ -59,16 +78,20 @@ configure() {  # PRESET
   if [[ $TOOLCHAIN = conda || $1 = portable ]]; then
     # The files of a new environment have old dates, so ninja would not notice them.
     [ "build/$1/build.ninja" -nt build/conda/stamp ] || run rm -rf "build/$1"
-    flags=(--toolchain "$PWD/cmake/portable.cmake" -DMUSTER_WERROR=OFF -DMUSTER_ALL_TESTS=ON)
+    flags=(--toolchain "$PWD/cmake/portable.cmake")
   elif [[ $1 =~ ^(release|quick)$ ]]; then
     flags=("-DPython3_EXECUTABLE=$(type -P "$(base_python)")")
   fi
+  # Another compiler's new warnings must not stop a user's build.
+  [ "$TOOLCHAIN $SYSTEM" = "debian bookworm" ] || flags+=(-DMUSTER_WERROR=OFF)
   [ "build/$1/build.ninja" -nt CMakePresets.json ] || run cmake --preset "$1" "${flags[@]}" > /dev/null
 }
 
 compile() {  # PRESET [FLAG...]: the flags are for cmake --build
+  local quiet=()
+  [ -t 2 ] || quiet=(-- --quiet)  # On a terminal, ninja's progress takes one line.
   configure "$1"
-  GLIBC_TUNABLES=$HUGE_PAGES NINJA_STATUS='[%f/%t, %e s] ' run cmake --build --preset "$1" -j "$CORES" "${@:2}" >&2
+  GLIBC_TUNABLES=$HUGE_PAGES NINJA_STATUS='[%f/%t, %e s] ' run cmake --build --preset "$1" -j "$CORES" "${@:2}" "${quiet[@]}" >&2
 }
 
 build() {  # PRESET [FLAG...]: also builds the pages, if the preset embeds them
@@ -77,8 +100,8 @@ build() {  # PRESET [FLAG...]: also builds the pages, if the preset embeds them
 }
 
 build_programs() {
-  setup_programs "${RELEASE_PACKAGES[@]}"
-  build release --target programs
+  setup_release
+  compile release --target programs
 }
 
 arm_sysroot() {
@@ -87,7 +110,7 @@ arm_sysroot() {
 }
 
 setup_arm() {
-  needs_debian "build arm"
+  needs_debian_12 "build arm"
   [ "$(uname -m)" = x86_64 ] || { say "this command cross-compiles and needs an x86-64 machine; on aarch64, use ./dev build"; exit 2; }
   setup_build
   debian g++-aarch64-linux-gnu qemu-user

@@ -16,6 +16,7 @@ link_own_code() {
 
 setup_transformers() {
   debian python3 python3-venv ca-certificates
+  [ -n "$DRY" ] || compgen -G "$(cache_folder)/transformers-*.state" > /dev/null || require_space 9 "$(cache_folder)"
   cached_environment transformers "$(grep -hv '^#' python/pyproject.toml python/constraints.txt)" \
     -c python/constraints.txt "./python[serve,transformers,test]"
   once transformers/own_code "$(digest < python/launcher.sh)" run link_own_code
@@ -24,8 +25,6 @@ setup_transformers() {
 setup_transformers_tests() {
   local model
   setup_transformers
-  # The clients of `muster serve` have an environment of their own, as a user's would.
-  cached_environment harnesses "" "$(pin inspect_ai)" "$(pin openai)"
   setup_llama_source
   for model in "${TRANSFORMERS_PRETRAINED[@]}"; do
     hub_model $DEPS/transformers-models "$model" config.json tokenizer.json tokenizer_config.json model.safetensors
@@ -43,13 +42,4 @@ convert_to_gguf() {  # FOLDER MODEL TYPE [QUANTIZATION...]
 setup_llama_tests() {
   setup_llama cpu
   TQDM_DISABLE=1 cached_files $DEPS/smol-gguf "$LLAMA_CPP" convert_to_gguf build/models/SmolLM2-135M-Instruct F32
-}
-
-# Each has its own environment, because Ollama would load the other's ggml and crash.
-setup_chat_servers() {
-  setup_models
-  setup_transformers
-  setup_llama_tests
-  conda_environment $DEPS/ollama 'ollama=0.24.0=cpu*'
-  conda_environment $DEPS/llama-server 'llama.cpp=9222=cpu*'
 }

@@ -6,10 +6,11 @@ source tools/dev/lib/conda.sh
 # The environments are installed without bytecode, so Python must cache the modules that it imports.
 unset PYTHONDONTWRITEBYTECODE
 
-# Prints where the compiler and the libraries come from: debian or conda. Other distributions' libraries have other
-# Unicode tables, which would change tokens, so only Debian 12's are used.
+SYSTEM=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release 2> /dev/null || true)
+
+# Prints where the compiler and the libraries come from: conda, or debian for the packages of Debian 12 or 13 or Ubuntu 24.04.
 default_toolchain() {
-  grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || { echo conda; return; }
+  [[ $SYSTEM =~ ^(bookworm|trixie|noble)$ ]] || { echo conda; return; }
   if [ -z "$CONDA" ] || [ "$(id -u)" = 0 ] || type -P sudo > /dev/null; then echo debian; else echo conda; fi
 }
 # A checkout keeps its first toolchain, because its builds and environments depend on it.
@@ -18,7 +19,12 @@ TOOLCHAIN=$(cat $DEPS/toolchain 2> /dev/null || echo "${MUSTER_TOOLCHAIN:-$(defa
 [ "$TOOLCHAIN" = "${MUSTER_TOOLCHAIN:-$TOOLCHAIN}" ] || { say "this checkout uses the toolchain $TOOLCHAIN; delete build/ to change it"; exit 2; }
 
 needs_debian() {  # COMMAND
-  [ "$TOOLCHAIN" = debian ] || [ -n "$DRY" ] || { say "./dev $1 needs the packages of Debian 12"; exit 2; }
+  [ "$TOOLCHAIN" = debian ] || [ -n "$DRY" ] || { say "./dev $1 needs Debian's or Ubuntu's packages"; exit 2; }
+}
+
+# For commands whose outcome depends on the version of a tool, such as clang-format.
+needs_debian_12() {  # COMMAND
+  [ "$TOOLCHAIN $SYSTEM" = "debian bookworm" ] || [ -n "$DRY" ] || { say "./dev $1 needs the packages of Debian 12"; exit 2; }
 }
 
 as_root() {
@@ -46,14 +52,20 @@ missing_packages() {
   done
 }
 
+# It enables and starts no service, and removes no package.
 install_debian_packages() {
-  local missing
+  local missing path=$PWD/tools/dev/lib/no_services:/usr/sbin:/usr/bin:/sbin:/bin root=(env DEBIAN_FRONTEND=noninteractive)
   mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} = 0 ] && return
-  say "installing Debian packages: ${missing[*]}"
-  [ "$(id -u)" = 0 ] || say "this needs sudo; without it, put micromamba, mamba or conda on PATH and set MUSTER_TOOLCHAIN=conda"
-  as_root apt-get update -qq
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+  say "installing system packages: ${missing[*]}"
+  as_root true 2> /dev/null ||
+    die "this needs sudo; without it, put micromamba, mamba or conda on PATH, delete build/ and set MUSTER_TOOLCHAIN=conda"
+  [ "$(id -u)" = 0 ] || root=(sudo "${root[@]}")
+  # apt refuses to work after an interrupted installation.
+  [ -z "$(ls /var/lib/dpkg/updates)" ] || run "${root[@]}" "PATH=$path" dpkg --configure --pending >&2 || true
+  from_registry "the system's package archive" "${root[@]}" apt-get update -qq
+  from_registry "the system's package archive" "${root[@]}" apt-get install -y -qq --no-install-recommends --no-remove \
+    -o "DPkg::Path=$path" -o DPkg::Lock::Timeout=300 "${missing[@]}"
 }
 
 # pin PACKAGE: prints its requirement from tools/pins.txt.
@@ -75,7 +87,7 @@ tools() {
 
 download_model() {  # FOLDER NAME FILE...
   say "fetching $2 from the Hugging Face Hub"
-  run env HF_HUB_DISABLE_PROGRESS_BARS=1 $DEPS/python/bin/hf download --quiet "${@:2}" --local-dir "$1" >&2
+  from_registry "the Hugging Face Hub" env HF_HUB_DISABLE_PROGRESS_BARS=1 $DEPS/python/bin/hf download --quiet "${@:2}" --local-dir "$1"
 }
 
 # hub_model PARENT ORG/NAME FILE...: puts these files of a model into PARENT/NAME.
