@@ -1,5 +1,5 @@
 """Runs a real job on a temporary pool on this machine: a server, a coordinator and workers, two of which
-become storage nodes. It prints the pool's events, the table and the time, and then removes the pool.
+become storage nodes. It prints the pool's events and the scores, and then removes the pool.
 With --faults, it repeats the job while it kills a worker, the coordinator and a storage node, and
 checks that the table is the same."""
 import argparse
@@ -16,6 +16,8 @@ from tests.support.processes import NotSaid, Pool, free_port, from_the_bundle
 from tests.support.programs import NO_DATA_DOWNLOADS
 from tests.support.waiting import until
 
+NEXT_STEP = "To evaluate your own models: ./dev install"
+
 
 class DemoPool(Pool):
     """A pool whose processes have names, and tell what they do with these instead of ids."""
@@ -26,7 +28,7 @@ class DemoPool(Pool):
             del self.environment[name]
         self.threads, self.started = threads, time.monotonic()
         self.named, self.names = {}, {}  # Processes by name; names by the first half of a machine's id.
-        self.printing, self.seen, self.stopping = threading.Lock(), set(), False
+        self.printing, self.quiet = threading.Lock(), False
         self.killed = set()  # Processes that this program killed itself.
 
     def begin(self, name, role, *arguments):
@@ -43,16 +45,10 @@ class DemoPool(Pool):
         self.tell(name, text)
 
     def tell(self, name, text):
-        dull = re.match(r"machine [0-9a-f]{16}|lease |loading |connected|lent to|job .* (has ended|no longer needs this)"
-                        r"|job .* is assigned to this|storage: member|stopping", text)
-        if dull or self.stopping or (name == "coordinator" and text.startswith("machine ")):
+        # The server logs every event of the pool, and the researcher's command those of the job.
+        is_event = name == "server" and not re.search(r"^job |is lent to|becomes a storage node|state is in|is token", text)
+        if self.quiet or not is_event:
             return
-        if match := re.match(r"storage: \d+ records? of ([0-9a-f]{8}) stored", text):
-            author = self.names.get(match[1], match[1])
-            if author == "coordinator" or (name, author) in self.seen:
-                return
-            self.seen.add((name, author))
-            text = f"stored the first answer from {author}"
         # A machine gets its name; a job keeps the id that the researcher sees.
         story = re.sub(r"(?:machine|worker|coordinator) ([0-9a-f]{8})\b|\b([0-9a-f]{8})\b",
                        lambda m: self.names.get(m[1] or m[2], m[0]), text)
@@ -77,16 +73,16 @@ class DemoPool(Pool):
     def pull_the_plug(self, name):
         """Of a process: SIGKILL."""
         self.killed.add(self.named[name])
-        self.named[name].kill()
         self.say(name, "KILLED")
+        self.named[name].kill()
 
     def check_alive(self):
         for daemon in self.daemons:
             if daemon not in self.killed and daemon.process.poll() not in (None, 0):
-                sys.exit(f"demo: the {daemon.name} ended with exit code {daemon.process.returncode}")
+                sys.exit(f"demo: the {daemon.name} ended with exit code {daemon.process.returncode}:\n" + "\n".join(daemon.lines[-5:]))
 
     def close(self):
-        self.stopping = True
+        self.quiet = True
         self.stop()
         super().close()
 
@@ -95,7 +91,7 @@ def flags():
     parser = argparse.ArgumentParser(prog="./dev demo", description=__doc__)
     parser.add_argument("--bin", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--model", required=True, help="a model directory or ORG/NAME")
-    parser.add_argument("--limit", default="25", help="the number of items per task")
+    parser.add_argument("--limit", help="the number of items per task; default: all")
     parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag")
     parser.add_argument("--workers", type=int, default=6)
     parser.add_argument("--faults", action="store_true", help="repeat the job with three failures")
@@ -115,16 +111,15 @@ def gather(pool, workers):
         pool.wait_for(name, "connected")
         if number <= 2:
             pool.wait_for("server", "holds a copy", count=number)
-        elif number == 3:
-            pool.say("worker 3", "waiting for work; the pool already has two storage nodes")
     pool.begin("coordinator", "coordinator")
     pool.wait_for("coordinator", "connected")
+    pool.wait_for("server", "coordinator .* joined")
 
 
 def ask(pool, args):
     """The words of a `muster run`, which are told."""
-    job = from_the_bundle(["--tasks", args.tasks, "--limit", args.limit])
-    pool.say("researcher", f"muster run --llm_name {os.path.basename(args.model)} {' '.join(job)}")
+    job = from_the_bundle(["--tasks", args.tasks, *(["--limit", args.limit] if args.limit else [])])
+    pool.say("researcher", f"muster run {args.model} {' '.join(job)}")
     return ["--llm_name", args.model, *job]
 
 
@@ -205,6 +200,8 @@ def faults(args, threads):
         if args.keep:
             show_kept_pool(pools[-1], open_website(pools[-1]))
             pools.pop()
+        else:
+            print("\n" + NEXT_STEP)
         return 0
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
@@ -244,18 +241,20 @@ def show_kept_pool(pool, pages):
 
 
 def flawless(args, threads):
-    begun = time.monotonic()
     pool, keep = DemoPool(args.bin, threads, args.insecure), False
     try:
         gather(pool, args.workers)
         pages = open_website(pool) if args.keep else ""
+        words = ask(pool, args)
+        pool.quiet = True
+        print(flush=True)
         # At this terminal, and in its session: an interrupt reaches it, too.
-        code = subprocess.call([pool.program, "run", *pool.insecure, *ask(pool, args)], env={**os.environ, **pool.address()})
-        pool.say("storage", f"{pool.stored_answers()} records were stored, counting every copy")
-        print(f"the demo took {time.monotonic() - begun:.0f} s")
+        code = subprocess.call([pool.program, "run", *pool.insecure, *words], env={**os.environ, **pool.address()})
         keep = args.keep and code == 0
         if keep:
             show_kept_pool(pool, pages)
+        elif code == 0:
+            print("\nTo see the job survive three failures: ./dev demo --faults\n" + NEXT_STEP)
         return code
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
