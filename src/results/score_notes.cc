@@ -119,9 +119,8 @@ std::vector<std::string> run_warnings(const pb::JobRow& run, const std::set<std:
   }
   if (part.tasks().empty()) return {};
   std::vector<std::string> lines = job_warnings(run);
-  for (std::string& line : wire::result_notes(part)) {
-    if (line != wire::kAboutScorerMetric) lines.push_back(std::move(line));
-  }
+  for (std::string& line : wire::result_notes(part, wire::NoteLevel::kSetting))
+    lines.push_back(std::move(line));
   for (std::string& line : lines) line = wire::public_message(line, run);
   return lines;
 }
@@ -143,7 +142,8 @@ std::vector<std::string> SharedNotes::lines(size_t runs, const std::string& all)
     for (size_t i = 1; i < std::min(labels.size(), kMaxLabels); ++i) line += ", " + labels[i];
     if (labels.size() > kMaxLabels)
       line += " and " + std::to_string(labels.size() - kMaxLabels) + " more";
-    joined.push_back((labels.size() == runs ? all : line) + ": " + note);
+    if (labels.size() == runs) line = all;
+    joined.push_back(line.empty() ? note : line + ": " + note);
   }
   return joined;
 }

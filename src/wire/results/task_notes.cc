@@ -122,9 +122,7 @@ void add_judge_warnings(const pb::JobResult& result, std::vector<std::string>& l
 // In a large group, nearly every task has such notes, each with counts of its own.
 void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
   size_t tasks = 0;
-  bool has_metric = false;
   for (const pb::TaskResult& task : result.tasks()) {
-    has_metric |= scorer_metric(task.metrics()) != nullptr;
     Notes notes = notes_of(task);
     std::erase_if(notes, [warning = judge_warning(task)](const pb::Note& note) {
       return note.kind() != pb::Note::SCORER || note.text() == warning;
@@ -142,7 +140,6 @@ void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lin
     for (const std::string& note : overturned_misses_in_words(summed_judge_checks(result)))
       lines.push_back("all tasks: " + note);
   }
-  if (has_metric) lines.emplace_back(kAboutScorerMetric);
 }
 
 std::string misses_line(const pb::TaskResult& task) {
@@ -300,22 +297,28 @@ std::string actionable_note(const pb::TaskResult& task) {
   return join_notes(actionable_notes(task));
 }
 
-std::vector<std::string> result_notes(const pb::JobResult& result) {
+std::vector<std::string> result_notes(const pb::JobResult& result, NoteLevel lowest) {
   std::vector<std::string> lines;
+  // What is added without a level is a warning.
+  const auto add = [&](NoteLevel level, std::string line) {
+    if (level >= lowest) lines.push_back(std::move(line));
+  };
   add_judge_warnings(result, lines);
   add_note_lines("", notes_of(result), lines);
   add_partial_notes(result, lines);
-  for (std::string& line : subset_notes(result)) lines.push_back(std::move(line));
+  for (std::string& line : subset_notes(result)) add(NoteLevel::kSetting, std::move(line));
   for (const pb::TaskResult& task : counted_entries(result)) {
     // protocol_lines() has the samples of a chat task.
-    if (task.repeats() > 1 && !eval::is_chat_task(task.task())) lines.push_back(repeats_line(task));
+    if (task.repeats() > 1 && !eval::is_chat_task(task.task()))
+      add(NoteLevel::kSetting, repeats_line(task));
     if (const std::string cuts = note_on_cuts(task); !cuts.empty()) {
       lines.push_back(task.task() + ": " + cuts);
     }
-    lines.push_back(misses_line(task));
+    add(NoteLevel::kDetail, misses_line(task));
     if (task.reused() == 0) continue;
-    lines.push_back(task.task() + ": " + share_of_items(task.reused(), task) +
-                    " items were reused from earlier jobs; --force computes them again");
+    add(NoteLevel::kDetail,
+        task.task() + ": " + share_of_items(task.reused(), task) +
+            " items were reused from earlier jobs; --force computes them again");
   }
   add_task_notes(result, lines);
   for (const pb::GroupResult& group : result.groups()) {
@@ -326,12 +329,16 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
     lines.emplace_back(
         "The pool answered the uploaded requests; their client computes the metrics.");
   }
-  lines.push_back(reported_line(result));
-  lines.push_back(usage_line(result));
+  add(NoteLevel::kSetting, reported_line(result));
+  add(NoteLevel::kDetail, usage_line(result));
   lines.push_back(float32_line(result));
-  lines.push_back(gguf_arithmetic_line(result.model()));
+  add(NoteLevel::kSetting, gguf_arithmetic_line(result.model()));
   lines.push_back(gguf_sampling_line(result));
   add_scorer_notes(result, lines);
+  const auto has_scorer = [](const pb::TaskResult& task) {
+    return scorer_metric(task.metrics()) != nullptr;
+  };
+  if (std::ranges::any_of(result.tasks(), has_scorer)) add(NoteLevel::kDetail, kAboutScorerMetric);
   return printable_lines(std::move(lines));
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,8 +19,15 @@ inline constexpr char kAboutScorerMetric[] =
     "muster_acc is muster's own metric, not lm-eval's. The scorer named beside it finds the answer "
     "in a text of any form.";
 
-// The lines below a results table: what the researcher can act on.
-std::vector<std::string> result_notes(const pb::JobResult& result);
+enum class NoteLevel : uint8_t {
+  kDetail,   // How the run went, such as the number of reused items.
+  kSetting,  // What the user asked for, such as a subset.
+  kWarning   // A score may mislead.
+};
+
+// The lines below a results table, of at least this level.
+std::vector<std::string> result_notes(const pb::JobResult& result,
+                                      NoteLevel lowest = NoteLevel::kDetail);
 
 // The lines that `muster why` adds: each task's tolerance and whole note, and the numeric classes.
 std::vector<std::string> result_details(const pb::JobResult& result);
