@@ -54,6 +54,21 @@ std::optional<pb::TaskResult> result_in_parts(std::span<const RunItems> parts,
   return std::nullopt;
 }
 
+// With this many questions, the interval would reach as far as the limit on either side. The result
+// has two significant digits.
+int64_t questions_for_limit(const TaskComparison& one, const TaskGate& gate) {
+  constexpr double kMaxQuestions = 1e12;
+  const double z = eval::kCoverage95.z, reach = (gate.interval->high - gate.interval->low) / 2;
+  const auto known = static_cast<double>(one.result->items);
+  // If no answer has changed, the interval shrinks with the number itself, and not with its root.
+  const double count = one.is_share && one.tested.a == one.tested.b
+                           ? z * z / gate.max_drop
+                           : known * std::pow(reach / gate.max_drop, 2);
+  if (!(count < kMaxQuestions)) return 0;
+  const double step = std::max(1.0, std::pow(10, std::floor(std::log10(count)) - 1));
+  return std::llround(std::ceil(count / step) * step);
+}
+
 void measure_drop(const TaskComparison& one, TaskGate& gate) {
   const double max_drop = gate.max_drop;
   if (one.direction_is_unknown) {
@@ -84,6 +99,7 @@ void measure_drop(const TaskComparison& one, TaskGate& gate) {
   gate.interval = interval;
   gate.has_too_few_questions = max_drop > 0 && interval.high - interval.low > 2 * max_drop &&
                                interval.low <= max_drop && interval.high > max_drop;
+  if (gate.has_too_few_questions) gate.enough_questions = questions_for_limit(one, gate);
 }
 
 // `leading` is the baseline's muster_acc, or null.

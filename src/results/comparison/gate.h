@@ -29,6 +29,7 @@ struct TaskGate {
   // The interval is wider than the limit on either side, and does not settle the matter.
   bool has_too_few_questions = false;
   std::vector<std::string> failures{};  // Phrases for a person.
+  int64_t enough_questions = 0;  // If there are too few: about how many would do. 0: unknown.
 };
 
 struct Gate {

@@ -127,6 +127,15 @@ void test_group(const GroupParts& parts, GroupWeights weights, TaskComparison& o
   }
   const auto bits_of = [](const TaskComparison& part) -> const auto& { return part.bits->values; };
   out.bits = test_bits(joined_questions(parts, weights, bits_of), left_out);
+  double guessed = 0, total = 0;
+  for (const TaskComparison* part : parts) {
+    if (!part->chance) return;
+    const double weight =
+        weights == GroupWeights::kByDocuments ? static_cast<double>(part->common) : 1;
+    guessed += weight * *part->chance;
+    total += weight;
+  }
+  out.chance = guessed / total;
 }
 
 // Null entries stand for tasks that were not tested.

@@ -12,7 +12,6 @@
 #include "wire/results/result_outline.h"
 
 namespace muster::results {
-namespace {
 
 std::vector<const TaskComparison*> outermost_comparisons(std::span<const RunItems> a,
                                                          const std::vector<TaskComparison>& all) {
@@ -33,6 +32,8 @@ std::vector<const TaskComparison*> outermost_comparisons(std::span<const RunItem
   }
   return outermost;
 }
+
+namespace {
 
 bool can_be_averaged(const TaskComparison& one) {
   return one.result && one.result->interval && one.is_share && !one.lower_is_better &&

@@ -12,6 +12,10 @@
 // One verdict on several tasks (docs/reference/comparisons.md#the-overall-difference).
 namespace muster::results {
 
+// The comparisons of the groups, and of the tasks that none of those covers, in the order of `a`.
+std::vector<const TaskComparison*> outermost_comparisons(std::span<const RunItems> a,
+                                                         const std::vector<TaskComparison>& all);
+
 // The names are those of tasks and groups. A compared group stands for its tasks.
 struct OverallDifference {
   std::vector<std::string> averaged, not_averaged;

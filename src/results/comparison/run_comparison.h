@@ -97,6 +97,7 @@ struct TaskComparison {
   bool direction_is_unknown = false;     // Neither run says whether higher is better.
   std::optional<RightAnswerBits> bits{};
   std::vector<std::string> notes{};  // Sentences that change how to read the result.
+  std::optional<double> chance{};    // The accuracy of guessing. It is known only with `bits`.
 
   [[nodiscard]] int64_t left_out_a() const { return items_a - common - further_a; }
   [[nodiscard]] int64_t left_out_b() const { return items_b - common - further_b; }
@@ -113,6 +114,9 @@ struct TaskComparison {
     return pairs.empty() ? DocumentPair{index, index} : pairs[index];
   }
 };
+
+// Whether A is not clearly better than guessing.
+bool only_guesses(const TaskComparison& comparison);
 
 // How much to find out about a task beyond its test. Each step reads more of its answers.
 enum class Insight : uint8_t {

@@ -147,6 +147,20 @@ Result<Gate> gate_of_tables(const TableRun& a, const TableRun& b, const std::str
   return check_gate(parts_of(a), parts_of(b), compare_tables(a, b, metric), {.limits = parsed});
 }
 
+TEST(GateAdvice, TheAdvisedNumberOfQuestionsIsEnough) {
+  for (const int lost_of_50 : {0, 1}) {
+    const auto gate_on = [&](int count) {
+      const TableRun a(rows_with(count / 2, count)),
+          b(rows_with(count / 2 - count * lost_of_50 / 50, count));
+      return gate_of_tables(a, b, "0.02").value().tasks.at(0);
+    };
+    const auto advised = static_cast<int>(gate_on(50).enough_questions);
+    ASSERT_GT(advised, 50);
+    EXPECT_FALSE(gate_on(advised).has_too_few_questions);
+    EXPECT_TRUE(gate_on(advised / 5).has_too_few_questions);
+  }
+}
+
 TEST(RepeatedRows, AreTheSamplesOfTheirQuestion) {
   const TaskComparison found =
       compare_tables(TableRun(rows_with(5, 10, 8)), TableRun(rows_with(7, 10, 8))).at(0);

@@ -63,7 +63,7 @@ std::string noted_number(double value) {
   return text.data();
 }
 
-void note_chance_level(const TaskQuestions& of_a, TaskComparison& out) {
+void find_chance_level(const TaskQuestions& of_a, TaskComparison& out) {
   if (!out.is_share || !out.metric.starts_with("acc")) return;
   std::vector<double> chances;
   for (size_t i = 0; std::cmp_less(i, out.common); ++i) {
@@ -71,12 +71,7 @@ void note_chance_level(const TaskQuestions& of_a, TaskComparison& out) {
     if (!right) return;
     chances.push_back(1.0 / right->choices);
   }
-  const double chance = eval::mean(chances);
-  const eval::MeanShare score{std::min(1.0, out.tested.mean_of(out.tested.a)), 0,
-                              out.result->items};
-  if (eval::wilson_interval(score, eval::kCoverage95.z).low > chance) return;
-  out.notes.push_back("A is not clearly better than guessing (" + noted_number(chance) +
-                      "), so even a ruined model may score as well or better.");
+  out.chance = eval::mean(chances);
 }
 
 Result<TaskComparison> compare_other_metric(const ComparedTask& a, const ComparedTask& b,
@@ -138,6 +133,13 @@ void note_other_metrics(const ComparedTask& a, const ComparedTask& b, CompareSou
 
 }  // namespace
 
+bool only_guesses(const TaskComparison& comparison) {
+  if (!comparison.chance) return false;
+  const eval::PairedValues& values = comparison.tested;
+  const eval::MeanShare score{std::min(1.0, values.mean_of(values.a)), 0, comparison.result->items};
+  return eval::wilson_interval(score, eval::kCoverage95.z).low <= *comparison.chance;
+}
+
 bool has_choices(const pb::TaskResult& task) {
   return task.output_type().empty() ||
          task.output_type() == eval::to_string(eval::Output::kMultipleChoice);
@@ -171,9 +173,14 @@ void add_insights(const ComparedTask& a, const ComparedTask& b, const CompareSou
       out.metric != kBitsMetric && read_right_answer_bits(a, b, sources, by_bits)) {
     const int64_t left_out = average_by_question(by_bits, /*skips_unknown=*/true);
     out.bits = test_bits(std::move(by_bits.tested), left_out);
-    if (insight == Insight::kNotes) note_chance_level(*a.questions(sources), out);
+    find_chance_level(*a.questions(sources), out);
   }
-  if (insight == Insight::kNotes) note_other_metrics(a, b, sources, tasks, out);
+  if (insight != Insight::kNotes) return;
+  if (only_guesses(out)) {
+    out.notes.push_back("A is not clearly better than guessing (" + noted_number(*out.chance) +
+                        "), so even a ruined model may score as well or better.");
+  }
+  note_other_metrics(a, b, sources, tasks, out);
 }
 
 }  // namespace muster::results

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/statistics/interval.h"
+#include "results/summary/model_result.h"
+
+// The scores of an experiment's models, and how each differs from the first
+// (docs/reference/comparisons.md#the-summary). It is pure, and all its texts are printable.
+namespace muster::results {
+
+// What a test shows after the correction for all models and tasks of the summary.
+enum class Trend : uint8_t {
+  kUnclear,
+  kBetter,
+  kWorse,
+  kMixed  // Of a model: better and worse. Of a task: changed, in an unknown direction.
+};
+
+// From the first model to another, on the questions that both answered.
+struct ScoreChange {
+  double difference = 0;                     // In the score's unit.
+  std::optional<eval::Interval> interval{};  // 95%, without a correction.
+  Trend trend = Trend::kUnclear;
+  std::optional<double> loss_ratio{};  // Of the loss on the right answers. 2: it has doubled.
+  bool has_far_higher_loss = false;    // It has clearly risen by half or more.
+};
+
+// A task, a group that stands for its tasks, or the mean of those.
+struct SummaryScore {
+  struct Cell {
+    std::optional<double> score{};  // None if the model has no final score by this metric.
+    std::optional<ScoreChange> change{};
+  };
+  std::string task, metric;
+  bool is_share = false;      // The scores lie between 0 and 1, and higher is better.
+  bool is_at_chance = false;  // The first model is not clearly better than guessing.
+  std::vector<Cell> cells{};  // By model.
+};
+
+struct ExperimentSummary {
+  struct Model {
+    std::string name;
+    std::string state{};  // ModelResult::unfinished_state().
+    // None for the first model, and if either model is unfinished or a task could not be paired.
+    std::optional<Trend> trend{};
+  };
+  std::vector<Model> models;
+  std::vector<SummaryScore> tasks;
+  std::optional<SummaryScore> mean;   // Of the tasks that are shares, if there are several.
+  std::vector<std::string> warnings;  // Each says why a score may mislead.
+};
+
+// As SummaryScore::is_share.
+bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric);
+
+// compare_runs() of the first model and a later one, with the groups.
+using PairedTasks = Result<std::vector<TaskComparison>>;
+
+// `pairs` has an entry for each model after the first (checked). An error in it becomes a warning.
+// With `only_paired`, the tasks are those of `pairs`, because the user has selected them.
+ExperimentSummary summarize(std::span<const ModelResult> models, std::span<const PairedTasks> pairs,
+                            wire::Lead lead, bool only_paired = false);
+
+}  // namespace muster::results

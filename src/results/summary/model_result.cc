@@ -1,0 +1,55 @@
+#include "results/summary/model_result.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "wire/runs/unfinished_run.h"
+
+namespace muster::results {
+namespace {
+
+// "./lora" stays whole, and so do the options that follow a space.
+std::string last_components(std::string name, size_t count) {
+  while (name.size() > 1 && name.ends_with('/')) name.pop_back();
+  size_t start = name.find_first_of(" @");
+  for (; count > 0; --count) {
+    start = name.rfind('/', start - 1);
+    if (start == std::string::npos || start <= 1) return name;
+  }
+  return name.substr(start + 1);
+}
+
+}  // namespace
+
+std::string ModelResult::unfinished_state() const {
+  for (const RunItems& part : parts) {
+    const auto& tasks = part.row.result().tasks();
+    if (part.row.state() == pb::JOB_STATE_UNSPECIFIED) return "not submitted";
+    if (part.row.state() != pb::JOB_STATE_DONE) return std::string(wire::state_word(part.row));
+    if (std::ranges::any_of(tasks, &pb::TaskResult::has_incomplete)) return "incomplete";
+    if (std::ranges::any_of(tasks, &pb::TaskResult::provisional)) return "provisional";
+  }
+  return "";
+}
+
+std::vector<std::string> short_names(std::span<const ModelResult> models) {
+  constexpr size_t kMaxComponents = 8;
+  std::vector<std::string> names(models.size());
+  for (size_t count = 1; count <= kMaxComponents; ++count) {
+    std::vector<std::string> endings;
+    for (const ModelResult& model : models)
+      endings.push_back(printable(last_components(model.name, count)));
+    for (size_t i = 0; i < names.size(); ++i) {
+      if (names[i].empty() && std::ranges::count(endings, endings[i]) == 1) names[i] = endings[i];
+    }
+  }
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (names[i].empty())
+      names[i] = fmt::format("{} #{}", printable(last_components(models[i].name, 1)), i + 1);
+  }
+  return names;
+}
+
+}  // namespace muster::results

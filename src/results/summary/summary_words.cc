@@ -1,0 +1,160 @@
+#include "results/summary/summary_words.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "results/comparison/comparison_words.h"
+
+namespace muster::results {
+namespace {
+
+// Their loss ratios, if the loss is far higher on most tasks.
+std::vector<double> far_higher_losses(const ExperimentSummary& summary, size_t model) {
+  std::vector<double> ratios;
+  for (const SummaryScore& row : summary.tasks) {
+    const auto& change = row.cells[model].change;
+    if (change && change->has_far_higher_loss) ratios.push_back(*change->loss_ratio);
+  }
+  if (2 * ratios.size() <= summary.tasks.size()) ratios.clear();
+  return ratios;
+}
+
+// Where the model has this trend: "on average", "on piqa and arc_easy", or nothing.
+std::string places_of(Trend trend, const ExperimentSummary& summary, size_t model) {
+  const auto has_it = [&](const SummaryScore& row) {
+    return row.cells[model].change && row.cells[model].change->trend == trend;
+  };
+  if (summary.mean && has_it(*summary.mean)) return "on average";
+  std::vector<std::string> tasks;
+  for (const SummaryScore& row : summary.tasks) {
+    if (has_it(row)) tasks.push_back(row.task);
+  }
+  return tasks.empty() ? "" : "on " + names_in_words(tasks);
+}
+
+// " (mean -6.9 to +1.9 points)", or nothing if no single score stands for the model.
+std::string bounds_in_words(const ExperimentSummary& summary, size_t model, const char* noun) {
+  if (!summary.mean && summary.tasks.size() > 1) return "";
+  const SummaryScore& row = summary.mean ? *summary.mean : summary.tasks.front();
+  const auto& change = row.cells[model].change;
+  if (!change || !change->interval) return "";
+  const bool seems_clear =
+      change->trend == Trend::kUnclear && (change->interval->low > 0 || change->interval->high < 0);
+  return fmt::format(" ({}{}{}{}{})", summary.mean ? "mean " : "", noun,
+                     summary_interval(*change->interval, row.is_share),
+                     row.is_share ? " points" : "",
+                     seems_clear ? ", which may be chance among this many tests" : "");
+}
+
+// What follows the model's name.
+std::string outcome_in_words(const ExperimentSummary& summary, size_t model) {
+  const std::string& first = summary.models.front().name;
+  const Trend trend = *summary.models[model].trend;
+  if (trend == Trend::kUnclear) return "shows no clear difference from " + first;
+  if (trend != Trend::kMixed) {
+    const std::string places = places_of(trend, summary, model);
+    const bool is_everywhere = summary.tasks.size() == 1 || places == "on average";
+    return fmt::format("is {} than {}{}", trend == Trend::kBetter ? "better" : "worse", first,
+                       is_everywhere ? "" : " " + places);
+  }
+  std::string text;
+  for (const auto& [one, word] :
+       {std::pair(Trend::kBetter, "better"), std::pair(Trend::kWorse, "worse"),
+        std::pair(Trend::kMixed, "different")}) {
+    if (const std::string places = places_of(one, summary, model); !places.empty())
+      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", word, places);
+  }
+  return fmt::format("is mixed against {}: {}", first, text);
+}
+
+std::string why_no_verdict(const ExperimentSummary& summary, size_t model) {
+  for (const size_t index : {model, size_t{0}}) {
+    const ExperimentSummary::Model& one = summary.models[index];
+    if (!one.state.empty())
+      return fmt::format("{} has no final result ({})", index == model ? "it" : one.name,
+                         one.state);
+  }
+  std::vector<std::string> tasks;
+  for (const SummaryScore& row : summary.tasks) {
+    if (!row.cells[model].change) tasks.push_back(row.task);
+  }
+  return tasks.empty() ? "no score could be tested"
+                       : names_in_words(tasks) + " could not be compared";
+}
+
+VerdictSentence sentence_on_model(const ExperimentSummary& summary, size_t model) {
+  const auto& [name, state, trend] = summary.models[model];
+  if (!trend) return {fmt::format("No verdict on {}: {}.", name, why_no_verdict(summary, model))};
+  const std::vector<double> losses = far_higher_losses(summary, model);
+  if (losses.empty()) {
+    return {fmt::format("{} {}{}.", name, outcome_in_words(summary, model),
+                        bounds_in_words(summary, model, "")),
+            *trend};
+  }
+  const std::string low = fmt::format("{:.1f}", std::ranges::min(losses)),
+                    high = fmt::format("{:.1f}", std::ranges::max(losses));
+  const std::string tasks =
+      summary.tasks.size() == 1
+          ? ""
+          : fmt::format(" in {} of {} tasks", losses.size(), summary.tasks.size());
+  return {fmt::format("{} has {} times the loss of {} on the right answers{}{}.", name,
+                      low == high ? low : low + " to " + high, summary.models.front().name, tasks,
+                      bounds_in_words(summary, model, "score ")),
+          Trend::kWorse};
+}
+
+std::vector<VerdictSentence> sentences_by_outcome(const ExperimentSummary& summary) {
+  std::map<std::optional<Trend>, std::vector<std::string>> names;
+  std::vector<std::string> with_higher_loss;
+  for (size_t i = 1; i < summary.models.size(); ++i) {
+    const ExperimentSummary::Model& model = summary.models[i];
+    (model.trend && !far_higher_losses(summary, i).empty() ? with_higher_loss : names[model.trend])
+        .push_back(model.name);
+  }
+  std::vector<VerdictSentence> sentences;
+  const auto add = [&](const char* lead, const std::vector<std::string>& models, Trend trend) {
+    if (!models.empty())
+      sentences.push_back(
+          {fmt::format("{} {}: {}.", lead, summary.models.front().name, names_in_words(models)),
+           trend});
+  };
+  add("On most tasks, at least 1.5 times the loss of", with_higher_loss, Trend::kWorse);
+  add("No verdict against", names[std::nullopt], Trend::kUnclear);
+  add("No clear difference from", names[Trend::kUnclear], Trend::kUnclear);
+  add("Mixed against", names[Trend::kMixed], Trend::kMixed);
+  add("Worse than", names[Trend::kWorse], Trend::kWorse);
+  add("Better than", names[Trend::kBetter], Trend::kBetter);
+  return sentences;
+}
+
+}  // namespace
+
+std::string summary_number(double value, bool is_share) {
+  return is_share ? fmt::format("{:.1f}", 100 * value) : fmt::format("{:.4g}", value);
+}
+
+std::string summary_change(double difference, bool is_share) {
+  std::string size = summary_number(std::abs(difference), is_share);
+  if (size.find_first_not_of("0.") == std::string::npos) return size;
+  return (difference < 0 ? "-" : "+") + size;
+}
+
+std::string summary_interval(const eval::Interval& interval, bool is_share) {
+  return summary_change(interval.low, is_share) + " to " + summary_change(interval.high, is_share);
+}
+
+std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary) {
+  constexpr size_t kMaxOwnSentences = 3;
+  if (summary.models.size() - 1 > kMaxOwnSentences) return sentences_by_outcome(summary);
+  std::vector<VerdictSentence> sentences;
+  for (size_t i = 1; i < summary.models.size(); ++i)
+    sentences.push_back(sentence_on_model(summary, i));
+  return sentences;
+}
+
+}  // namespace muster::results

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "results/summary/experiment_summary.h"
+
+namespace muster::results {
+
+// A share in percent, as in "32.5", or another score with four significant digits.
+std::string summary_number(double value, bool is_share);
+// The same with its sign, unless it rounds to 0.
+std::string summary_change(double difference, bool is_share);
+// "-6.9 to +1.9"
+std::string summary_interval(const eval::Interval& interval, bool is_share);
+
+struct VerdictSentence {
+  std::string text;
+  Trend trend = Trend::kUnclear;
+};
+// A sentence for each model after the first. Many models share a sentence for each outcome.
+std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary);
+
+}  // namespace muster::results
