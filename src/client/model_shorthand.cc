@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <set>
 
+#include <set>
 #include "base/disk/gguf_magic.h"
 #include "base/model_file.h"
 #include "base/printable.h"
@@ -70,8 +71,11 @@ Status expand_adapter(const Path& folder, RunOptions& run) {
                                      " is not on this machine" + advice);
   }
   // With --share_weights the base model is uploaded too, although the user did not name it.
-  std::fprintf(stderr, "muster: %s is an adapter for %s\n", printable(run.model).c_str(),
-               printable(base).c_str());
+  thread_local std::set<std::string> announced;  // Each job of a command resolves its model.
+  if (announced.insert(run.model).second) {
+    std::fprintf(stderr, "muster: %s is an adapter for %s\n", printable(run.model).c_str(),
+                 printable(base).c_str());
+  }
   options.mutable_adapter()->set_name(run.model);
   // Training may have added tokens.
   if (!options.has_tokenizer() && (is_existing_file(folder / model_file::kTokenizer) ||

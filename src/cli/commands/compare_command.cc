@@ -16,6 +16,8 @@
 #include "cli/jobs/html_report.h"
 #include "cli/jobs/pool_comparison.h"
 #include "cli/local/kept_runs.h"
+#include "cli/output/terminal.h"
+#include "cli/summary/summary_text.h"
 #include "results/comparison/answer_pairs.h"
 #include "results/comparison/comparison_json.h"
 #include "results/comparison/gate.h"
@@ -115,11 +117,20 @@ struct TestFamily {
 
 bool is_compared(const TaskComparison& one) { return one.result || one.changed_texts; }
 
+void print_compared_summary(const CompareOptions& options, const ComparedModels& models,
+                            const results::ExperimentSummary& summary,
+                            const std::optional<results::Gate>& gate = std::nullopt) {
+  ScreenText screen = ScreenText::for_stdout();
+  add_summary(models, summary, {.shows_checks = !RunSource::is_local(options.server)}, screen);
+  if (gate) add_gate(*gate, screen);
+  std::fputs(screen.text().c_str(), stdout);
+}
+
 // Compares two runs and prints the outcome.
 class ComparisonReport {
  public:
-  ComparisonReport(const CompareOptions& options, const ComparedRuns& runs)
-      : options_(options), a_(runs.a), b_(runs.b) {}
+  ComparisonReport(const CompareOptions& options, const ComparedModels& models)
+      : options_(options), models_(models), a_(models[0].parts), b_(models[1].parts) {}
 
   Status print() {
     MUSTER_TRY(leading_, compare_by(options_.metric, options_.lead()));
@@ -143,7 +154,11 @@ class ComparisonReport {
           .follows_leading = options_.metric.empty() && options_.lead() == wire::Lead::kScorer};
       MUSTER_TRY(gate_, results::check_gate(a_, b_, leading_.tasks, rule));
     }
-    MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
+    if (ends_with_summary()) {
+      print_summary();
+    } else {
+      MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
+    }
     std::fflush(stdout);
     if (!options_.html.empty() && !leading_.tasks.empty()) {
       MUSTER_TRY_STATUS(write_comparison_report(options_.html, a_, b_, leading_.tasks,
@@ -168,10 +183,28 @@ class ComparisonReport {
                                [](const auto& run) { return run.row.result().groups_size() > 0; });
   }
 
+  // Answers side by side, a KL divergence and a task without scores need the paragraphs.
+  [[nodiscard]] bool ends_with_summary() const {
+    const auto has_scores = [](const TaskComparison& one) {
+      return one.score_a && one.score_b && !one.divergence;
+    };
+    return shows_summary() && options_.show.empty() && !leading_.tasks.empty() &&
+           std::ranges::all_of(leading_.tasks, has_scores);
+  }
+
+  void print_summary() const {
+    const results::PairedTasks paired = leading_.tasks;
+    const bool is_selection = !options_.task.empty() || !options_.metric.empty();
+    print_compared_summary(options_, models_,
+                           results::summarize(models_, {&paired, 1}, options_.lead(), is_selection),
+                           gate_);
+  }
+
   [[nodiscard]] Status outcome() const {
     if (gate_) {
       const std::vector<std::string> failures = gate_->all_failures();
       if (failures.empty()) return {};
+      if (ends_with_summary()) return fail(Code::kFailed, "");
       return fail(Code::kFailed, "the gate failed: " + failures.front() +
                                      (failures.size() > 1
                                           ? "; and " + std::to_string(failures.size() - 1) + " more"
@@ -313,12 +346,23 @@ class ComparisonReport {
   }
 
   const CompareOptions& options_;
+  const ComparedModels& models_;
   const ComparedRun &a_, &b_;
   // `other_` is by muster_acc for JSON. For text it is by lm-eval's metric, and fills gaps.
   TestFamily leading_, other_;
   KnownQuestions questions_;  // The two families read them only once.
   std::optional<results::Gate> gate_;
 };
+
+Status compare_many(const CompareOptions& options, ComparedModels& models) {
+  if (options.json || options.max_drop ||
+      !(options.task + options.metric + options.show + options.html).empty()) {
+    return fail(Code::kInvalidArgument, "these flags compare two models, and the experiment has " +
+                                            std::to_string(models.size()) + "; name two of them");
+  }
+  print_compared_summary(options, models, summarize_readable(models, options.lead()));
+  return {};
+}
 
 Status compare(CompareOptions options) {
   if (options.max_drop) {
@@ -336,15 +380,18 @@ Status compare(CompareOptions options) {
     options.verdict = wire::Lead::kLmEval;
     found = find();
   }
-  MUSTER_TRY(const ComparedRuns runs, std::move(found));
-  Status compared = check_metric(runs.a, options.metric);
-  if (compared) compared = ComparisonReport(options, runs).print();
+  MUSTER_TRY(ComparedModels models, std::move(found));
+  Status compared = check_metric(models.front().parts, options.metric);
+  if (compared)
+    compared = models.size() > 2 ? compare_many(options, models)
+                                 : ComparisonReport(options, models).print();
   std::fflush(stdout);
   if (options.max_drop) return compared;
-  for (const ComparedRun* run : {&runs.a, &runs.b}) {
-    Status complete = check_is_complete(*run);
+  for (const results::ModelResult& model : models) {
+    Status complete = check_is_complete(model.parts);
     if (complete) continue;
-    if (!compared && !scored_tasks_of(*run).empty()) print_compare_note(compared.error().message);
+    if (!compared && !scored_tasks_of(model.parts).empty())
+      print_compare_note(compared.error().message);
     return complete;
   }
   return compared;
@@ -359,11 +406,10 @@ void add_compare_command(CLI::App& app, Commands& commands) {
   command
       ->add_option("job", options->a,
                    "Run A: a name, a job id or its prefix, JOB.RUN for an earlier run, a model as "
-                   "in --llm_name, or a folder from --log_samples")
-      ->required()
+                   "in --llm_name, or a folder from --log_samples. Alone, an experiment (default: "
+                   "your latest)")
       ->check(line_of_text(kMostModelBytes));
   command->add_option("other_job", options->b, "Run B, in the same form")
-      ->required()
       ->check(line_of_text(kMostModelBytes));
   command->add_option("--task", options->task, "Compare only this task or group")
       ->check(line_of_text(kMostNameBytes));
@@ -391,12 +437,19 @@ void add_compare_command(CLI::App& app, Commands& commands) {
           "sets it by task or group, and for the rest")
       ->type_name("AMOUNT");
   command->add_flag("--json", options->json, "Print JSON instead of text");
+  add_verbose_flag(*command);
   add_html_flag(*command, options->html);
   add_run_source_flags(*command, options->server);
   command->footer(
       "Examples:\n  muster compare --local first second --show changed\n  muster compare 3fa9c2d1 "
       "8ca2d714.2 --task tinyMMLU\n  muster compare baseline/ nightly --max_drop 0.02");
-  commands["compare"] = [options] { return compare(*options); };
+  commands["compare"] = [options, command]() -> Status {
+    // A script's unset variable must not select another comparison.
+    if ((command->count("job") > 0 && options->a.empty()) ||
+        (command->count("other_job") > 0 && options->b.empty()))
+      return fail(Code::kInvalidArgument, "the name of a run is empty");
+    return compare(*options);
+  };
 }
 
 }  // namespace muster::cli

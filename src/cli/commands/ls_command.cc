@@ -6,11 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include <set>
 #include "base/printable.h"
 #include "cli/commands/command.h"
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/task_names.h"
 #include "cli/output/table.h"
+#include "cli/output/terminal.h"
+#include "cli/summary/screen_text.h"
 #include "client/local_tasks.h"
 #include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
@@ -54,7 +57,8 @@ void print_tasks_table(const TaskListing& listing) {
                    task->fewshot_fixed ? "fixed" : std::to_string(task->default_fewshot),
                    task->main_metric, task->summary});
   }
-  std::printf("%s", table.text().c_str());
+  std::printf("%s",
+              (is_interactive() ? table.text_within(stdout_columns()) : table.text()).c_str());
 }
 
 void print_listing(const TaskListing& listing) {
@@ -67,6 +71,38 @@ void print_listing(const TaskListing& listing) {
   if ((has_table || !listing.sentences.empty()) && !listing.of_lm_eval.empty())
     std::printf("\nlm-eval also has:\n");
   for (const auto& entry : listing.of_lm_eval) std::puts(printable(entry.second).c_str());
+}
+
+// Groups stand for their tasks, and a description takes one line.
+void print_folded_listing(const TaskListing& listing) {
+  std::set<std::string> folded;
+  for (const eval::Group* group : listing.groups)
+    folded.insert(group->children.begin(), group->children.end());
+  ScreenText::Rows rows;
+  for (const eval::Group* group : listing.groups) {
+    if (folded.contains(group->name)) continue;
+    rows.push_back(
+        {{group->name}, {"Group of " + CLI::detail::join(group->children, ", "), Ink::kDim, true}});
+  }
+  for (const eval::Task* task : listing.tasks) {
+    if (!folded.contains(task->name))
+      rows.push_back({{task->name}, {task->summary, Ink::kDim, true}});
+  }
+  ScreenText screen = ScreenText::for_stdout();
+  size_t room = screen.columns();
+  for (const auto& row : rows)
+    room =
+        std::min(room, screen.columns() - std::min(screen.columns() / 2, row[0].text.size() + 2));
+  for (auto& row : rows) {
+    if (display_columns(row[1].text) > room)
+      row[1].text = wrapped(row[1].text, room - 1).front() + "…";
+  }
+  screen.add_columns(std::move(rows));
+  screen.add_paragraph("");
+  for (const std::string& sentence : listing.sentences) screen.add_paragraph(sentence);
+  screen.add_paragraph("'muster ls WORD' has the details, and also searches lm-eval's tasks.",
+                       Ink::kDim);
+  std::fputs(screen.text().c_str(), stdout);
 }
 
 Status print_listing_json(const TaskListing& listing) {
@@ -159,7 +195,11 @@ Status list_catalog(ListOptions options) {
     return fail(Code::kNotFound, "no task matches '" + options.word + "'; try a shorter word");
   }
   if (options.json) return print_listing_json(listing);
-  print_listing(listing);
+  if (is_interactive() && options.what == "tasks" && options.word.empty() && !options.lm_eval) {
+    print_folded_listing(listing);
+  } else {
+    print_listing(listing);
+  }
   return {};
 }
 

@@ -115,7 +115,8 @@ Status show_pool_status(const QuestionOptions& options) {
                    machine.state(), machine.owner(), machine.version(), machine.reason(),
                    engines_cell(machine), memory_cell(machine)});
   }
-  std::printf("%s", table.text().c_str());
+  std::printf("%s",
+              (is_interactive() ? table.text_within(stdout_columns()) : table.text()).c_str());
   for (const auto& machine : status.machines()) {
     const std::string notice = printable(machine.abilities().notice(), wire::kMaxTextBytes);
     if (!notice.empty())

@@ -64,11 +64,13 @@ Error still_running(const pb::JobRow& row) {
 }
 
 Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
-                   const ResultsOptions& options) {
+                   const std::vector<ResolvedJob>& resolved, const ResultsOptions& options) {
   std::vector<SweepJob> jobs(rows.size());
   for (size_t i = 0; i < rows.size(); ++i) {
     jobs[i].model = wire::model_label(rows[i].model());
     jobs[i].names = results::typed_names(rows[i]);
+    jobs[i].typed_label = resolved[i].label;
+    jobs[i].continues_model = resolved[i].continues_model;
   }
   if (std::ranges::any_of(rows, [](const auto& row) { return !wire::is_over(row.state()); })) {
     std::vector<Json> variants = results::requested_variants(rows);
@@ -102,7 +104,7 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   client::PoolClient pool(source.access());
   MUSTER_TRY(const auto jobs, resolve_jobs(pool, options.jobs));
   std::vector<pb::JobRow> rows;
-  for (const auto& [job, name] : jobs) {
+  for (const auto& [job, name, label, continues_model] : jobs) {
     MUSTER_TRY(auto row, source.with_local_hint(find_job_row(pool, job)));
     while (options.wait && wire::is_running_snapshot(row)) {
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -128,7 +130,7 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
       options.output.lead = wire::Lead::kLmEval;
     }
   }
-  return report_jobs(pool, std::move(rows), options);
+  return report_jobs(pool, std::move(rows), jobs, options);
 }
 
 }  // namespace
@@ -136,12 +138,11 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
 void add_results_command(CLI::App& app, Commands& commands, client::HubDownload download) {
   auto options = std::make_shared<ResultsOptions>();
   auto* command =
-      app.add_subcommand("results", "Print the table of a job, or the summary of several jobs");
+      app.add_subcommand("results", "Print the scores of an experiment, a model or a job");
   command
-      ->add_option(
-          "job", options->jobs,
-          "Names of runs or sweeps, job ids or their prefixes, or JOB.RUN for an earlier run")
-      ->required()
+      ->add_option("job", options->jobs,
+                   "Names of experiments or runs, models, job ids or their prefixes, or JOB.RUN "
+                   "for an earlier run (default: your latest experiment)")
       ->check(id_or_name_check());
   command->add_flag("--wait", options->wait, "Wait for jobs that are still running");
   auto* output_path = command

@@ -59,10 +59,18 @@ std::string difference_line(const results::TaskComparison& one, bool are_many) {
   return line + "\n";
 }
 
-std::string gate_headline(const results::Gate& gate, bool has_one_limit) {
+bool has_one_limit(const results::Gate& gate) {
+  return std::ranges::all_of(gate.tasks, [&](const results::TaskGate& task) {
+    return task.max_drop == gate.tasks.front().max_drop;
+  });
+}
+
+}  // namespace
+
+std::string gate_headline(const results::Gate& gate) {
   if (gate.has_passed()) {
     return "Gate passed: no score has dropped by more than " +
-           (has_one_limit ? shortest_number(gate.tasks.front().max_drop) : "its limit") + ".";
+           (has_one_limit(gate) ? shortest_number(gate.tasks.front().max_drop) : "its limit") + ".";
   }
   std::vector<std::string> failed;
   for (const results::TaskGate& task : gate.tasks) {
@@ -71,8 +79,6 @@ std::string gate_headline(const results::Gate& gate, bool has_one_limit) {
   return failed.empty() ? "Gate FAILED."
                         : "Gate FAILED on " + results::names_in_words(failed) + ".";
 }
-
-}  // namespace
 
 std::string compared_side_line(const char* letter, std::span<const results::RunItems> parts) {
   const std::string name = results::name_of_parts(parts);
@@ -140,16 +146,14 @@ std::string notes_paragraph(const std::vector<std::string>& notes) {
 }
 
 std::string gate_paragraph(const results::Gate& gate) {
-  const bool has_one_limit = std::ranges::all_of(gate.tasks, [&](const results::TaskGate& task) {
-    return task.max_drop == gate.tasks.front().max_drop;
-  });
-  std::string text = compared_line(gate_headline(gate, has_one_limit));
+  std::string text = compared_line(gate_headline(gate));
   for (const std::string& warning : gate.warnings) text += "  warning: " + compared_line(warning);
   for (const std::string& failure : gate.failures) text += "  FAILED: " + compared_line(failure);
+  const bool names_limits = !has_one_limit(gate);
   for (const results::TaskGate& task : gate.tasks) {
     const std::string limit = shortest_number(task.max_drop);
     std::string line = task.task + (task.failures.empty() ? ": passed" : ": FAILED");
-    if (!has_one_limit) line += "; limit " + limit;
+    if (names_limits) line += "; limit " + limit;
     if (task.drop) line += "; drop " + compared_number(task.drop, true);
     if (task.interval) {
       line += ", 95% confidence interval " + compared_number(task.interval->low, true) + " to " +
@@ -159,6 +163,8 @@ std::string gate_paragraph(const results::Gate& gate) {
     for (const std::string& failure : task.failures) text += "    " + compared_line(failure);
     if (task.has_too_few_questions)
       text += "    There are too few questions to tell a drop of " + limit + " from chance.\n";
+    if (task.enough_questions > 0)
+      text += "    About " + results::in_thousands(task.enough_questions) + " would do.\n";
   }
   return text;
 }

@@ -23,6 +23,9 @@ Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
 Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& pool,
                                                          const std::string& job, uint32_t run);
 
+// The one that started last. kNotFound: there is none.
+Result<pb::Experiment> latest_experiment(client::PoolClient& pool);
+
 // These reach the experiments with this name or in this group, and change no run.
 Status rename_experiments(client::PoolClient& pool, const std::string& name, const std::string& to);
 Status remove_experiments(client::PoolClient& pool, const std::string& name);

@@ -1,7 +1,6 @@
 #include "cli/jobs/compared_runs.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <functional>
 #include <set>
@@ -9,16 +8,17 @@
 #include <string_view>
 #include <utility>
 
-#include "base/printable.h"
+#include "cli/jobs/model_jobs.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/pool_comparison.h"
 #include "cli/jobs/run_lookup.h"
+#include "cli/output/run_note.h"
+#include "cli/output/terminal.h"
 #include "client/gradings.h"
 #include "client/imports/imported_files.h"
 #include "client/imports/samples_folder.h"
-#include "client/rescoring.h"
+#include "results/comparison/comparison_words.h"
 #include "results/comparison/finished_tasks.h"
-#include "results/comparison/rules_editions.h"
 #include "wire/results/item_marks.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
@@ -33,6 +33,7 @@ struct ComparedRunFinder::Side {
   ComparedRun parts{};                   // Empty for a model.
   std::vector<pb::JobRow> candidates{};  // At least one.
   std::string loss{};                    // As from missing_runs_note().
+  bool is_model = false;
 };
 
 namespace {
@@ -126,31 +127,116 @@ Result<RunItems> readable_import(client::ImportedRun imported, const std::string
   return run;
 }
 
-void print_finder_note(const std::string& note) {
-  std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
+using ComparedSide = ComparedRunFinder::Side;
+
+std::set<std::string> asked_tasks(const ComparedRun& parts) {
+  std::set<std::string> tasks;
+  for (const RunItems& part : parts)
+    tasks.insert(part.row.request().tasks().begin(), part.row.request().tasks().end());
+  return tasks;
 }
 
-// `name` is "run A" or "run B".
-Status score_by_current_rules(const std::string& name, ComparedRun& run) {
-  bool has_changed = false;
-  for (RunItems& part : run) {
-    const auto regrade = [&](const std::string& task) -> Result<pb::ItemScores> {
-      MUSTER_TRY(results::AnswerSource source, open_answers({&part, 1}, task));
-      return client::regrade_by_current_rules(std::move(source.answers), source.task, part.row);
-    };
-    MUSTER_TRY(const results::Regrading done, results::regrade_other_editions(part, regrade));
-    has_changed |= done.has_changed;
-    for (const auto& [task, error] : done.failures) {
-      print_finder_note("warning: cannot score " + task + " of " + name +
-                        " by the current rules: " + error.message);
+// Adds the entry's other jobs to the model's selected one. A gate must fail on an unfinished job,
+// whereas a plain comparison does without it.
+Status add_further_jobs(const pb::ExperimentEntry& entry, bool is_gate, ComparedSide& side) {
+  for (const std::string& loss : wire::missing_runs({entry}))
+    print_run_note("warning: '" + side.text + "' lacks one of its jobs: " + loss);
+  for (const pb::ExperimentRun& run : entry.runs()) {
+    const pb::JobRow& selected = side.parts.front().row;
+    if (!wire::is_present(run) || run.job() == selected.job()) continue;
+    auto part = fetch_compared_job(*side.pool, {run.job(), run.run()});
+    if (!part && part.error().code != Code::kNotFound) return fail(part.error());
+    if (part && part->row.model().commit() == selected.model().commit() &&
+        (is_gate || part->row.state() == pb::JOB_STATE_DONE)) {
+      side.parts.push_back(*std::move(part));
+    } else {
+      print_run_note("warning: job " + run.job() + " of '" + side.text +
+                     "' is left out, because it has no result for the same files");
     }
   }
-  if (has_changed) {
-    print_finder_note(
-        "another edition of the rules scored " + name +
-        ", so its answers were scored again for this comparison; the run is unchanged");
-  }
   return {};
+}
+
+// The user did not ask for a further task by naming the model, so no gate fails for lack of it.
+void drop_unshared_tasks(const std::set<std::string>& of_other, ComparedSide& side) {
+  std::vector<std::string> dropped;
+  for (RunItems& part : std::span(side.parts).subspan(1)) {
+    auto& tasks = *part.row.mutable_request()->mutable_tasks();
+    const auto end =
+        std::stable_partition(tasks.begin(), tasks.end(),
+                              [&](const std::string& task) { return of_other.contains(task); });
+    dropped.insert(dropped.end(), end, tasks.end());
+    tasks.erase(end, tasks.end());
+  }
+  std::erase_if(side.parts,
+                [](const RunItems& part) { return part.row.request().tasks().empty(); });
+  if (!dropped.empty())
+    print_run_note("warning: only '" + side.text + "' has " + results::names_in_words(dropped) +
+                   ", so that is not compared");
+}
+
+// The tasks that both sides have run, but not in the selected jobs.
+std::vector<std::string> tasks_of_other_jobs(const ComparedSide& a, const ComparedSide& b) {
+  std::set<std::string> of_a, common;
+  for (const pb::JobRow& row : a.candidates)
+    of_a.insert(row.request().tasks().begin(), row.request().tasks().end());
+  for (const std::string& task : asked_tasks(a.parts)) of_a.erase(task);
+  for (const pb::JobRow& row : b.candidates) {
+    for (const std::string& task : row.request().tasks()) {
+      if (of_a.contains(task)) common.insert(task);
+    }
+  }
+  return {common.begin(), common.end()};
+}
+
+// Selects a model's job, and returns the entries that have it.
+Result<std::vector<ModelEntry>> select_job(const pb::JobRow& row, ComparedSide& side) {
+  if (!side.is_model) return std::vector<ModelEntry>();
+  MUSTER_TRY(side.parts, fetch_compared_jobs(*side.pool, {{row.job(), row.run()}}));
+  return entries_with_run(*side.pool, row);
+}
+
+void report_selected_jobs(const ComparedSide& side) {
+  const size_t count = side.candidates.size();
+  print_run_note("for '" + side.text + "', using job " + side.parts.front().row.job() + ", " +
+                 (count == 1 ? "its latest finished job"
+                             : "which of its " + std::to_string(count) +
+                                   " finished jobs has most in common with the other run") +
+                 (side.parts.size() > 1 ? ", and the other tasks of its command" : ""));
+}
+
+Status select_jobs_of_models(const ComparedRunFinder::Request& request, ComparedSide& a,
+                             ComparedSide& b) {
+  const RunPair best = best_pair(a.candidates, b.candidates, request.task);
+  MUSTER_TRY(auto entries_of_a, select_job(*best.a, a));
+  MUSTER_TRY(auto entries_of_b, select_job(*best.b, b));
+  if (request.task.empty()) {
+    const auto [of_a, of_b] = matching_entries(std::move(entries_of_a), std::move(entries_of_b));
+    MUSTER_TRY_STATUS(add_further_jobs(of_a.entry, request.is_gate, a));
+    MUSTER_TRY_STATUS(add_further_jobs(of_b.entry, request.is_gate, b));
+  }
+  for (const auto& [side, other] : {std::pair(&a, &b), std::pair(&b, &a)}) {
+    if (!side->is_model) continue;
+    drop_unshared_tasks(asked_tasks(other->parts), *side);
+    if (!shows_summary()) report_selected_jobs(*side);
+  }
+  if (const auto others = tasks_of_other_jobs(a, b); request.task.empty() && !others.empty())
+    print_run_note("other jobs of both have " + results::names_in_words(others) +
+                   "; --task compares one of those");
+  return {};
+}
+
+// A grading covers only the jobs that generate text, so one part with it suffices.
+Status show_side_grading(const std::string& grading, ComparedSide& side) {
+  Status graded;
+  bool has_grading = false;
+  for (RunItems& part : side.parts) {
+    const Status shown = client::show_grading(*side.pool, part.row, grading);
+    if (!shown && shown.error().code != Code::kNotFound) return fail(shown.error());
+    if (!shown) graded = shown;
+    has_grading |= shown.has_value();
+  }
+  return has_grading ? Status() : graded;
 }
 
 }  // namespace
@@ -203,13 +289,14 @@ Result<ComparedRunFinder::Side> ComparedRunFinder::find_in_place(const std::stri
     row = whole.row();
   }
   side.candidates = *std::move(rows);
+  side.is_model = true;
   return side;
 }
 
 Result<ComparedRunFinder::Side> ComparedRunFinder::find_in_files(const std::string& path,
                                                                  const Request& request) {
   MUSTER_TRY(client::ImportedRun imported,
-             client::read_imported_run(path, {}, std::nullopt, print_finder_note));
+             client::read_imported_run(path, {}, std::nullopt, print_run_note));
   if (request.is_gate && path == request.a)
     MUSTER_TRY_STATUS(client::check_latest_samples_cover_all(expanded(path)));
   Side side{.text = path};
@@ -232,8 +319,8 @@ Result<ComparedRunFinder::Side> ComparedRunFinder::find_side(const std::string& 
   if (is_path && !is_local && !server_.names_pool()) return find_in_files(text, request);
   Result<Side> side = find_in_place(text, is_local);
   if (side && is_path) {
-    print_finder_note("warning: '" + text + "' names a run, which is used instead of the files " +
-                      "at that path; to compare those, write the whole path");
+    print_run_note("warning: '" + text + "' names a run, which is used instead of the files " +
+                   "at that path; to compare those, write the whole path");
   }
   if (side) return side;
   // A file such as a.csv looks like a mistyped JOB.RUN.
@@ -250,45 +337,57 @@ Result<ComparedRunFinder::Side> ComparedRunFinder::find_side(const std::string& 
   // A model's name would silently select a run in another place, so only names and ids count.
   Result<Side> kept = find_in_place(text, /*is_local=*/true);
   if (!kept || kept->parts.empty()) return side;
-  print_finder_note("the pool has no run '" + text + "'; using the one kept on this machine");
+  print_run_note("the pool has no run '" + text + "'; using the one kept on this machine");
   return kept;
 }
 
-Result<ComparedRuns> ComparedRunFinder::find(const Request& request) {
-  MUSTER_TRY(Side a, find_side(request.a, request));
-  MUSTER_TRY(Side b, find_side(request.b, request));
-  const RunPair best = best_pair(a.candidates, b.candidates, request.task);
-  for (const auto& [side, row] : {std::pair(&a, best.a), std::pair(&b, best.b)}) {
-    if (side->parts.empty()) {
-      const size_t count = side->candidates.size();
-      print_finder_note("for '" + side->text + "', using job " + row->job() + ", " +
-                        (count == 1 ? "its latest finished job"
-                                    : "which of its " + std::to_string(count) +
-                                          " finished jobs has most in common with the other run"));
-      MUSTER_TRY(side->parts, fetch_compared_jobs(*side->pool, {{row->job(), row->run()}}));
-    }
-    if (!side->loss.empty()) {
-      if (request.is_gate) return fail(Code::kFailed, side->loss);
-      print_finder_note("warning: " + side->loss);
-    }
-    if (side->pool == nullptr || !request.grading) continue;
-    // A grading covers only the jobs that generate text, so one part with it suffices.
-    Status graded;
-    bool has_grading = false;
-    for (RunItems& part : side->parts) {
-      const Status shown = client::show_grading(*side->pool, part.row, *request.grading);
-      if (!shown && shown.error().code != Code::kNotFound) return fail(shown.error());
-      if (!shown) graded = shown;
-      has_grading |= shown.has_value();
-    }
-    if (!has_grading) return fail(graded.error());
+Result<std::vector<ComparedSide>> ComparedRunFinder::find_both_sides(const Request& request) {
+  std::vector<Side> sides(2);
+  MUSTER_TRY(sides[0], find_side(request.a, request));
+  MUSTER_TRY(sides[1], find_side(request.b, request));
+  MUSTER_TRY_STATUS(select_jobs_of_models(request, sides[0], sides[1]));
+  return sides;
+}
+
+Result<std::vector<ComparedSide>> ComparedRunFinder::find_experiment(const std::string& name) {
+  MUSTER_TRY(client::PoolClient * pool, open_place(RunSource::is_local(server_)));
+  MUSTER_TRY(const NamedRuns named,
+             name.empty() ? find_latest_runs(*pool) : find_named_runs(*pool, name));
+  if (named.entries.size() < 2) {
+    return fail(Code::kInvalidArgument,
+                (name.empty() ? "your latest experiment has only one model"
+                              : "'" + name + "' is no experiment with several models") +
+                    "; name two runs or models");
   }
-  ComparedRuns runs{std::move(a.parts), std::move(b.parts)};
-  if (results::differ_in_rules_edition(runs.a, runs.b)) {
-    MUSTER_TRY_STATUS(score_by_current_rules("run A", runs.a));
-    MUSTER_TRY_STATUS(score_by_current_rules("run B", runs.b));
+  std::vector<Side> sides;
+  for (const pb::ExperimentEntry& entry : named.entries) {
+    Side side{
+        .text = entry_label(entry), .pool = pool, .loss = missing_runs_note(name, {{entry}, {}})};
+    for (const pb::ExperimentRun& run : entry.runs()) {
+      if (!wire::is_present(run)) continue;
+      MUSTER_TRY(side.parts.emplace_back(), fetch_compared_job(*pool, {run.job(), run.run()}));
+      show_under_name(run.name(), side.parts.back().row);
+    }
+    if (side.parts.empty()) return fail(Code::kFailed, side.loss);
+    sides.push_back(std::move(side));
   }
-  return runs;
+  return sides;
+}
+
+Result<ComparedModels> ComparedRunFinder::find(const Request& request) {
+  MUSTER_TRY(auto sides, request.b.empty() ? find_experiment(request.a) : find_both_sides(request));
+  ComparedModels models;
+  for (Side& side : sides) {
+    if (!side.loss.empty()) {
+      if (request.is_gate) return fail(Code::kFailed, side.loss);
+      print_run_note("warning: " + side.loss);
+    }
+    if (side.pool != nullptr && request.grading)
+      MUSTER_TRY_STATUS(show_side_grading(*request.grading, side));
+    models.push_back({side.text, std::move(side.parts)});
+  }
+  MUSTER_TRY_STATUS(align_rules_editions(models));
+  return models;
 }
 
 std::string compared_run_label(const ComparedRun& run) {

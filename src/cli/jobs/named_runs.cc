@@ -7,6 +7,8 @@
 
 #include "base/printable.h"
 #include "cli/experiments/stored_experiments.h"
+#include "cli/jobs/model_jobs.h"
+#include "cli/jobs/run_lookup.h"
 #include "wire/model/model_label.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
@@ -88,14 +90,10 @@ Error ambiguity(const std::string& text, NamedJobs rows) {
               listed + (rows.size() > kMaxCandidates ? " and more" : "") + "; give a job's id"};
 }
 
-}  // namespace
-
-Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& text) {
-  if (!wire::check_run_name(text)) return NamedRuns();
-  // In this order, a run that is named meanwhile is not taken for one without an experiment.
-  MUSTER_TRY(const NamedJobs named, list_selected(pool, text));
-  MUSTER_TRY(auto stored, experiments_named(pool, text));
-  NamedRuns runs{wire::resolve_name(text, std::move(stored), named), {}};
+Result<NamedRuns> runs_of_entries(client::PoolClient& pool,
+                                  std::vector<pb::ExperimentEntry> entries,
+                                  const NamedJobs& named = {}) {
+  NamedRuns runs{std::move(entries), {}};
   for (pb::ExperimentEntry& entry : runs.entries) {
     for (pb::ExperimentRun& run : *entry.mutable_runs()) {
       if (!wire::is_present(run)) continue;
@@ -114,6 +112,49 @@ Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& t
   return fail(Code::kNotFound, wire::missing_runs(runs.entries).front());
 }
 
+// Empty if the text is neither a name nor a model.
+Result<NamedRuns> runs_of_name_or_model(client::PoolClient& pool, const std::string& text) {
+  auto named = find_named_runs(pool, text);
+  if (!named || !named->rows.empty() || may_be_job_id(text)) return named;
+  MUSTER_TRY(const pb::JobList listed, pool.list());
+  const auto rows = find_model_runs(listed, text);
+  if (!rows) return rows.error().code == Code::kNotFound ? named : fail(rows.error());
+  MUSTER_TRY(const auto entries, entries_with_run(pool, rows->front()));
+  if (entries.empty()) return NamedRuns{{}, {rows->front()}};
+  return runs_of_entries(pool, {entries.front().entry});
+}
+
+// `alone` replaces the model's label if the runs have only one, unless it is empty.
+void append_resolved(const NamedRuns& runs, const std::string& alone,
+                     std::vector<ResolvedJob>& jobs) {
+  auto previous = runs.entries.end();
+  for (const pb::JobRow& row : runs.rows) {
+    ResolvedJob& job =
+        jobs.emplace_back(ResolvedJob{job_and_run(row), wire::own_run_name(row), alone});
+    const auto entry = std::ranges::find_if(runs.entries, [&](const pb::ExperimentEntry& one) {
+      return std::ranges::count(one.runs(), row.job(), &pb::ExperimentRun::job) > 0;
+    });
+    if (entry == runs.entries.end()) continue;
+    if (alone.empty() || runs.entries.size() > 1) job.label = entry_label(*entry);
+    job.continues_model = std::exchange(previous, entry) == entry;
+  }
+}
+
+}  // namespace
+
+Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& text) {
+  if (!wire::check_run_name(text)) return NamedRuns();
+  // In this order, a run that is named meanwhile is not taken for one without an experiment.
+  MUSTER_TRY(const NamedJobs named, list_selected(pool, text));
+  MUSTER_TRY(auto stored, experiments_named(pool, text));
+  return runs_of_entries(pool, wire::resolve_name(text, std::move(stored), named), named);
+}
+
+Result<NamedRuns> find_latest_runs(client::PoolClient& pool) {
+  MUSTER_TRY(const pb::Experiment latest, latest_experiment(pool));
+  return runs_of_entries(pool, {latest.entries().begin(), latest.entries().end()});
+}
+
 Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const std::string& text) {
   MUSTER_TRY(NamedRuns runs, find_named_runs(pool, text));
   if (const std::string note = missing_runs_note(text, runs); !note.empty())
@@ -124,8 +165,9 @@ Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const 
 std::string missing_runs_note(const std::string& text, const NamedRuns& runs) {
   const std::vector<std::string> missing = wire::missing_runs(runs.entries);
   if (missing.empty()) return "";
-  if (missing.size() == 1) return "'" + text + "' lacks one of its jobs: " + missing.front();
-  return "'" + text + "' lacks " + std::to_string(missing.size()) +
+  const std::string subject = text.empty() ? "the latest experiment" : "'" + text + "'";
+  if (missing.size() == 1) return subject + " lacks one of its jobs: " + missing.front();
+  return subject + " lacks " + std::to_string(missing.size()) +
          " of its jobs, of which the first: " + missing.front();
 }
 
@@ -137,10 +179,13 @@ void show_under_name(const std::string& name, pb::JobRow& row) {
 Result<std::vector<ResolvedJob>> resolve_jobs(client::PoolClient& pool,
                                               const std::vector<std::string>& texts) {
   std::vector<ResolvedJob> jobs;
-  for (const std::string& text : texts) {
-    MUSTER_TRY(const NamedJobs rows, find_named_jobs(pool, text));
-    if (rows.empty()) jobs.push_back({text, ""});
-    for (const pb::JobRow& row : rows) jobs.push_back({job_and_run(row), wire::own_run_name(row)});
+  for (const std::string& text : texts.empty() ? std::vector<std::string>(1) : texts) {
+    MUSTER_TRY(const NamedRuns runs,
+               texts.empty() ? find_latest_runs(pool) : runs_of_name_or_model(pool, text));
+    if (const std::string note = missing_runs_note(text, runs); !note.empty())
+      pool.on_news("warning: " + note);
+    if (runs.rows.empty()) jobs.push_back({text, ""});
+    append_resolved(runs, texts.size() > 1 ? text : "", jobs);
   }
   return jobs;
 }

@@ -21,7 +21,10 @@ struct NamedRuns {
 // its runs are missing.
 Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& text);
 
-// Its rows, with a warning for each run that is missing.
+// The same for the entries of the caller's latest experiment.
+Result<NamedRuns> find_latest_runs(client::PoolClient& pool);
+
+// The rows of a name, with a warning for each run that is missing.
 Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const std::string& text);
 
 // "'pa' lacks one of its jobs: pa/part-1 was removed", or empty if it lacks none.
@@ -31,10 +34,13 @@ std::string missing_runs_note(const std::string& text, const NamedRuns& runs);
 void show_under_name(const std::string& name, pb::JobRow& row);
 
 struct ResolvedJob {
-  std::string job;   // JOB.RUN, or a text that names no run, for the server to judge.
-  std::string name;  // Empty if the text was no name.
+  std::string job;               // JOB.RUN, or a text that names no run, for the server to judge.
+  std::string name;              // Empty if the text was no name.
+  std::string label{};           // What the user typed for its model. Empty for an id.
+  bool continues_model = false;  // The job before it has other tasks of the same model.
 };
-// Replaces each name by its runs.
+// Replaces each name by its runs, and each model by those of its latest command. No text at all
+// stands for the latest experiment.
 Result<std::vector<ResolvedJob>> resolve_jobs(client::PoolClient& pool,
                                               const std::vector<std::string>& texts);
 // The same where only one job makes sense. kInvalidArgument lists the jobs of a group.

@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/output/run_note.h"
+#include "cli/output/terminal.h"
 #include "client/gradings.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
+#include "client/rescoring.h"
+#include "results/comparison/rules_editions.h"
 #include "results/item_scores.h"
 #include "wire/results/merge_scores.h"
 #include "wire/route.h"
@@ -69,6 +73,27 @@ results::CompareSources readable_sources(const std::string& metric, wire::Lead l
       .answers = compared_chunks};
 }
 
+Status score_by_current_rules(const std::string& name, results::ModelResult& model) {
+  bool has_changed = false;
+  for (RunItems& part : model.parts) {
+    const auto regrade = [&](const std::string& task) -> Result<pb::ItemScores> {
+      MUSTER_TRY(results::AnswerSource source, open_answers({&part, 1}, task));
+      return client::regrade_by_current_rules(std::move(source.answers), source.task, part.row);
+    };
+    MUSTER_TRY(const results::Regrading done, results::regrade_other_editions(part, regrade));
+    has_changed |= done.has_changed;
+    for (const auto& [task, error] : done.failures) {
+      print_run_note("warning: cannot score " + task + " of " + name +
+                     " by the current rules: " + error.message);
+    }
+  }
+  if (has_changed) {
+    print_run_note("another edition of the rules scored " + name +
+                   ", so its answers were scored again for this comparison; the run is unchanged");
+  }
+  return {};
+}
+
 }  // namespace
 
 RunItems readable_in_pool(client::PoolClient& pool, RunItems run) {
@@ -93,12 +118,35 @@ Result<std::vector<results::TaskComparison>> compare_readable(
   return tasks;
 }
 
-Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,
-                                                             const RunItems& a, const RunItems& b,
-                                                             const std::string& metric,
-                                                             wire::Lead lead) {
-  const RunItems of_a = readable_in_pool(pool, a), of_b = readable_in_pool(pool, b);
-  return compare_readable(std::span(&of_a, 1), std::span(&of_b, 1), metric, lead);
+Status align_rules_editions(std::span<results::ModelResult> models) {
+  const auto differs = [&](const results::ModelResult& model) {
+    return results::differ_in_rules_edition(models.front().parts, model.parts);
+  };
+  if (std::ranges::none_of(models.subspan(1), differs)) return {};
+  const bool has_letters = models.size() == 2 && !shows_summary();
+  for (size_t i = 0; i < models.size(); ++i) {
+    const std::string name = !has_letters ? models[i].name : i == 0 ? "run A" : "run B";
+    MUSTER_TRY_STATUS(score_by_current_rules(name, models[i]));
+  }
+  return {};
+}
+
+results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,
+                                              wire::Lead lead) {
+  const Status aligned = align_rules_editions(models);
+  KnownQuestions known;
+  std::vector<results::PairedTasks> pairs;
+  for (const results::ModelResult& model : models.subspan(1)) {
+    pairs.push_back(aligned.and_then([&] {
+      return compare_readable(models.front().parts, model.parts, "", lead, results::Insight::kBits,
+                              &known);
+    }));
+    // Only the first model's questions are needed again.
+    for (const RunItems& part : model.parts) {
+      for (const pb::TaskResult& task : part.row.result().tasks()) known.erase(&task);
+    }
+  }
+  return results::summarize(models, pairs, lead);
 }
 
 Result<results::AnswerSource> open_answers(std::span<const RunItems> parts,

@@ -9,6 +9,7 @@
 #include "client/pool_client.h"
 #include "results/answer_row.h"
 #include "results/comparison/run_comparison.h"
+#include "results/summary/experiment_summary.h"
 
 // Compares runs whose items a client can read.
 namespace muster::cli {
@@ -26,12 +27,13 @@ Result<std::vector<results::TaskComparison>> compare_readable(
     const std::string& metric, wire::Lead lead, results::Insight insight = results::Insight::kBits,
     KnownQuestions* known = nullptr);
 
-// The same for two runs of one pool, which need no readers.
-Result<std::vector<results::TaskComparison>> compare_in_pool(client::PoolClient& pool,
-                                                             const results::RunItems& a,
-                                                             const results::RunItems& b,
-                                                             const std::string& metric,
-                                                             wire::Lead lead);
+// If different editions of the rules have scored the models, it scores them by the current one, in
+// memory, and says so on stderr. The only error is an interruption.
+Status align_rules_editions(std::span<results::ModelResult> models);
+
+// Aligns the editions, and pairs each model with the first.
+results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,
+                                              wire::Lead lead);
 
 // A finished task of one of these runs, which have their readers and must outlive the result.
 // kNotFound: none has it.

@@ -71,6 +71,24 @@ JobRows rows_of_folder_or_repository(const pb::JobList& jobs, const std::string&
                 : is_hub_model(row, text) || has_path_ending(row, text);
     if (fits) rows.push_back(row);
   }
+  if (!rows.empty()) return rows;
+  // An adapter's job is pinned to its base model.
+  for (const pb::JobRow& row : jobs.rows()) {
+    if (!row.model().options().has_adapter()) continue;
+    const pb::ModelPart& adapter = row.model().options().adapter();
+    const bool fits = is_here
+                          ? checkpoint_path(adapter.path()) == checkpoint_path(directory.string())
+                          : adapter.name() == text;
+    if (fits) rows.push_back(row);
+  }
+  // As for a model, only the latest files of an adapter count.
+  const pb::ModelPart latest =
+      rows.empty() ? pb::ModelPart() : rows.front().model().options().adapter();
+  std::erase_if(rows, [&](const pb::JobRow& row) {
+    const pb::ModelPart& adapter = row.model().options().adapter();
+    return adapter.path() == latest.path() && adapter.revision() == latest.revision() &&
+           adapter.commit() != latest.commit();
+  });
   return rows;
 }
 

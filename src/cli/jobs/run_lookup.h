@@ -24,9 +24,9 @@ bool may_be_job_id(const std::string& text);
 // The finished runs of one model among `jobs`, the latest first; at least one.
 //
 // `text` is a Hub name with an optional @REVISION, a directory on this machine, or the end of a
-// directory's path. A Hub name alone means the revision "main" if that has been run. Runs without
-// model options take precedence over runs with them. If the files have changed
-// between runs, only the runs of the latest files count.
+// directory's path. It may also name an adapter. A Hub name alone means the revision "main" if that
+// has been run. Runs without model options take precedence over runs with them. If the files have
+// changed between runs, only the runs of the latest files count.
 //
 // kNotFound: no job has this model. kFailed: none of its jobs has finished. kInvalidArgument: the
 // text fits several models, which the message lists.

@@ -95,6 +95,7 @@ class SweepSubmitter {
  private:
   Status submit_when_possible(SweepJob& job) {
     if (plans_[job.plan].served) return served_.run(plans_[job.plan], job);
+    sweep_.clear_progress();
     MUSTER_TRY(PinnedJob pinned, pin_sweep_job(pool_, plans_, job));
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {

@@ -13,6 +13,7 @@
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
 #include "cli/jobs/sweep_ranking.h"
+#include "cli/jobs/sweep_summary.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/job_list.h"
@@ -20,6 +21,7 @@
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "cli/output/table.h"
+#include "cli/output/terminal.h"
 #include "client/gradings.h"
 #include "results/ranking/summary.h"
 #include "wire/failure.h"
@@ -227,8 +229,8 @@ Sweep::Sweep(client::PoolClient& pool, JobOutput output, std::vector<SweepJob> j
       output_(std::move(output)),
       jobs_(std::move(jobs)),
       earlier_on_news_(pool.on_news) {
-  if (is_single()) return;
-  interrupt_.emplace(pool_);
+  if (!is_single()) interrupt_.emplace(pool_);
+  if (is_single() && !shows_summary()) return;
   pool_.on_news = [this](const std::string& news) {
     if (news_.insert(news).second) view_.say("muster: " + news);
   };
@@ -244,6 +246,10 @@ size_t Sweep::running() const {
 }
 
 bool Sweep::is_one_model() const { return jobs_.back().part + 1 == jobs_.size(); }
+
+bool Sweep::ends_with_summary() const {
+  return shows_summary() && has_terminal_summary(pool_, jobs_);
+}
 
 std::span<SweepJob> Sweep::jobs_of_model(const SweepJob& job) {
   return std::span(jobs_).subspan(static_cast<size_t>(&job - jobs_.data()) - job.part,
@@ -285,10 +291,16 @@ void Sweep::on_accepted(SweepJob& job, const pb::SubmitReply& reply) {
   job.row.set_job(reply.job());
   job.row.set_run(reply.run());
   job.page = reply.page();
+  job.own_page = reply.own_page();
+  job.was_finished = reply.attached() && reply.state() == pb::JOB_STATE_DONE;
   job.row.set_state(pb::JOB_STATE_RUNNING);  // poll() fetches the row, even of a finished job.
   print_event(job, accepted_line(reply));
-  const std::string text = acceptance_text(reply);
-  view_.say(is_single() ? text : job.label() + ": " + text);
+  const std::string text = (is_single() ? "" : job.label() + ": ") + acceptance_text(reply);
+  if (output_.prints_ids) {
+    view_.say(text);
+  } else {
+    view_.mention(text);
+  }
   if (is_single() && output_.prints_ids)
     view_.say(quoted_command("results " + reply.job() + " --wait") + " prints its table");
   if (output_.prints_ids && !output_.json) std::printf("%s\n", printable(reply.job()).c_str());
@@ -323,7 +335,7 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
 
 void Sweep::show_early_scores(SweepJob& job) {
   for (const std::string& line : job.early_scores.take(job.row, is_one_model(), output_.lead))
-    view_.say(is_one_model() ? line : job.label() + ": " + line);
+    view_.mention(is_one_model() ? line : job.label() + ": " + line);
 }
 
 void Sweep::on_error(SweepJob& job, const Error& error) {
@@ -404,7 +416,7 @@ Status Sweep::write_model_files(const SweepJob& job) {
   const bool is_done =
       std::ranges::none_of(parts, [](const SweepJob& part) { return part.error.has_value(); });
   if (is_done && !is_one_model() && !output_.json && !invocation().hides_pool())
-    view_.say(job.label() + ": " + summary_line(job.row, job.page));
+    view_.mention(job.label() + ": " + summary_line(job.row, job.page));
   std::vector<pb::ItemScores> item_scores;
   for (const SweepJob& part : parts)
     item_scores.insert(item_scores.end(), part.item_scores.begin(), part.item_scores.end());
@@ -572,6 +584,11 @@ void Sweep::print_model_results() {
   if (output_.json) return print_model_lines();
   const std::vector<pb::JobRow> runs = ended_runs(jobs_);
   if (!has_scores(runs)) return;
+  if (ends_with_summary()) {
+    print_terminal_summary(pool_, jobs_, output_, experiment_id());
+    std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
+    return;
+  }
   const pb::JobRow joined = joined_run(runs);
   std::printf("%s", results_table(joined).c_str());
   if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
@@ -618,6 +635,10 @@ Status Sweep::print_summary() {
     line.update(json);
     if (ranking) line["table"] = ranks_all ? ranks : scores + "\n" + ranks;
     print_json_line(line);
+  } else if (ends_with_summary()) {
+    if (const std::string grouped = grouped_summary_text(rows); !grouped.empty())
+      std::printf("%s\n", grouped.c_str());
+    print_terminal_summary(pool_, jobs_, output_, experiment_id());
   } else {
     if (!ranks_all || !invocation().is_brief) {
       std::printf("%s", scores.c_str());

@@ -43,6 +43,12 @@ struct SweepJob {
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
   Json found_variant{};  // Without `variant`: how it differs from the other jobs. Only for labels.
+  // `muster results` reports each job apart, except in the summary. These two are as in
+  // ResolvedJob.
+  std::string typed_label{};
+  bool continues_model = false;
+  std::string own_page{};     // As in pb::SubmitReply.
+  bool was_finished = false;  // The pool already had its result.
 
   [[nodiscard]] const Json& shown_variant() const {
     return variant.is_null() ? found_variant : variant;
@@ -96,6 +102,8 @@ class Sweep {
   void on_accepted(SweepJob& job, const pb::SubmitReply& reply);
   void on_progress(SweepJob& job, pb::JobRow row);
   void say(const std::string& text) { view_.say(text); }
+  // Call it before a step that may print by itself.
+  void clear_progress() { view_.clear(); }
   // Each of these records what became of one of jobs(), and reports it.
   void on_row(SweepJob& job, pb::JobRow row);
   void on_error(SweepJob& job, const Error& error);
@@ -117,6 +125,7 @@ class Sweep {
 
  private:
   [[nodiscard]] bool is_one_model() const;
+  [[nodiscard]] bool ends_with_summary() const;
   std::span<SweepJob> jobs_of_model(const SweepJob& job);
   void print_model_results();
   void print_model_lines();

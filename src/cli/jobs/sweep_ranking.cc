@@ -25,6 +25,12 @@ std::vector<results::RankedRun> SweepReader::runs() const {
   return runs;
 }
 
+bool SweepReader::is_ranked() const {
+  const std::vector<results::RankedRun> all = runs();
+  return !jobs_.front().variant.is_null() || results::has_quantized_model(all) ||
+         results::has_variants(all) || results::has_divergence(all);
+}
+
 // The job's row, unlike the stored one, has the grading that the sweep shows. If this command has
 // computed it, only the job has its verdicts.
 Result<std::span<const results::RunItems>> SweepReader::items_of(size_t job) {
@@ -55,11 +61,9 @@ std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
                                                    std::span<const SweepJob> jobs,
                                                    wire::Lead lead) {
   SweepReader reader(pool, jobs);
+  if (!reader.is_ranked()) return std::nullopt;
   const std::vector<results::RankedRun> runs = reader.runs();
   const bool is_quantized = results::has_quantized_model(runs);
-  if (!is_quantized && jobs.front().variant.is_null() && !results::has_variants(runs) &&
-      !results::has_divergence(runs))
-    return std::nullopt;
   const auto is_done = [](const SweepJob& job) { return job.row.state() == pb::JOB_STATE_DONE; };
   if (std::ranges::all_of(jobs.first(jobs.back().part + 1), is_done)) {
     const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b, lead); };

@@ -26,10 +26,12 @@ class SweepReader {
   [[nodiscard]] std::vector<results::RankedRun> runs() const;
   Result<std::vector<results::TaskComparison>> compare(size_t a, size_t b, wire::Lead lead);
   Result<results::AnswerSource> answers(size_t job, const std::string& task);
+  Result<std::span<const results::RunItems>> items_of(size_t job);  // It has one element.
+  // Whether the jobs are variants, measure a KL divergence, or have a quantized model after the
+  // first.
+  [[nodiscard]] bool is_ranked() const;
 
  private:
-  Result<std::span<const results::RunItems>> items_of(size_t job);
-
   client::PoolClient& pool_;
   std::span<const SweepJob> jobs_;
   std::map<size_t, results::RunItems> items_;

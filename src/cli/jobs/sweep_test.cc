@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include <filesystem>
 #include "cli/comparison/ranking_labels.h"
 #include "cli/flags/model_list.h"
 #include "cli/jobs/run_lookup.h"
@@ -214,6 +215,24 @@ TEST(Sweep, ANameFindsOneModelOrListsThoseThatFit) {
   EXPECT_EQ(find_model_runs(jobs, "lab/m")->front().job(), "job-main");
   main.set_state(pb::JOB_STATE_RUNNING);
   EXPECT_EQ(find_model_runs(jobs, "lab/m").error().code, Code::kFailed);
+}
+
+TEST(Sweep, AnAdaptersFolderFindsTheRunsOfItsLatestFiles) {
+  const std::string folder = std::filesystem::canonical(testing::TempDir());
+  pb::JobList jobs;
+  for (const char* commit : {"new", "old"}) {
+    pb::JobRow& row = *jobs.add_rows() = run_at("main");
+    row.set_job(commit);
+    pb::ModelPart& adapter = *row.mutable_model()->mutable_options()->mutable_adapter();
+    adapter.set_name("lora");
+    adapter.set_path(folder);
+    adapter.set_commit(commit);
+  }
+  *jobs.add_rows() = run_at("main");
+  EXPECT_THAT(find_model_runs(jobs, folder + "/.").value(),
+              testing::ElementsAre(testing::Property(&pb::JobRow::job, "new")));
+  EXPECT_EQ(find_model_runs(jobs, "lab/m").value().front().job(), "job-main");
+  EXPECT_EQ(find_model_runs(jobs, "/").error().code, Code::kNotFound);
 }
 
 TEST(Sweep, ATrainersSnapshotIsItsCheckpoint) {

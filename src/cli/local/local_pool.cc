@@ -22,7 +22,7 @@ namespace {
 [[noreturn]] void exit_with(const Error& error) {
   constexpr size_t kMaxMessageBytes = 4000;
   ::flockfile(stderr);
-  std::fprintf(stderr, "%smuster: %s\n", can_draw_progress() ? "\r\033[K" : "",
+  std::fprintf(stderr, "%smuster: %s\n", erase_progress(),
                printable(without_tokens(error.message), kMaxMessageBytes).c_str());
   ::_exit(exit_code(error.code));
 }

@@ -11,6 +11,7 @@
 #include "base/printable.h"
 #include "cli/output/invocation.h"
 #include "cli/output/local_wait.h"
+#include "cli/output/table.h"
 #include "cli/output/terminal.h"
 #include "wire/failure.h"
 #include "wire/results/job_progress.h"
@@ -144,7 +145,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
   shown_at_ = now;
   const std::string& limit = row.activity().limit();
   if (!limit.empty() && !invocation().hides_pool() && shown_limits_.insert(limit).second)
-    say(limit);
+    mention(limit);
   const std::string countdown = countdown_.text(row, now, terminal_ ? 1 : 10);
   const std::string reason = countdown.empty() ? reason_of(row) : countdown;
   const std::string behind = reason.empty() ? "" : "  ";
@@ -155,7 +156,11 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
                              : is_built         ? bar(row, columns) + behind + reason
                              : reason.empty()   ? "starting the job"
                                                 : reason;
-    std::fprintf(stderr, "\r\033[K%s", fitting(prefix_ + line, columns).c_str());
+    // The cursor returns to the bar, so that erasing never reaches a line that must stay.
+    std::string below;
+    for (const std::string& mention : mentions_) below += "\n\r\033[K" + fitting(mention, columns);
+    if (!below.empty()) below += "\033[" + std::to_string(mentions_.size()) + "A";
+    std::fprintf(stderr, "%s\r\033[K%s", below.c_str(), fitting(prefix_ + line, columns).c_str());
     std::fflush(stderr);
     drawn_ = true;
     return;
@@ -184,13 +189,21 @@ void ProgressView::say(const std::string& text) {
   std::fprintf(stderr, "%s\n", printable(text, kMostWords).c_str());
 }
 
+void ProgressView::mention(const std::string& text) {
+  constexpr size_t kMaxMentions = 8;
+  if (!terminal_ || !shows_summary() || terminal_columns() < kLeastColumns) return say(text);
+  for (std::string& line : wrapped(printable(text, kMostWords), terminal_columns() - 1))
+    mentions_.push_back(std::move(line));
+  while (mentions_.size() > kMaxMentions) mentions_.erase(mentions_.begin());
+}
+
 void ProgressView::clear() {
-  if (drawn_) std::fprintf(stderr, "\r\033[K");
-  drawn_ = false;
+  if (std::exchange(drawn_, false) || shows_summary()) std::fputs(erase_progress(), stderr);
 }
 
 void show_step(const std::string& step) {
-  if (can_draw_progress()) std::fprintf(stderr, "\r\033[K%s\n", step.c_str());
+  if (can_draw_progress())
+    std::fprintf(stderr, "%s%s%s", erase_progress(), step.c_str(), shows_summary() ? " " : "\n");
 }
 
 std::string summary_line(const pb::JobRow& row, const std::string& page) {

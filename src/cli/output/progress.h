@@ -3,6 +3,7 @@
 #include <chrono>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cli/output/quorum_countdown.h"
 #include "wire/pb.h"
@@ -21,6 +22,9 @@ class ProgressView {
   void set_prefix(const std::string& prefix) { prefix_ = prefix; }
   // A sentence that stays.
   void say(const std::string& text);
+  // A sentence that the summary makes needless. If one follows, the latest few stand below the bar
+  // and go with it. Otherwise they stay.
+  void mention(const std::string& text);
   // Takes the bar away.
   void clear();
 
@@ -36,11 +40,13 @@ class ProgressView {
   double last_token_rate_ = 0;
   std::chrono::steady_clock::time_point last_line_{}, shown_at_{}, waits_since_{};
   std::string last_reason_, prefix_;
+  std::vector<std::string> mentions_;
   std::set<std::string> shown_limits_;
   QuorumCountdown countdown_;
 };
 
-// Names a slow step of the command itself. It prints nothing unless stderr is a terminal.
+// Names a slow step of the command itself. It prints nothing unless stderr is a terminal. Before a
+// summary, a ProgressView erases it.
 void show_step(const std::string& step);
 
 // "finished in 42 s on 4 machines", followed by `page` unless that is empty.

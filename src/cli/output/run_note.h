@@ -4,7 +4,9 @@
 #include <set>
 #include <string>
 
+#include <vector>
 #include "base/printable.h"
+#include "cli/output/terminal.h"
 
 namespace muster::cli {
 
@@ -12,8 +14,11 @@ namespace muster::cli {
 // and files again.
 inline void print_run_note(const std::string& note) {
   static std::set<std::string> printed;
-  if (printed.insert(note).second)
-    std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
+  if (!printed.insert(note).second) return;
+  const std::string text = "muster: " + printable(note, 2000);
+  const size_t columns = shows_summary() ? terminal_columns() : 0;
+  for (const std::string& line : columns > 0 ? lines_of_words(text, columns) : std::vector{text})
+    std::fprintf(stderr, "%s%s\n", erase_progress(), line.c_str());
 }
 
 }  // namespace muster::cli

@@ -3,13 +3,30 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <utf8proc.h>
 #include <cstdlib>
+#include <sstream>
 #include <string_view>
+#include <utility>
+#include "cli/output/invocation.h"
 
 namespace muster::cli {
 namespace {
 
-constexpr unsigned char kFirstWide = 0xE1;  // Begins U+1000 and above; the wide ones are there.
+// The bytes and the columns of the longest start of the text that fits.
+std::pair<size_t, size_t> fitting_start(const std::string& text, size_t columns) {
+  size_t at = 0, used = 0;
+  while (at < text.size()) {
+    int32_t code = 0;
+    const auto size = utf8proc_iterate(reinterpret_cast<const uint8_t*>(text.data()) + at,
+                                       static_cast<utf8proc_ssize_t>(text.size() - at), &code);
+    const size_t width = size > 0 ? static_cast<size_t>(utf8proc_charwidth(code)) : 1;
+    if (used + width > columns) break;
+    used += width;
+    at += size > 0 ? static_cast<size_t>(size) : 1;
+  }
+  return {at, used};
+}
 
 std::string_view variable(const char* name) {
   const char* value = std::getenv(name);
@@ -25,6 +42,14 @@ bool is_plain_terminal() {
 
 bool can_draw_progress() { return ::isatty(STDERR_FILENO) == 1 && !is_plain_terminal(); }
 
+bool is_interactive() {
+  return ::isatty(STDOUT_FILENO) == 1 && variable("CI").empty() && variable("TERM") != "dumb";
+}
+
+bool shows_summary() { return invocation().is_brief && is_interactive(); }
+
+const char* erase_progress() { return can_draw_progress() ? "\r\033[J" : ""; }
+
 size_t terminal_columns() {
   winsize size{};
   return ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
@@ -37,15 +62,21 @@ size_t stdout_columns() {
   return size.ws_col > 0 ? size.ws_col : kAssumedColumns;
 }
 
-std::string cut_to_columns(const std::string& text, size_t columns) {
-  size_t used = 0;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const auto byte = static_cast<unsigned char>(text[at]);
-    if ((byte & 0xC0) == 0x80) continue;  // Goes on with a character.
-    used += byte >= kFirstWide ? 2 : 1;
-    if (used > columns) return text.substr(0, at);
+size_t display_columns(const std::string& text) { return fitting_start(text, SIZE_MAX).second; }
+
+std::vector<std::string> lines_of_words(const std::string& text, size_t columns) {
+  std::istringstream words(text);
+  std::vector<std::string> lines(1);
+  for (std::string word; words >> word;) {
+    if (!lines.back().empty() && display_columns(lines.back() + word) >= columns)
+      lines.emplace_back();
+    lines.back().append(lines.back().empty() ? "" : " ").append(word);
   }
-  return text;
+  return lines;
+}
+
+std::string cut_to_columns(const std::string& text, size_t columns) {
+  return text.substr(0, fitting_start(text, columns).first);
 }
 
 }  // namespace muster::cli

@@ -1,0 +1,288 @@
+#include "cli/summary/summary_text.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <utility>
+
+#include "base/printable.h"
+#include "cli/comparison/comparison_text.h"
+#include "results/comparison/comparison_words.h"
+#include "results/score_interval.h"
+#include "results/summary/summary_notes.h"
+#include "results/summary/summary_words.h"
+#include "wire/results/document_count.h"
+#include "wire/results/group_scores.h"
+#include "wire/results/partial_result.h"
+
+namespace muster::cli {
+namespace {
+
+using results::ExperimentSummary;
+using results::SummaryScore;
+using results::Trend;
+using ScreenRow = std::vector<ScreenText::Cell>;
+
+constexpr size_t kMaxSummaryLineBytes = 2000;
+
+Ink ink_of(Trend trend, Ink unclear = Ink::kPlain) {
+  if (trend == Trend::kUnclear) return unclear;
+  return trend == Trend::kBetter ? Ink::kGood : trend == Trend::kWorse ? Ink::kBad : Ink::kWarning;
+}
+
+const char* word_of(Trend trend) {
+  if (trend == Trend::kUnclear) return "";
+  return trend == Trend::kBetter ? "better" : trend == Trend::kWorse ? "worse" : "changed";
+}
+
+// "exact_match (strict-match)"
+std::string metric_in_words(const std::string& metric) {
+  const wire::MetricName name = wire::split_metric_name(printable(metric));
+  return name.filter == "none" ? name.metric : fmt::format("{} ({})", name.metric, name.filter);
+}
+
+std::string with_unit(double value, bool is_share) {
+  return results::summary_number(value, is_share) + (is_share ? "%" : "");
+}
+
+// Empty unless the score is the share of the task's documents that are right.
+std::string count_of_right(const pb::TaskResult& task, const pb::Metric& metric) {
+  const int64_t documents = wire::document_count(task);
+  const double right = metric.value() * static_cast<double>(documents);
+  if (!wire::traits_of(task.task(), metric).is_proportion() ||
+      std::abs(right - std::round(right)) > 1e-6)
+    return "";
+  return fmt::format("{} of {} right", results::in_thousands(std::llround(right)),
+                     results::in_thousands(documents));
+}
+
+// The last cell has the task's other metrics.
+ScreenRow row_of_one_model(const pb::TaskResult& task, const SummaryScore& score) {
+  ScreenRow row{{score.task}, {}, {}, {}, {metric_in_words(score.metric), Ink::kPlain, true}};
+  std::vector<std::string> others;
+  for (const pb::Metric& metric : task.metrics()) {
+    const std::string value = with_unit(metric.value(), results::is_share_score(task, metric));
+    if (printable(metric.name()) != score.metric) {
+      others.push_back(metric_in_words(metric.name()) + " " + value);
+      continue;
+    }
+    if (score.is_share) row[1] = {count_of_right(task, metric)};
+    row[2] = {value, Ink::kBold};
+    if (const auto interval = results::interval_of(task, metric)) {
+      row[3] = {
+          fmt::format("({} to {})", results::summary_number(interval->wide.low, score.is_share),
+                      results::summary_number(interval->wide.high, score.is_share)),
+          Ink::kDim, true};
+    }
+  }
+  row.push_back({fmt::to_string(fmt::join(others, ", ")), Ink::kDim, true});
+  return row;
+}
+
+void add_one_model(const results::ModelResult& model, const ExperimentSummary& summary,
+                   ScreenText& screen) {
+  ScreenText::Rows rows;
+  for (const results::RunItems& part : model.parts) {
+    for (const pb::TaskResult& task : wire::outermost_scores(wire::scores_of(part.row))) {
+      const auto score =
+          std::ranges::find(summary.tasks, printable(task.task()), &SummaryScore::task);
+      if (score != summary.tasks.end()) rows.push_back(row_of_one_model(task, *score));
+    }
+  }
+  if (summary.mean)
+    rows.push_back(
+        {{"mean"}, {}, {with_unit(*summary.mean->cells[0].score, true), Ink::kBold}, {}, {}, {}});
+  // The longest lists of other metrics move below the table until it fits.
+  std::vector<std::string> moved(rows.size());
+  while (!screen.fits(rows)) {
+    const auto widest = std::ranges::max_element(
+        rows, {}, [](const ScreenRow& row) { return row.back().text.size(); });
+    if (widest->back().text.empty()) break;
+    moved[static_cast<size_t>(widest - rows.begin())] =
+        widest->front().text + ": " + std::exchange(widest->back().text, "");
+  }
+  screen.add_columns(std::move(rows));
+  std::erase(moved, "");
+  if (!moved.empty()) screen.add_paragraph(fmt::to_string(fmt::join(moved, "; ")), Ink::kDim);
+}
+
+ScreenText::Cell score_cell(const ExperimentSummary& summary, const SummaryScore& row,
+                            size_t model) {
+  if (const auto& score = row.cells[model].score)
+    return {results::summary_number(*score, row.is_share),
+            row.is_at_chance ? Ink::kDim : Ink::kPlain};
+  return {summary.models[model].state.empty() ? "none" : summary.models[model].state, Ink::kDim};
+}
+
+// The change, its interval, and a word if it is clear.
+void append_change(const SummaryScore& row, size_t model, ScreenRow& cells) {
+  const auto& change = row.cells[model].change;
+  if (!change) return cells.resize(cells.size() + 3);
+  cells.push_back(
+      {results::summary_change(change->difference, row.is_share), ink_of(change->trend)});
+  cells.push_back(
+      {change->interval ? results::summary_interval(*change->interval, row.is_share) : "",
+       Ink::kDim});
+  cells.push_back({word_of(change->trend), ink_of(change->trend), true});
+}
+
+std::string task_label(const SummaryScore& row) { return row.task + (row.is_at_chance ? "*" : ""); }
+
+bool has_losses(const ExperimentSummary& summary) {
+  return summary.models.size() == 2 &&
+         std::ranges::any_of(summary.tasks, [](const SummaryScore& row) {
+           return row.cells[1].change && row.cells[1].change->loss_ratio;
+         });
+}
+
+void add_two_models(const ExperimentSummary& summary, ScreenText& screen) {
+  constexpr size_t kMinNameColumns = 10;
+  ScreenText::Rows rows{
+      {{}, {}, {}, {"change"}, {"95% interval"}, {}, {has_losses(summary) ? "loss" : ""}}};
+  const auto add_row = [&](const SummaryScore& row, Ink ink) {
+    ScreenRow cells{
+        {task_label(row), ink}, score_cell(summary, row, 0), score_cell(summary, row, 1)};
+    append_change(row, 1, cells);
+    cells.emplace_back();
+    if (const auto& change = row.cells[1].change; change && change->loss_ratio)
+      cells.back() = {fmt::format("{:.2f}x", *change->loss_ratio),
+                      change->has_far_higher_loss ? Ink::kBad : Ink::kDim};
+    rows.push_back(std::move(cells));
+  };
+  for (const SummaryScore& row : summary.tasks)
+    add_row(row, row.is_at_chance ? Ink::kDim : Ink::kPlain);
+  if (summary.mean) add_row(*summary.mean, Ink::kBold);
+  for (size_t room = screen.columns() / 3; room >= kMinNameColumns; --room) {
+    const auto names = shortened({summary.models[0].name, summary.models[1].name}, room);
+    rows[0][1] = {names[0], Ink::kBold};
+    rows[0][2] = {names[1], Ink::kBold};
+    if (screen.fits(rows)) break;
+  }
+  screen.add_columns(std::move(rows));
+}
+
+// The mean, or the only task, has its change. A sign marks the clear changes of other tasks.
+void add_many_models(const ExperimentSummary& summary, ScreenText& screen) {
+  const SummaryScore* main = summary.mean                ? &*summary.mean
+                             : summary.tasks.size() == 1 ? &summary.tasks.front()
+                                                         : nullptr;
+  std::vector<std::string> labels;
+  for (const SummaryScore& row : summary.tasks) labels.push_back(task_label(row));
+  labels = shortened(std::move(labels), screen.columns() / 4);
+  ScreenText::Rows tasks{{{}}}, changes{{{},
+                                         {summary.mean || labels.empty() ? "mean" : labels.front()},
+                                         {"change"},
+                                         {"95% interval"},
+                                         {}}};
+  for (const std::string& label : labels) tasks.front().push_back({label});
+  for (size_t model = 0; model < summary.models.size(); ++model) {
+    ScreenRow& cells = tasks.emplace_back(ScreenRow{{summary.models[model].name}});
+    for (const SummaryScore& row : summary.tasks) {
+      ScreenText::Cell& cell = cells.emplace_back(score_cell(summary, row, model));
+      if (const auto& change = row.cells[model].change; change && change->trend != Trend::kUnclear)
+        cell = {(change->difference > 0 ? "↑ " : "↓ ") + cell.text, ink_of(change->trend)};
+    }
+    if (main != nullptr)
+      append_change(
+          *main, model,
+          changes.emplace_back(ScreenRow{cells.front(), score_cell(summary, *main, model)}));
+  }
+  if (main == nullptr) return screen.add_columns(std::move(tasks));
+  if (!summary.mean) return screen.add_columns(std::move(changes));
+  ScreenText::Rows joined = tasks;
+  for (size_t i = 0; i < joined.size(); ++i)
+    joined[i].insert(joined[i].end(), changes[i].begin() + 1, changes[i].end());
+  if (screen.fits(joined)) return screen.add_columns(std::move(joined));
+  screen.add_columns(std::move(tasks));
+  screen.add_paragraph("");
+  screen.add_columns(std::move(changes));
+}
+
+// "acc_norm in %; acc in % for winogrande". The most frequent metric names no tasks.
+std::vector<std::string> metric_phrases(const ExperimentSummary& summary) {
+  std::map<std::string, std::vector<std::string>> tasks;
+  for (const SummaryScore& row : summary.tasks) {
+    if (!row.metric.empty())
+      tasks[metric_in_words(row.metric) + (row.is_share ? " in %" : "")].push_back(row.task);
+  }
+  if (tasks.empty()) return {};
+  const auto usual =
+      std::ranges::max_element(tasks, {}, [](const auto& one) { return one.second.size(); });
+  std::vector<std::string> phrases{usual->first};
+  tasks.erase(usual);
+  for (const auto& [metric, names] : tasks)
+    phrases.push_back(metric + " for " + results::names_in_words(names));
+  return phrases;
+}
+
+std::string summary_caption(std::span<const results::ModelResult> models,
+                            const ExperimentSummary& summary, bool shows_checks) {
+  std::vector<std::string> phrases =
+      models.size() == 1 ? std::vector{summary.models[0].name} : metric_phrases(summary);
+  for (std::string& phrase : results::summary_settings(models, summary))
+    phrases.push_back(std::move(phrase));
+  if (shows_checks) phrases.push_back(results::cross_check_words(models));
+  if (summary.mean && !std::ranges::all_of(summary.tasks, &SummaryScore::is_share))
+    phrases.emplace_back("the mean is of the scores in %");
+  if (models.size() == 1) phrases.emplace_back("95% intervals");
+  std::erase(phrases, "");
+  std::string text = fmt::format("{}.", fmt::join(phrases, "; "));
+  if (has_losses(summary)) text += " The loss is that on the right answers.";
+  if (std::ranges::any_of(summary.tasks, &SummaryScore::is_at_chance))
+    text += fmt::format(" *{} is not clearly above guessing.", summary.models[0].name);
+  return text;
+}
+
+}  // namespace
+
+void add_summary(std::span<const results::ModelResult> models, const ExperimentSummary& whole,
+                 const SummaryFooter& footer, ScreenText& screen) {
+  ExperimentSummary summary = whole;
+  std::vector<std::string> names;
+  for (const ExperimentSummary::Model& model : summary.models) names.push_back(model.name);
+  names = shortened(std::move(names), screen.columns() / 2);
+  for (size_t i = 0; i < names.size(); ++i) summary.models[i].name = names[i];
+
+  if (models.size() == 1) add_one_model(models.front(), summary, screen);
+  if (models.size() == 2) add_two_models(summary, screen);
+  if (models.size() > 2) add_many_models(summary, screen);
+  screen.add_paragraph(summary_caption(models, summary, footer.shows_checks), Ink::kDim);
+  for (const std::string& hint : footer.hints)
+    screen.add_paragraph(printable(hint, kMaxSummaryLineBytes), Ink::kDim);
+  if (models.size() > 1 || !summary.warnings.empty()) screen.add_paragraph("");
+  for (const std::string& warning : summary.warnings)
+    screen.add_paragraph("warning: " + warning, Ink::kWarning);
+  for (const auto& [text, trend] : results::verdict_sentences(summary))
+    screen.add_paragraph(text, ink_of(trend, Ink::kBold));
+}
+
+void add_gate(const results::Gate& gate, ScreenText& screen) {
+  constexpr size_t kMaxFailures = 6;
+  for (const std::string& warning : gate.warnings)
+    screen.add_paragraph("warning: " + printable(warning, kMaxSummaryLineBytes), Ink::kWarning);
+  std::vector<std::string> small;
+  int64_t enough = 0;
+  for (const results::TaskGate& task : gate.tasks) {
+    if (task.has_too_few_questions) small.push_back(task.task);
+    enough = std::max(enough, task.enough_questions);
+  }
+  if (!small.empty()) {
+    screen.add_paragraph(
+        fmt::format("Too few questions for this limit in {}{}.", results::names_in_words(small),
+                    enough > 0 ? fmt::format("; about {}{} would do", results::in_thousands(enough),
+                                             small.size() > 1 ? " each" : "")
+                               : ""),
+        Ink::kWarning);
+  }
+  const std::vector<std::string> failures = gate.all_failures();
+  for (size_t i = 0; i < std::min(failures.size(), kMaxFailures); ++i)
+    screen.add_paragraph(printable(failures[i], kMaxSummaryLineBytes));
+  if (failures.size() > kMaxFailures)
+    screen.add_paragraph(fmt::format("--verbose lists all {} failures.", failures.size()));
+  screen.add_paragraph(gate_headline(gate), failures.empty() ? Ink::kGood : Ink::kBad);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "cli/summary/screen_text.h"
+#include "results/comparison/gate.h"
+#include "results/summary/experiment_summary.h"
+
+namespace muster::cli {
+
+struct SummaryFooter {
+  bool shows_checks = false;         // A pool has computed the answers.
+  std::vector<std::string> hints{};  // Such as the command that shows the answers.
+};
+
+// The scores, their caption, the warnings and last the verdict. One or two models have a row per
+// task, and more have a row per model. `summary` is that of `models`.
+void add_summary(std::span<const results::ModelResult> models,
+                 const results::ExperimentSummary& summary, const SummaryFooter& footer,
+                 ScreenText& screen);
+
+// What the summary does not show of a gate: why it failed, and last whether it did.
+void add_gate(const results::Gate& gate, ScreenText& screen);
+
+}  // namespace muster::cli
