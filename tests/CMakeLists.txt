@@ -114,7 +114,7 @@ if(MUSTER_WHOLE)
   file(GLOB_RECURSE files CONFIGURE_DEPENDS system/*_test.py)
   foreach(file ${files})
     get_filename_component(name "${file}" NAME_WE)
-    add_file_test(system.${name} "${python3}" "${file}")
+    add_file_test(system.${name} "${tools_python}" "${file}")
   endforeach()
   # A rogue against real processes.
   add_rows(insider "${tools_python}")
@@ -123,14 +123,15 @@ if(MUSTER_WHOLE)
   # The wheel, the .deb and the tarball. ./dev test install adds the installations that download or compile.
   add_python_test(install.packages "${python3}" install/packages_test.py --verbose
     LABELS needs.llama needs.torch)
+  add_python_test(install.dev "${python3}" install/dev_install_test.py --verbose LABELS builds.environment)
   # The documentation tools, and that the command reference matches the help texts.
   add_test(NAME docs.tools COMMAND "${python3}" "${CMAKE_SOURCE_DIR}/tools/docs_test.py")
   add_test(NAME docs.cli_reference COMMAND "${python3}" "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"
     --check --bin "${bin}")
   # The examples of the README and the manual.
   add_python_test(docs.transcript "${python3}" docs/transcript_test.py)
-  add_python_test(docs.examples "${python3}" docs/examples.py LABELS needs.torch)
-  add_python_test(docs.slow_examples "${python3}" docs/examples.py --slow LABELS long needs.torch needs.harnesses)
+  add_python_test(docs.examples "${tools_python}" docs/examples.py LABELS needs.torch)
+  add_python_test(docs.slow_examples "${tools_python}" docs/examples.py --slow LABELS long needs.torch needs.harnesses)
   set_tests_properties(docs.examples docs.slow_examples PROPERTIES TIMEOUT 1800)
   # Longer, and with other seeds: ./dev chaos.
   add_python_test(system.chaos "${python3}" "${CMAKE_SOURCE_DIR}/tools/chaos.py"

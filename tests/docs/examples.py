@@ -18,6 +18,7 @@ from pathlib import Path
 from tests.docs.transcript import Example, blocks, first_missing, shell_examples
 from tests.support.processes import RUN_S, NotSaid, Process
 from tests.support.programs import BIN, NO_DATA_DOWNLOADS, ROOT, WITH_LM_EVAL
+from tests.support.terminal import on_terminal
 
 QUICK_PAGES = ["README.md", "docs/guides/run.md"]
 PYTHON_BIN = Path(WITH_LM_EVAL["MUSTER_LM_EVAL"]).parent
@@ -45,6 +46,9 @@ def environment(folder: Path) -> dict[str, str]:
 
 def run(example: Example, folder: Path) -> tuple[int, list[str]]:
     """Returns the command's exit code and the lines of both its streams. The viewer is ended once it has printed."""
+    if example.is_on_terminal:
+        screen = on_terminal(["bash", "-ec", example.command], str(folder), environment(folder))
+        return screen.code, screen.rows
     script = f"cd {shlex.quote(str(folder))}; exec >&2; {example.command}"
     shell = Process(["bash", "-eo", "pipefail", "-c", script], env=environment(folder))
     try:

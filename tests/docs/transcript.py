@@ -11,6 +11,7 @@ _VARYING = re.compile(r"\b[0-9a-f]{16}\b|(?<=127\.0\.0\.1:)\d+(/(KEY|[\w-]{32,})
 class Example:
     command: str
     shown: list[str]
+    is_on_terminal: bool = False  # Its block is marked `console terminal`. Other commands print to a pipe.
 
 
 def blocks(page: str, language: str) -> list[str]:
@@ -20,11 +21,12 @@ def blocks(page: str, language: str) -> list[str]:
 def shell_examples(page: str) -> list[Example]:
     """Returns the commands of the page's `console` blocks. Raises ValueError if a block does not begin with one."""
     examples = []
-    for block in blocks(page, "console"):
+    for mark, block in re.findall(r"^```console( terminal)?\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
         before, *parts = re.split(r"^\$ ((?:.*\\\n)*.*)\n", block, flags=re.MULTILINE)
         if before:
             raise ValueError(f"a console block must begin with '$ ': {before}")
-        examples += [Example(c, shown.splitlines()) for c, shown in zip(parts[::2], parts[1::2], strict=True)]
+        for command, shown in zip(parts[::2], parts[1::2], strict=True):
+            examples.append(Example(command, shown.splitlines(), bool(mark)))
     return examples
 
 

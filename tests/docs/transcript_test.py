@@ -11,6 +11,7 @@ class Transcript(unittest.TestCase):
     def test_reads_only_console_blocks(self) -> None:
         page = "    $ no\n\n```console\n$ a \\\n  b\nout\n$ c\n```\n\n```json\n$ no\n```\n"
         self.assertEqual(shell_examples(page), [Example("a \\\n  b", ["out"]), Example("c", [])])
+        self.assertEqual(shell_examples("```console terminal\n$ a\n```\n"), [Example("a", [], is_on_terminal=True)])
 
     def test_refuses_output_without_a_command(self) -> None:
         self.assertRaises(ValueError, shell_examples, "```console\nmuster run\n```\n")

@@ -99,6 +99,16 @@ class Wheel(InstalledTest):
         refusal = self.call(*score, "--engine", "llama", code=78).stderr
         self.assertRegex(refusal, f"llama-cpp-python 0.3.1 .* pip install {source_build.LLAMA_CPP}")
 
+    def test_dev_install_links_it_and_replaces_the_same_version(self):
+        script = 'cd "$0"; DRY=; source tools/dev/lib/steps.sh; source tools/dev/install.sh; install_wheel "$1" ""'
+        install = ["bash", "-euc", script, ROOT, package("*.whl")]
+        prefix = self.folder / "a prefix"
+        env = os.environ | {"MUSTER_PREFIX": str(prefix)}
+        self.assertIn("export PATH=", self.call(*install, env=env).stdout)
+        write_script(prefix / "share/muster/env/bin/muster-engine", "exit 42")
+        self.assertNotIn("PATH", self.call(*install, env=env | {"PATH": f"{prefix}/bin:{env['PATH']}"}).stdout)
+        self.assert_is_table_of_job(self.call(prefix / "bin/muster", "run", "--local", *JOB).stdout, Path(BIN))
+
     def test_its_pool_offers_the_programs_to_lenders(self):
         bin_dir = self.pip_install("--no-deps", "--no-index", package("*.whl"))
         add_llama_cpp(bin_dir.parent / "lib/muster/llama")
@@ -246,7 +256,7 @@ class Definitions(InstalledTest):
 
     def test_a_source_build_finds_the_packages_that_dev_has_installed(self):
         if Path(DEPS, "toolchain").read_text().strip() != "debian":
-            self.skipTest("needs the packages of Debian 12")
+            self.skipTest("needs Debian's packages")
         source_build.check_system_packages(source_build.include_folders())
 
 

@@ -11,7 +11,7 @@ MODELS=build/models
 PRETRAINED=(HuggingFaceTB/SmolLM2-135M-Instruct EleutherAI/pythia-14m EleutherAI/pythia-70m)
 PRETRAINED_FILES=(config.json tokenizer.json tokenizer_config.json special_tokens_map.json model.safetensors)
 NEOX=$MODELS/random-neox
-TEST_TOOLS=(grpcio protobuf PyNaCl hatchling)
+TEST_TOOLS=(grpcio protobuf PyNaCl pyte hatchling)
 
 test_datasets() {  # FOLDER WHEEL...
   say "making the data sets for the tests from ${*:2} (downloads 86 MB once)"
