@@ -8,6 +8,7 @@
 #include <iostream>
 #include <vector>
 
+#include <cstdlib>
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/pasted.h"
@@ -89,11 +90,20 @@ void warn_of_repeated_flags(const CLI::App& command) {
   }
 }
 
+// CLI11 2.4 silently skips a variable whose value is invalid. This throws its error instead.
+void check_skipped_variables(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    const char* value = std::getenv(option->get_envname().c_str());
+    if (option->count() == 0 && value != nullptr && *value != '\0')
+      option->add_result(std::string(value))->run_callback();
+  }
+}
+
 }  // namespace
 
 // CLI11 does so for a command that wants to be told when it is parsed.
 void read_own_variables(CLI::App& command) {
-  command.parse_complete_callback([] {});
+  command.parse_complete_callback([&command] { check_skipped_variables(command); });
 }
 
 int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
