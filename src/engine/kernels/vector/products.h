@@ -200,7 +200,8 @@ inline void widen_row(const char* in, Dtype dtype, int64_t count, float* out) {
     return;
   }
   int64_t done = 0;
-  if (reinterpret_cast<uintptr_t>(in) % 2 == 0) {
+  // With gcc 14, Highway's scalar conversion changes the bits of a signalling NaN.
+  if (HWY_TARGET != HWY_SCALAR && reinterpret_cast<uintptr_t>(in) % 2 == 0) {
     if (dtype == Dtype::kBFloat16) done = widen_vectors<hwy::bfloat16_t>(in, count, out);
     if (dtype == Dtype::kFloat16 && kHasFloat16) {
       done = widen_vectors<hwy::float16_t>(in, count, out);
