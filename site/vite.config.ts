@@ -28,6 +28,7 @@ export default defineConfig({
   plugins: [svelte(), compressed()],
   build: {
     target: 'es2023',
+    rolldownOptions: { checks: { bundlerTimings: false } },
     cssCodeSplit: false,       // One style sheet: 'style-src self' and no flash on a lazy route.
     assetsInlineLimit: 0,      // Nothing as data: in scripts or styles.
     modulePreload: { polyfill: false },

@@ -25,6 +25,6 @@ function single_file(): Plugin {
 export default defineConfig({
   plugins: [svelte(), single_file()],
   publicDir: false,
-  build: { target: 'es2023', emptyOutDir: false, reportCompressedSize: false, lib: { entry: 'src/report/main.ts', name: 'report', formats: ['iife'] } },
+  build: { target: 'es2023', rolldownOptions: { checks: { bundlerTimings: false } }, emptyOutDir: false, reportCompressedSize: false, lib: { entry: 'src/report/main.ts', name: 'report', formats: ['iife'] } },
   define: { 'process.env.NODE_ENV': '"production"' },
 });

@@ -15,7 +15,7 @@ TEST = re.compile(
     r"^\d+/\d+ Test: (?P<name>[^\n]*)\n(?P<output>.*?)<end of output>$.*?^Test (?P<outcome>Pass|Fail)",
     re.MULTILINE | re.DOTALL,
 )
-REASON = re.compile(r"^.* \.\.\. skipped .*|^SKIPPED \[\d+\] .*|(?<=: Skipped\n).+", re.MULTILINE)
+REASON = re.compile(r"(?<= \.\.\. skipped ).*|^SKIPPED \[\d+\] .*|(?<=: Skipped\n).+", re.MULTILINE)
 
 
 def last_number(pattern: str, text: str) -> int:
@@ -51,7 +51,7 @@ def main() -> None:
         if has_passed and own_failed:
             print(f"{test['name']} failed: its process ended before its last case", file=sys.stderr)
         if own_skipped:
-            for reason in REASON.findall(test["output"]) or ["no reason was printed"]:
+            for reason in dict.fromkeys(REASON.findall(test["output"])) or ["no reason was printed"]:
                 print(f"skipped in {test['name']}: {reason}", file=sys.stderr)
     print(passed, failed, skipped)
 

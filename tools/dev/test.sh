@@ -126,6 +126,8 @@ prepare_release() {  # CTEST FLAG...
   setup_build
   plan_tests release . "$@"
   prepare_planned release
+  # From now on, the demo runs these programs.
+  [ ! -d build/demo ] || run find build/demo -regex '.*\.\(o\|a\|pch\|gch\)' -delete
 }
 
 test_own() {

@@ -65,7 +65,7 @@ install_debian_packages() {
   [ -z "$(ls /var/lib/dpkg/updates)" ] || run "${root[@]}" "PATH=$path" dpkg --configure --pending >&2 || true
   from_registry "the system's package archive" "${root[@]}" apt-get update -qq
   from_registry "the system's package archive" "${root[@]}" apt-get install -y -qq --no-install-recommends --no-remove \
-    -o "DPkg::Path=$path" -o DPkg::Lock::Timeout=300 "${missing[@]}"
+    -o "DPkg::Path=$path" -o DPkg::Lock::Timeout=300 -o APT::Keep-Downloaded-Packages=false "${missing[@]}"
 }
 
 # pin PACKAGE: prints its requirement from tools/pins.txt.

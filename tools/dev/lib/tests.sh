@@ -32,6 +32,7 @@ setup_models() {
 setup_datasets() {
   cached_files $DEPS/datasets "$ARROW $(cat data/*.csv tools/{*_wheel*,invented_rows,make_test_datasets}.py | digest)" \
     test_datasets "$OLMO" "$OLMO_EVAL" "$LM_EVAL"
+  run rm -rf $DEPS/wheels  # The bundle and the data sets have all that is needed of them.
 }
 
 setup_tests() {
