@@ -95,7 +95,7 @@ muster_fuzz_target(slurm_output 2500 SOURCES "${src}/cli/slurm/slurm_programs.cc
 muster_fuzz_target(served_reply 2500 LIBS muster_served_chat)
 muster_fuzz_target(smtp_reply 2500 SOURCES "${src}/io/smtp/smtp_refusal.cc")
 muster_fuzz_target(smtp_url 5000 SOURCES "${src}/io/smtp/smtp_url.cc" LIBS curl)
-muster_fuzz_target(key_values 1000 SOURCES "${src}/cli/flags/key_values.cc")
+muster_fuzz_target(key_values 1000 SOURCES "${src}/cli/flags/key_values.cc" "${src}/cli/output/terminal.cc")
 muster_fuzz_target(lending_hours 1000 SOURCES "${src}/cli/flags/lending_hours.cc")
 muster_fuzz_target(config_file 1000 SOURCES "${src}/apps/daemon/config_file.cc")
 
