@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.chat_pool import GSM8K, LM_EVAL_PYTHON, SUMS, ChatPoolTest
+from tests.support.earlier_rules import as_of_earlier_rules
 from tests.support.processes import RUN_S
 from tests.support.programs import BIN, DATASETS, MUSTER, ROOT
 from tests.support.released import PASSWORD, USER, hashed
@@ -144,7 +145,7 @@ class Routes(ChatPoolTest, PagesTest):
 
     def see_comparison(self, task: str) -> None:
         first, second = list(self.jobs.values())[-2:]
-        done = self.muster("compare", first, second, env=self.env)
+        done = self.muster("compare", first, second, "--verbose", env=self.env)
         self.seen["comparison"] = {"code": done.returncode, "out": done.stdout, "error": done.stderr}
         done = self.muster("compare", first, second, "--json", env=self.env)
         self.seen["comparison as JSON"] = parse_lines(done.stdout)
@@ -163,6 +164,9 @@ class Routes(ChatPoolTest, PagesTest):
         with contextlib.closing(sqlite3.connect(self.database)) as database:
             keys = database.execute("SELECT lower(hex(model_key)), lower(hex(request_digest)), owner FROM answers")
             self.seen["reuse keys"] = "\n".join(sorted(map(" ".join, keys)))
+        self.check_record(route)
+
+    def check_record(self, route: str) -> None:
         names = {self.folder: "FOLDER", str(ROOT): "ROOT", self.command(MUSTER, "--version").split()[1]: "VERSION"}
         names |= {one["machine"]: "MACHINE" for one in json.loads(self.muster("status", "--json").stdout)["machines"]}
         seen = masked(self.seen, names)
@@ -174,6 +178,32 @@ class Routes(ChatPoolTest, PagesTest):
             path.write_bytes(gzip.compress(json.dumps(seen, indent=1).encode(), mtime=0))
         elif found := list(differences(json.loads(gzip.decompress(path.read_bytes())), seen)):
             self.fail(f"{len(found)} differences from {path.name} (- recorded, + now):\n" + "\n".join(found))
+
+    def see_for_scripts(self, *words: str) -> None:
+        """What a script reads of a command: the rows of its tables, and its last line of JSON."""
+        rows = [line for line in self.command(MUSTER, *words).splitlines() if line.startswith(("|", "Gate"))]
+        last = {} if "--table" in words else parse_lines(self.command(MUSTER, *words, "--json"))[-1]
+        last.pop("table", None)
+        self.seen[" ".join(words)] = {"rows": rows, "json": last}
+
+    def test_experiments(self) -> None:
+        self.write_splits(GSM8K)
+        self.hub.others["lab/tuned"] = self.hub.others[MODEL]
+        self.see_for_scripts("run", MODEL, "lab/tuned", "--tasks", "gsm8k,choice.jsonl", "--name", "mixed")
+        self.see_for_scripts("run", MODEL, "--tasks", "match.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", "--name", "shots")
+        for name, first, second in (("mixed", "chat", "tuned"), ("shots", "v1", "v2")):
+            self.see_for_scripts("results", name)
+            self.see_for_scripts("results", name, "--table", "markdown")
+            self.see_for_scripts("compare", f"{name}/{first}", f"{name}/{second}", "--max_drop", "0.99")
+            self.command(MUSTER, "results", name, "-o", name)
+            self.seen[f"{name}: CSV"] = next(Path(self.path(name)).glob("*.csv")).read_text()
+        for name in ("earlier", "current"):
+            self.write("sums.csv", f"question,target,response\nA?,5,It is 5.\nB?,7,{name}\n")
+            self.command(MUSTER, "score", "sums.csv", "--name", name)
+            if name == "earlier":
+                as_of_earlier_rules(Path(self.path("state")))
+        self.see_for_scripts("compare", "--local", "earlier", "current", "--max_drop", "0")
+        self.check_record("experiments")
 
     def test_bundled(self) -> None:
         self.see_run("both", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
