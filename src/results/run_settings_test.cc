@@ -144,7 +144,8 @@ TEST(RunSettings, AGroupHasAScoreOnlyIfAllItsTasksHaveTheMetric) {
   EXPECT_THAT(main_scores(run)[0].task.note(), HasSubstr("prompt"));
   other.mutable_metrics(0)->set_name("exact_match");
   EXPECT_EQ(main_scores(run).size(), 2);
-  EXPECT_THAT(wire::result_notes(result), Contains(HasSubstr("g: each metric covers only")));
+  EXPECT_THAT(wire::note_lines(wire::result_notes(result)),
+              Contains(HasSubstr("g: each metric covers only")));
 }
 
 TEST(RunSettings, TablesOrderPassRatesByTheirNumber) {
@@ -167,7 +168,7 @@ TEST(RunSettings, TablesCountDocumentsAndLabelReportedScores) {
   const Summary summary(std::vector{SummaryRow{.model = "m", .run = run}});
   EXPECT_THAT(summary.legend(), Contains(HasSubstr("3 of 30 documents; chat template; reported")));
   for (const char* text : {"3 documents, 8 samples", "5 of 24 generated texts never", "Reported"}) {
-    EXPECT_THAT(wire::result_notes(run.result()), Contains(HasSubstr(text)));
+    EXPECT_THAT(wire::note_lines(wire::result_notes(run.result())), Contains(HasSubstr(text)));
   }
 }
 

@@ -7,25 +7,27 @@
 #include <vector>
 
 #include "wire/pb.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::results {
 
 // The lines below a run's table: wire::result_notes(), and the tasks that were left without a
 // score.
-std::vector<std::string> run_notes(const pb::JobRow& run);
+wire::ResultNotes run_notes(const pb::JobRow& run,
+                            wire::NoteLevel lowest = wire::NoteLevel::kExplanation);
 
 // Those of wire::result_notes() that concern one task or group of the run, including the job's own.
 // They name no local path. A group may have a line per task, so a long list is cut and says so.
 std::vector<std::string> score_notes(const pb::JobRow& run, const pb::TaskResult& scored);
 
-// Those of score_notes() that change how the score should be read.
-std::vector<std::string> score_warnings(const pb::JobRow& run, pb::TaskResult task);
+// The warnings among them.
+std::vector<std::string> score_warnings(const pb::JobRow& run, const pb::TaskResult& scored);
 
-// The notes on the whole job, without the one that says where an import came from.
+// The warnings on the whole job.
 std::vector<std::string> job_warnings(const pb::JobRow& run);
 
-// What a reader who sees only a run's scores must know: job_warnings(), and the notes of the tasks
-// and groups in `names` that change how to read a score. It names no local path.
+// Those, and the warnings on the tasks and groups in `names`. There are none if the run has none of
+// `names`. They name no local path.
 std::vector<std::string> run_warnings(const pb::JobRow& run, const std::set<std::string>& names);
 
 // The notes of several runs. One that some of them share is given once.

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "results/summary/experiment_summary.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/notes.h"
 
@@ -34,7 +35,7 @@ TEST(ScoreNotes, AreTheLinesOfTheTableThatConcernOneScore) {
   pb::JobRow run = noted_run(3);
   run.mutable_result()->mutable_tasks(0)->set_reused(2);
   const auto reused = HasSubstr("t0: 2 of 4 items were reused");
-  EXPECT_THAT(run_notes(run),
+  EXPECT_THAT(note_lines(run_notes(run)),
               ElementsAre("no template", reused, "t0: note 0", "t1: note 1", "t2: note 2"));
   EXPECT_THAT(score_notes(run, run.result().tasks(0)),
               ElementsAre("no template", reused, "t0: note 0"));
@@ -47,6 +48,29 @@ TEST(ScoreNotes, OfALargeGroupAreCutAndSaySo) {
   const auto notes = score_notes(run, wire::group_scores(run.result()).at(0));
   ASSERT_EQ(notes.size(), 16U);
   EXPECT_EQ(notes.back(), "15 more notes are on the job's page");
+}
+
+TEST(ScoreNotes, EveryViewHasEachWarningOnceAndNoSetting) {
+  pb::JobRow run = noted_run(1);
+  run.set_state(pb::JOB_STATE_DONE);
+  pb::JobResult& result = *run.mutable_result();
+  result.clear_groups();
+  wire::add_notes({wire::make_note(pb::Note::OTHER, "the server refused temperature")}, result);
+  result.mutable_model()->set_dtype("float16");
+  pb::TaskResult& task = *result.mutable_tasks(0);
+  task.add_numeric_classes("native-float32-1");
+  task.mutable_subset()->set_questions(100);
+  task.mutable_subset()->set_drawn(4);
+  task.set_reused(2);
+  task.set_cut_texts(1);
+  const std::vector<ModelResult> models(2, ModelResult{"m", {{run, {}}}});
+  for (const std::vector<std::string>& view :
+       {note_lines(run_notes(run, wire::NoteLevel::kWarning)), score_warnings(run, task),
+        run_warnings(run, {"t0"}),
+        summarize(models, std::vector<PairedTasks>(1), wire::Lead::kScorer).warnings}) {
+    EXPECT_THAT(view, ElementsAre("the server refused temperature", HasSubstr("token limit"),
+                                  "t0: note 0", HasSubstr("in float32")));
+  }
 }
 
 TEST(ScoreNotes, NameNoLocalPath) {

@@ -28,9 +28,11 @@ std::vector<pb::TaskResult> subset_scores(const pb::JobResult& result) {
 
 }  // namespace
 
-void add_subset_intervals(const pb::JobResult& result, std::vector<std::string>& notes) {
+void add_subset_intervals(const pb::JobResult& result, wire::ResultNotes& notes) {
   for (const pb::TaskResult& task : subset_scores(result)) {
-    const auto line = std::ranges::find(notes, wire::subset_line(task));
+    const auto line = std::ranges::find_if(notes, [&](const wire::ResultNote& note) {
+      return note.kind == wire::NoteKind::kSubset && note.scope == task.task();
+    });
     const pb::Metric* metric = wire::leading_metric(task, wire::Lead::kScorer);
     if (line == notes.end() || metric == nullptr) continue;
     const auto interval = interval_of(task, *metric);
@@ -38,8 +40,8 @@ void add_subset_intervals(const pb::JobResult& result, std::vector<std::string>&
     std::array<char, 64> range{};
     std::snprintf(range.data(), range.size(), "%.3f to %.3f", interval->wide.low,
                   interval->wide.high);
-    *line += "; with 95% confidence, the full run's " + printable(metric->name()) + " is " +
-             range.data();
+    line->text += "; with 95% confidence, the full run's " + printable(metric->name()) + " is " +
+                  range.data();
   }
 }
 

@@ -135,7 +135,7 @@ class Answers(ChatPoolTest):
         for answer, code in ((7, 0), (8, 1)):
             new = self.write("new/sums.csv", rows.format(answer))
             gate = self.succeed("compare", "--local", "baseline", new, "--max_drop", "0.1", code=code)
-            self.assertIn("another edition of the rules scored run A", gate.stderr)
+            self.assertIn("Another edition of the rules scored baseline", gate.stderr)
         self.assertIn("is worse by 0.5", gate.stderr)
 
 

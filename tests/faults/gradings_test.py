@@ -41,7 +41,7 @@ class Gradings(ChatPoolTest):
         self.assertEqual(self.json_lines("jobs")[0]["scores"][0]["muster_acc"], 0.5)
         self.write("replies.json", json.dumps(REPLIES | {"Peru": "Far from the Seine."}))
         self.succeed(*job, "--llm_name", "lab/other", "--name", "other")
-        self.assertRegex(self.succeed("compare", "own", "other").stdout, r"(?s)only B 1.*grade\.py:check")
+        self.assertRegex(self.out("compare", "own", "other", "--verbose"), r"(?s)only B 1.*grade\.py:check")
 
         self.write("grade.py", "def check(response, target):\n    return True")
         self.succeed("score", "own", "--scorer", function)

@@ -70,17 +70,20 @@ Result<std::vector<pb::JobRow>> search_kept_runs(const std::string& text) {
             io::Archive::kMostRuns);
 }
 
-// The page of the latest experiment with this name, or of its run if it has only one. Empty if
-// there is no such experiment.
+// The page of the latest experiment that has this name or a part of this name, or of the run if the
+// name means only one. Empty if there is no such experiment.
 Result<std::string> experiment_view_page(const std::string& name) {
   constexpr size_t kMaxNamesakes = 100;  // Later experiments may have names in its group.
   const io::ExperimentFilter filter{.viewer = wire::JobViewer::all_seeing(), .name = name};
   io::Archive archive(kept_runs_address());
   MUSTER_TRY(const auto found, archive.experiments(filter, kMaxNamesakes));
-  const auto named = std::ranges::find(found, name, &pb::Experiment::name);
-  if (named == found.end()) return "";
-  if (named->entries_size() == 1 && named->entries(0).runs_size() == 1) {
-    const pb::ExperimentRun& run = named->entries(0).runs(0);
+  const std::vector<pb::ExperimentEntry> entries = wire::resolve_name(name, found, {});
+  const auto named = std::ranges::find_if(found, [&](const pb::Experiment& one) {
+    return !one.name().empty() && wire::is_selected_by(name, one.name());
+  });
+  if (named == found.end() || entries.empty()) return "";
+  if (entries.size() == 1 && entries.front().runs_size() == 1) {
+    const pb::ExperimentRun& run = entries.front().runs(0);
     MUSTER_TRY(const auto kept, archive.run(run.job(), run.run(), filter.viewer));
     // Until its command has kept the run, an earlier run may have that number.
     if (kept && (run.accepted_at_ms() == 0 || run.accepted_at_ms() == kept->accepted_at_ms()))

@@ -16,6 +16,7 @@
 #include "cli/jobs/html_report.h"
 #include "cli/jobs/pool_comparison.h"
 #include "cli/local/kept_runs.h"
+#include "cli/output/invocation.h"
 #include "cli/output/terminal.h"
 #include "cli/summary/summary_text.h"
 #include "results/comparison/answer_pairs.h"
@@ -23,6 +24,7 @@
 #include "results/comparison/gate.h"
 #include "results/comparison/overall_difference.h"
 #include "results/comparison/run_comparison.h"
+#include "results/summary/summary_json.h"
 #include "wire/job_state.h"
 #include "wire/results/grades.h"
 #include "wire/runs/unfinished_run.h"
@@ -155,13 +157,13 @@ class ComparisonReport {
       MUSTER_TRY(gate_, results::check_gate(a_, b_, leading_.tasks, rule));
     }
     if (ends_with_summary()) {
-      print_summary();
+      print_compared_summary(options_, models_, summary(), gate_);
     } else {
       MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
     }
     std::fflush(stdout);
     if (!options_.html.empty() && !leading_.tasks.empty()) {
-      MUSTER_TRY_STATUS(write_comparison_report(options_.html, a_, b_, leading_.tasks,
+      MUSTER_TRY_STATUS(write_comparison_report(options_.html, models_, summary(), leading_.tasks,
                                                 options_.lead(),
                                                 gate_ ? gate_paragraph(*gate_) : ""));
     }
@@ -184,20 +186,20 @@ class ComparisonReport {
   }
 
   // Answers side by side, a KL divergence and a task without scores need the paragraphs.
-  [[nodiscard]] bool ends_with_summary() const {
+  [[nodiscard]] bool needs_paragraphs() const {
     const auto has_scores = [](const TaskComparison& one) {
       return one.score_a && one.score_b && !one.divergence;
     };
-    return shows_summary() && options_.show.empty() && !leading_.tasks.empty() &&
-           std::ranges::all_of(leading_.tasks, has_scores);
+    return !invocation().is_brief || !options_.show.empty() || leading_.tasks.empty() ||
+           !std::ranges::all_of(leading_.tasks, has_scores);
   }
 
-  void print_summary() const {
+  [[nodiscard]] bool ends_with_summary() const { return is_interactive() && !needs_paragraphs(); }
+
+  [[nodiscard]] results::ExperimentSummary summary() const {
     const results::PairedTasks paired = leading_.tasks;
     const bool is_selection = !options_.task.empty() || !options_.metric.empty();
-    print_compared_summary(options_, models_,
-                           results::summarize(models_, {&paired, 1}, options_.lead(), is_selection),
-                           gate_);
+    return results::summarize(models_, {&paired, 1}, options_.lead(), is_selection);
   }
 
   [[nodiscard]] Status outcome() const {
@@ -313,6 +315,7 @@ class ComparisonReport {
     if (const auto overall = results::overall_difference(a_, leading_.tasks))
       out["overall"] = overall->json();
     out["warnings"] = results::compared_warnings(a_, b_, leading_.tasks);
+    out["summary"] = results::summary_json(models_, summary());
     for (const std::string& warning : gate_ ? gate_->warnings : std::vector<std::string>())
       print_compare_note("warning: " + warning);
     std::printf("%s\n", out.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
@@ -321,6 +324,17 @@ class ComparisonReport {
 
   Status print_text() {
     std::printf("%s%s", compared_side_line("A", a_).c_str(), compared_side_line("B", b_).c_str());
+    if (needs_paragraphs()) {
+      MUSTER_TRY_STATUS(print_paragraphs());
+    } else {
+      std::printf("\n%s%s", compared_scores_table(leading_.tasks).c_str(),
+                  verdict_paragraph(summary()).c_str());
+    }
+    if (gate_) std::printf("\n%s", gate_paragraph(*gate_).c_str());
+    return {};
+  }
+
+  Status print_paragraphs() {
     if (const auto overall = results::overall_difference(a_, leading_.tasks))
       std::printf("\n%s\n", overall->sentence().c_str());
     if (!leading_.tasks.empty()) std::printf("\n%s", compared_scores_table(leading_.tasks).c_str());
@@ -341,7 +355,6 @@ class ComparisonReport {
       std::printf("\n%s",
                   comparison_paragraph(one, other_.are_many, " by lm-eval's metric").c_str());
     }
-    if (gate_) std::printf("\n%s", gate_paragraph(*gate_).c_str());
     return {};
   }
 

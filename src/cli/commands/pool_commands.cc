@@ -1,5 +1,6 @@
 // status, jobs, cancel, why, pardon: one question to the pool each.
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <ctime>
 
@@ -7,6 +8,7 @@
 #include "base/json.h"
 #include "base/printable.h"
 #include "cli/commands/command.h"
+#include "cli/experiments/stored_experiments.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/named_runs.h"
@@ -20,6 +22,7 @@
 #include "cli/output/table.h"
 #include "cli/output/terminal.h"
 #include "cli/output/times.h"
+#include "cli/summary/experiment_list.h"
 #include "client/gradings.h"
 #include "client/pool_client.h"
 #include "wire/bounds.h"
@@ -164,12 +167,24 @@ Json gradings_json(const pb::JobRow& row, const wire::Gradings& gradings) {
   return list;
 }
 
+Status print_experiments(client::PoolClient& pool, const pb::JobList& list) {
+  const auto experiments = recent_experiments(pool);  // Without them, each run has a line.
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  ScreenText screen = ScreenText::for_stdout();
+  const size_t older = add_experiment_list(experiments.value_or(std::vector<pb::Experiment>()),
+                                           list, now / std::chrono::milliseconds(1), screen);
+  screen.add_paragraph(older + list.left_out() > 0
+                           ? "--all lists every job with its id, also the older ones."
+                           : "--all lists every job with its id.",
+                       Ink::kDim);
+  std::fputs(screen.text().c_str(), stdout);
+  return {};
+}
+
 Status show_jobs(const QuestionOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
   MUSTER_TRY(auto list, options.all ? pool.list_all() : pool.list());
-  const bool is_short = !options.all && !options.json && stdout_columns() > 0;
-  if (is_short) keep_latest_runs(list);
   const std::vector<pb::JobRow> stored(list.rows().begin(), list.rows().end());
   MUSTER_TRY(const auto gradings, client::list_gradings(pool, stored));
   for (size_t i = 0; i < stored.size(); ++i) {
@@ -182,14 +197,10 @@ Status show_jobs(const QuestionOptions& options) {
     if (!gradings[i].empty()) json["gradings"] = gradings_json(stored[i], gradings[i]);
     std::printf("%s\n", json.dump(-1, ' ', true).c_str());
   }
+  if (!options.all && !options.json && is_interactive()) return print_experiments(pool, list);
   if (!options.json) std::printf("%s", jobs_table(list.rows(), stdout_columns()).c_str());
   std::fflush(stdout);
-  if (is_short && list.left_out() > 0) {
-    std::fprintf(stderr, "%u older %s not shown; add --all to list every run\n", list.left_out(),
-                 list.left_out() == 1 ? "run is" : "runs are");
-  } else {
-    note_left_out(list.left_out());
-  }
+  note_left_out(list.left_out());
   return {};
 }
 

@@ -64,13 +64,11 @@ Error still_running(const pb::JobRow& row) {
 }
 
 Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
-                   const std::vector<ResolvedJob>& resolved, const ResultsOptions& options) {
+                   const ResultsOptions& options) {
   std::vector<SweepJob> jobs(rows.size());
   for (size_t i = 0; i < rows.size(); ++i) {
     jobs[i].model = wire::model_label(rows[i].model());
     jobs[i].names = results::typed_names(rows[i]);
-    jobs[i].typed_label = resolved[i].label;
-    jobs[i].continues_model = resolved[i].continues_model;
   }
   if (std::ranges::any_of(rows, [](const auto& row) { return !wire::is_over(row.state()); })) {
     std::vector<Json> variants = results::requested_variants(rows);
@@ -88,7 +86,8 @@ Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
     return !wire::scores_of(job.row).tasks().empty() && wire::is_over(job.row.state());
   };
   if (options.html.empty() || std::ranges::none_of(sweep.jobs(), has_score)) return status;
-  Status written = write_results_report(options.html, pool, sweep.jobs(), options.output.lead);
+  SweepReader reader(pool, sweep.jobs(), options.output);
+  Status written = write_results_report(options.html, reader);
   if (!status && !written) pool.on_news(written.error().message);
   return status ? written : status;
 }
@@ -102,9 +101,10 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   MUSTER_TRY_STATUS(host::check_can_grade(scorer.grading));
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  MUSTER_TRY(const auto jobs, resolve_jobs(pool, options.jobs));
+  MUSTER_TRY(const ResolvedJobs resolved, resolve_jobs(pool, options.jobs));
+  options.output.models = resolved.models;
   std::vector<pb::JobRow> rows;
-  for (const auto& [job, name, label, continues_model] : jobs) {
+  for (const auto& [job, name] : resolved.jobs) {
     MUSTER_TRY(auto row, source.with_local_hint(find_job_row(pool, job)));
     while (options.wait && wire::is_running_snapshot(row)) {
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -130,7 +130,7 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
       options.output.lead = wire::Lead::kLmEval;
     }
   }
-  return report_jobs(pool, std::move(rows), jobs, options);
+  return report_jobs(pool, std::move(rows), options);
 }
 
 }  // namespace

@@ -271,6 +271,24 @@ std::string ranking_text(const results::Ranking& ranking) {
   return text + cost_paragraph(ranking.run_notes);
 }
 
+void add_ranking(const results::Ranking& ranking, ScreenText& screen) {
+  for (const CostTask& task : ranking.tasks) {
+    if (&task != ranking.tasks.data()) screen.add_paragraph("");
+    const RankingColumns figures = results::ranking_columns(ranking, task);
+    screen.add_paragraph(cost_title(task, figures) + ", " + figures.extent, Ink::kBold);
+    ScreenText::Rows rows{{{}}};
+    for (const std::string& label : plot_labels(task)) rows.push_back({{label}});
+    for (const TextColumn& column : figure_columns(task, figures, figures.has_sizes)) {
+      if (widest_label(column.cells) == 0) continue;
+      rows.front().push_back({column.header});
+      for (size_t i = 0; i < column.cells.size(); ++i)
+        rows[i + 1].push_back({printable(column.cells[i])});
+    }
+    screen.add_columns(std::move(rows));
+    for (const std::string& note : ranking.notes_on(task)) screen.add_paragraph(note, Ink::kDim);
+  }
+}
+
 std::string ranking_svg(const results::Ranking& ranking) {
   size_t label_width = 0;
   for (const CostTask& task : ranking.tasks)

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "cli/summary/screen_text.h"
 #include "results/ranking/ranking.h"
 
 // Shows the ranking of variants or quantized models (docs/reference/jobs.md).
@@ -10,6 +11,9 @@ namespace muster::cli {
 // For each task its table, plot and notes. Long settings are shortened, so that the table of one
 // model's variants has at most 100 columns.
 std::string ranking_text(const results::Ranking& ranking);
+
+// Its tables for a terminal, without the warnings.
+void add_ranking(const results::Ranking& ranking, ScreenText& screen);
 
 // The same as an SVG document, with the warnings.
 std::string ranking_svg(const results::Ranking& ranking);

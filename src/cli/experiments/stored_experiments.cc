@@ -50,10 +50,15 @@ Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& poo
   return list_experiments(pool, std::move(asked));
 }
 
-Result<pb::Experiment> latest_experiment(client::PoolClient& pool) {
+Result<std::vector<pb::Experiment>> recent_experiments(client::PoolClient& pool) {
   MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_EXPERIMENTS, "find your latest experiment"));
   MUSTER_TRY(const pb::GetExperimentsReply page, pool.get_experiments({}));
-  if (!page.experiments().empty()) return page.experiments(0);
+  return std::vector(page.experiments().begin(), page.experiments().end());
+}
+
+Result<pb::Experiment> latest_experiment(client::PoolClient& pool) {
+  MUSTER_TRY(const auto recent, recent_experiments(pool));
+  if (!recent.empty()) return recent.front();
   return fail(Code::kNotFound, "you have no experiment here; 'muster run' starts one");
 }
 

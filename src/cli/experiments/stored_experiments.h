@@ -23,6 +23,8 @@ Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
 Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& pool,
                                                          const std::string& job, uint32_t run);
 
+// As many as one reply holds, the latest first.
+Result<std::vector<pb::Experiment>> recent_experiments(client::PoolClient& pool);
 // The one that started last. kNotFound: there is none.
 Result<pb::Experiment> latest_experiment(client::PoolClient& pool);
 

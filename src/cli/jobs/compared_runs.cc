@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/jobs/model_jobs.h"
+#include "cli/experiments/stored_experiments.h"
 #include "cli/jobs/named_runs.h"
 #include "cli/jobs/pool_comparison.h"
 #include "cli/jobs/run_lookup.h"
@@ -19,6 +19,7 @@
 #include "client/imports/samples_folder.h"
 #include "results/comparison/comparison_words.h"
 #include "results/comparison/finished_tasks.h"
+#include "results/summary/model_entries.h"
 #include "wire/results/item_marks.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
@@ -34,10 +35,12 @@ struct ComparedRunFinder::Side {
   std::vector<pb::JobRow> candidates{};  // At least one.
   std::string loss{};                    // As from missing_runs_note().
   bool is_model = false;
+  Json variant{};
 };
 
 namespace {
 
+using results::ModelEntry;
 using results::RunItems;
 
 constexpr std::string_view kLocalRunPrefix = "local:";
@@ -193,7 +196,8 @@ std::vector<std::string> tasks_of_other_jobs(const ComparedSide& a, const Compar
 Result<std::vector<ModelEntry>> select_job(const pb::JobRow& row, ComparedSide& side) {
   if (!side.is_model) return std::vector<ModelEntry>();
   MUSTER_TRY(side.parts, fetch_compared_jobs(*side.pool, {{row.job(), row.run()}}));
-  return entries_with_run(*side.pool, row);
+  MUSTER_TRY(const auto experiments, experiments_with_run(*side.pool, row.job(), row.run()));
+  return results::entries_with_run(experiments, row);
 }
 
 void report_selected_jobs(const ComparedSide& side) {
@@ -211,7 +215,8 @@ Status select_jobs_of_models(const ComparedRunFinder::Request& request, Compared
   MUSTER_TRY(auto entries_of_a, select_job(*best.a, a));
   MUSTER_TRY(auto entries_of_b, select_job(*best.b, b));
   if (request.task.empty()) {
-    const auto [of_a, of_b] = matching_entries(std::move(entries_of_a), std::move(entries_of_b));
+    const auto [of_a, of_b] =
+        results::matching_entries(std::move(entries_of_a), std::move(entries_of_b));
     MUSTER_TRY_STATUS(add_further_jobs(of_a.entry, request.is_gate, a));
     MUSTER_TRY_STATUS(add_further_jobs(of_b.entry, request.is_gate, b));
   }
@@ -361,8 +366,10 @@ Result<std::vector<ComparedSide>> ComparedRunFinder::find_experiment(const std::
   }
   std::vector<Side> sides;
   for (const pb::ExperimentEntry& entry : named.entries) {
-    Side side{
-        .text = entry_label(entry), .pool = pool, .loss = missing_runs_note(name, {{entry}, {}})};
+    Side side{.text = entry.model(),
+              .pool = pool,
+              .loss = missing_runs_note(name, {{entry}, {}}),
+              .variant = results::entry_variant(entry)};
     for (const pb::ExperimentRun& run : entry.runs()) {
       if (!wire::is_present(run)) continue;
       MUSTER_TRY(side.parts.emplace_back(), fetch_compared_job(*pool, {run.job(), run.run()}));
@@ -384,9 +391,9 @@ Result<ComparedModels> ComparedRunFinder::find(const Request& request) {
     }
     if (side.pool != nullptr && request.grading)
       MUSTER_TRY_STATUS(show_side_grading(*request.grading, side));
-    models.push_back({side.text, std::move(side.parts)});
+    models.push_back({side.text, std::move(side.parts), side.variant});
   }
-  MUSTER_TRY_STATUS(align_rules_editions(models));
+  MUSTER_TRY_STATUS(align_readable(models));
   return models;
 }
 

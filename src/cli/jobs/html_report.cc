@@ -13,9 +13,9 @@
 #include "cli/output/report_page.h"
 #include "cli/output/run_note.h"
 #include "results/comparison/comparison_json.h"
-#include "results/comparison/overall_difference.h"
 #include "results/ranking/ranking_view.h"
 #include "results/report/report_data.h"
+#include "results/summary/summary_json.h"
 #include "wire/model/model_label.h"
 
 namespace muster::cli {
@@ -54,6 +54,14 @@ results::RankedRun reported_side(std::span<const results::RunItems> parts,
   return {wire::model_label(row.model()), std::move(row)};
 }
 
+// A report is passed on, so it has only the models' short names.
+Json reported_summary(std::span<const results::ModelResult> models,
+                      const results::ExperimentSummary& summary) {
+  Json json = results::summary_json(models, summary);
+  for (Json& model : json["models"]) model["model"] = model["name"];
+  return json;
+}
+
 }  // namespace
 
 void add_html_flag(CLI::App& command, std::string& path) {
@@ -65,24 +73,29 @@ void add_html_flag(CLI::App& command, std::string& path) {
       ->check([](const std::string& text) { return text.empty() ? "must name a file" : ""; });
 }
 
-Status write_results_report(const std::string& path, client::PoolClient& pool,
-                            std::span<const SweepJob> jobs, wire::Lead lead) {
-  SweepReader reader(pool, jobs);
+Status write_results_report(const std::string& path, SweepReader& reader) {
+  const results::ExperimentSummary summary = reader.summary();
+  std::vector<std::string> labels;
+  for (size_t job = 0; reader.jobs().size() > 1 && job < reader.jobs().size(); ++job)
+    labels.push_back(summary.models[reader.model_of(job)].name);
   return write_html_report(
       path,
       {.runs = reader.runs(),
-       .pair = [&](size_t a, size_t b) { return reader.compare(a, b, lead); },
+       .pair = [&](size_t a, size_t b) { return reader.compare(a, b); },
        .answers = [&](size_t run, const std::string& task) { return reader.answers(run, task); },
-       .lead = lead});
+       .lead = reader.lead(),
+       .summary = reported_summary(reader.models(), summary),
+       .labels = labels});
 }
 
-Status write_comparison_report(const std::string& path, std::span<const results::RunItems> a,
-                               std::span<const results::RunItems> b,
+Status write_comparison_report(const std::string& path,
+                               std::span<const results::ModelResult> models,
+                               const results::ExperimentSummary& summary,
                                const std::vector<results::TaskComparison>& comparisons,
                                wire::Lead lead, const std::string& gate) {
   std::set<std::string> names;
   for (const results::TaskComparison& one : comparisons) names.insert({one.task, one.task_of_b});
-  const auto overall = results::overall_difference(a, comparisons);
+  const std::span<const results::RunItems> a = models[0].parts, b = models[1].parts;
   return write_html_report(path, {.runs = {reported_side(a, names), reported_side(b, names)},
                                   .pair = [&](size_t, size_t) { return comparisons; },
                                   .answers =
@@ -92,8 +105,8 @@ Status write_comparison_report(const std::string& path, std::span<const results:
                                   .lead = lead,
                                   .comparisons = comparisons,
                                   .gate = gate,
-                                  .overall = overall ? overall->sentence() : "",
-                                  .warnings = results::compared_warnings(a, b, comparisons)});
+                                  .summary = reported_summary(models, summary),
+                                  .labels = {summary.models[0].name, summary.models[1].name}});
 }
 
 }  // namespace muster::cli

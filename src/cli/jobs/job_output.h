@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "cli/jobs/chosen_scorer.h"
+#include "cli/jobs/model_jobs.h"
 #include "cli/output/progress.h"
 #include "client/local_tasks.h"
 #include "client/pool_client.h"
@@ -35,6 +36,8 @@ struct JobOutput {
   bool grading_leads = false;
   std::string kept_grading =
       wire::kDefaultGrading;  // Otherwise this one is shown. Empty: the leading one.
+  // `muster results` reports each job apart, except in the summary. Empty: SweepJob::part decides.
+  std::vector<ModelJobs> models{};
 };
 
 // Writes the files that `output` asks for, and returns the path of the results file. A run that is

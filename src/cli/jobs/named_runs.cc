@@ -7,8 +7,8 @@
 
 #include "base/printable.h"
 #include "cli/experiments/stored_experiments.h"
-#include "cli/jobs/model_jobs.h"
 #include "cli/jobs/run_lookup.h"
+#include "results/summary/model_entries.h"
 #include "wire/model/model_label.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
@@ -119,24 +119,34 @@ Result<NamedRuns> runs_of_name_or_model(client::PoolClient& pool, const std::str
   MUSTER_TRY(const pb::JobList listed, pool.list());
   const auto rows = find_model_runs(listed, text);
   if (!rows) return rows.error().code == Code::kNotFound ? named : fail(rows.error());
-  MUSTER_TRY(const auto entries, entries_with_run(pool, rows->front()));
+  MUSTER_TRY(const auto stored,
+             experiments_with_run(pool, rows->front().job(), rows->front().run()));
+  const auto entries = results::entries_with_run(stored, rows->front());
   if (entries.empty()) return NamedRuns{{}, {rows->front()}};
   return runs_of_entries(pool, {entries.front().entry});
 }
 
 // `alone` replaces the model's label if the runs have only one, unless it is empty.
-void append_resolved(const NamedRuns& runs, const std::string& alone,
-                     std::vector<ResolvedJob>& jobs) {
-  auto previous = runs.entries.end();
+void append_resolved(const NamedRuns& runs, const std::string& alone, ResolvedJobs& resolved) {
+  const size_t first = resolved.jobs.size();
+  std::set<size_t> placed;
+  for (const pb::ExperimentEntry& entry : runs.entries) {
+    ModelJobs model{entry.model(), results::entry_variant(entry)};
+    if (!alone.empty() && runs.entries.size() == 1) model = {alone};
+    for (const pb::ExperimentRun& run : entry.runs()) {
+      const auto row =
+          std::ranges::find(runs.rows, std::pair(run.job(), run.run()),
+                            [](const pb::JobRow& one) { return std::pair(one.job(), one.run()); });
+      if (row != runs.rows.end())
+        model.jobs.push_back(first + static_cast<size_t>(row - runs.rows.begin()));
+    }
+    placed.insert(model.jobs.begin(), model.jobs.end());
+    if (!model.jobs.empty()) resolved.models.push_back(std::move(model));
+  }
   for (const pb::JobRow& row : runs.rows) {
-    ResolvedJob& job =
-        jobs.emplace_back(ResolvedJob{job_and_run(row), wire::own_run_name(row), alone});
-    const auto entry = std::ranges::find_if(runs.entries, [&](const pb::ExperimentEntry& one) {
-      return std::ranges::count(one.runs(), row.job(), &pb::ExperimentRun::job) > 0;
-    });
-    if (entry == runs.entries.end()) continue;
-    if (alone.empty() || runs.entries.size() > 1) job.label = entry_label(*entry);
-    job.continues_model = std::exchange(previous, entry) == entry;
+    if (!placed.contains(resolved.jobs.size()))
+      resolved.models.push_back({.name = "", .jobs = {resolved.jobs.size()}});
+    resolved.jobs.push_back({job_and_run(row), wire::own_run_name(row)});
   }
 }
 
@@ -176,18 +186,19 @@ void show_under_name(const std::string& name, pb::JobRow& row) {
   (row.submitters().empty() ? row.add_submitters() : row.mutable_submitters(0))->set_name(name);
 }
 
-Result<std::vector<ResolvedJob>> resolve_jobs(client::PoolClient& pool,
-                                              const std::vector<std::string>& texts) {
-  std::vector<ResolvedJob> jobs;
+Result<ResolvedJobs> resolve_jobs(client::PoolClient& pool, const std::vector<std::string>& texts) {
+  ResolvedJobs resolved;
   for (const std::string& text : texts.empty() ? std::vector<std::string>(1) : texts) {
     MUSTER_TRY(const NamedRuns runs,
                texts.empty() ? find_latest_runs(pool) : runs_of_name_or_model(pool, text));
     if (const std::string note = missing_runs_note(text, runs); !note.empty())
       pool.on_news("warning: " + note);
-    if (runs.rows.empty()) jobs.push_back({text, ""});
-    append_resolved(runs, texts.size() > 1 ? text : "", jobs);
+    append_resolved(runs, texts.size() > 1 ? text : "", resolved);
+    if (!runs.rows.empty()) continue;
+    resolved.models.push_back({.name = "", .jobs = {resolved.jobs.size()}});
+    resolved.jobs.push_back({text, ""});
   }
-  return jobs;
+  return resolved;
 }
 
 Result<std::string> resolve_job(client::PoolClient& pool, const std::string& text) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/jobs/model_jobs.h"
 #include "client/pool_client.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
@@ -34,15 +35,16 @@ std::string missing_runs_note(const std::string& text, const NamedRuns& runs);
 void show_under_name(const std::string& name, pb::JobRow& row);
 
 struct ResolvedJob {
-  std::string job;               // JOB.RUN, or a text that names no run, for the server to judge.
-  std::string name;              // Empty if the text was no name.
-  std::string label{};           // What the user typed for its model. Empty for an id.
-  bool continues_model = false;  // The job before it has other tasks of the same model.
+  std::string job;   // JOB.RUN, or a text that names no run, for the server to judge.
+  std::string name;  // Empty if the text was no name.
+};
+struct ResolvedJobs {
+  std::vector<ResolvedJob> jobs;
+  std::vector<ModelJobs> models;
 };
 // Replaces each name by its runs, and each model by those of its latest command. No text at all
 // stands for the latest experiment.
-Result<std::vector<ResolvedJob>> resolve_jobs(client::PoolClient& pool,
-                                              const std::vector<std::string>& texts);
+Result<ResolvedJobs> resolve_jobs(client::PoolClient& pool, const std::vector<std::string>& texts);
 // The same where only one job makes sense. kInvalidArgument lists the jobs of a group.
 Result<std::string> resolve_job(client::PoolClient& pool, const std::string& text);
 

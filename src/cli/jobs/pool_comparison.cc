@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "cli/output/run_note.h"
-#include "cli/output/terminal.h"
 #include "client/gradings.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
 #include "client/rescoring.h"
 #include "results/comparison/rules_editions.h"
 #include "results/item_scores.h"
+#include "results/summary/model_pairs.h"
 #include "wire/results/merge_scores.h"
 #include "wire/route.h"
 
@@ -73,25 +73,12 @@ results::CompareSources readable_sources(const std::string& metric, wire::Lead l
       .answers = compared_chunks};
 }
 
-Status score_by_current_rules(const std::string& name, results::ModelResult& model) {
-  bool has_changed = false;
-  for (RunItems& part : model.parts) {
-    const auto regrade = [&](const std::string& task) -> Result<pb::ItemScores> {
-      MUSTER_TRY(results::AnswerSource source, open_answers({&part, 1}, task));
-      return client::regrade_by_current_rules(std::move(source.answers), source.task, part.row);
-    };
-    MUSTER_TRY(const results::Regrading done, results::regrade_other_editions(part, regrade));
-    has_changed |= done.has_changed;
-    for (const auto& [task, error] : done.failures) {
-      print_run_note("warning: cannot score " + task + " of " + name +
-                     " by the current rules: " + error.message);
-    }
-  }
-  if (has_changed) {
-    print_run_note("another edition of the rules scored " + name +
-                   ", so its answers were scored again for this comparison; the run is unchanged");
-  }
-  return {};
+Result<results::Regrading> regrade_readable(RunItems& run) {
+  return results::regrade_other_editions(
+      run, [&](const std::string& task) -> Result<pb::ItemScores> {
+        MUSTER_TRY(results::AnswerSource source, open_answers({&run, 1}, task));
+        return client::regrade_by_current_rules(std::move(source.answers), source.task, run.row);
+      });
 }
 
 }  // namespace
@@ -118,35 +105,24 @@ Result<std::vector<results::TaskComparison>> compare_readable(
   return tasks;
 }
 
-Status align_rules_editions(std::span<results::ModelResult> models) {
-  const auto differs = [&](const results::ModelResult& model) {
-    return results::differ_in_rules_edition(models.front().parts, model.parts);
-  };
-  if (std::ranges::none_of(models.subspan(1), differs)) return {};
-  const bool has_letters = models.size() == 2 && !shows_summary();
-  for (size_t i = 0; i < models.size(); ++i) {
-    const std::string name = !has_letters ? models[i].name : i == 0 ? "run A" : "run B";
-    MUSTER_TRY_STATUS(score_by_current_rules(name, models[i]));
-  }
+Status align_readable(std::span<results::ModelResult> models) {
+  MUSTER_TRY(const auto notes, results::align_rules_editions(models, {regrade_readable}));
+  std::ranges::for_each(notes, print_run_note);
   return {};
 }
 
 results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,
                                               wire::Lead lead) {
-  const Status aligned = align_rules_editions(models);
   KnownQuestions known;
-  std::vector<results::PairedTasks> pairs;
-  for (const results::ModelResult& model : models.subspan(1)) {
-    pairs.push_back(aligned.and_then([&] {
-      return compare_readable(models.front().parts, model.parts, "", lead, results::Insight::kBits,
-                              &known);
-    }));
+  const auto compare = [&](const results::ModelResult& a, const results::ModelResult& b) {
+    auto paired = compare_readable(a.parts, b.parts, "", lead, results::Insight::kBits, &known);
     // Only the first model's questions are needed again.
-    for (const RunItems& part : model.parts) {
+    for (const RunItems& part : b.parts) {
       for (const pb::TaskResult& task : part.row.result().tasks()) known.erase(&task);
     }
-  }
-  return results::summarize(models, pairs, lead);
+    return paired;
+  };
+  return results::pair_and_summarize(models, {regrade_readable, compare}, lead);
 }
 
 Result<results::AnswerSource> open_answers(std::span<const RunItems> parts,

@@ -27,11 +27,10 @@ Result<std::vector<results::TaskComparison>> compare_readable(
     const std::string& metric, wire::Lead lead, results::Insight insight = results::Insight::kBits,
     KnownQuestions* known = nullptr);
 
-// If different editions of the rules have scored the models, it scores them by the current one, in
-// memory, and says so on stderr. The only error is an interruption.
-Status align_rules_editions(std::span<results::ModelResult> models);
+// results::align_rules_editions(), with its notes on stderr. The only error is an interruption.
+Status align_readable(std::span<results::ModelResult> models);
 
-// Aligns the editions, and pairs each model with the first.
+// results::pair_and_summarize().
 results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,
                                               wire::Lead lead);
 

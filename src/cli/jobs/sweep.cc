@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <iterator>
 #include <set>
 #include <thread>
 #include <utility>
@@ -22,8 +23,10 @@
 #include "cli/output/results.h"
 #include "cli/output/table.h"
 #include "cli/output/terminal.h"
+#include "cli/summary/summary_text.h"
 #include "client/gradings.h"
 #include "results/ranking/summary.h"
+#include "results/summary/summary_json.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/results/subset_score.h"
@@ -101,7 +104,6 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
       show_provisional_scores(row);
       has_provisional = true;
     }
-    row.run = with_shown_notes(std::move(row.run));
   }
   const results::Summary summary(std::move(rows));
   constexpr size_t kTextColumnsAtEnd = 2;  // Job and State.
@@ -115,7 +117,9 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
   Table table(std::move(columns));
   for (size_t i = 1; i < cells.size(); ++i) table.add_row(cells[i]);
   std::string legend;
-  for (const std::string& line : summary.legend()) {
+  std::vector<std::string> lines = summary.legend();
+  if (!invocation().is_brief) std::ranges::move(summary.notes(), std::back_inserter(lines));
+  for (const std::string& line : lines) {
     legend.append(legend.empty() ? "\n" : "").append(printable(line, 1000)).append("\n");
   }
   if (has_provisional) legend += "A provisional score can change until its answers are checked.\n";
@@ -137,11 +141,6 @@ std::vector<results::SummaryRow> rows_with_variants(const results::Summary& summ
     }
   }
   return rows;
-}
-
-std::string template_line(const results::Summary& summary) {
-  const std::string note = summary.template_note();
-  return note.empty() ? "" : printable(note, 1000) + "\n";
 }
 
 // Empty unless two of the jobs have answers without a score.
@@ -246,10 +245,6 @@ size_t Sweep::running() const {
 }
 
 bool Sweep::is_one_model() const { return jobs_.back().part + 1 == jobs_.size(); }
-
-bool Sweep::ends_with_summary() const {
-  return shows_summary() && has_terminal_summary(pool_, jobs_);
-}
 
 std::span<SweepJob> Sweep::jobs_of_model(const SweepJob& job) {
   return std::span(jobs_).subspan(static_cast<size_t>(&job - jobs_.data()) - job.part,
@@ -584,8 +579,8 @@ void Sweep::print_model_results() {
   if (output_.json) return print_model_lines();
   const std::vector<pb::JobRow> runs = ended_runs(jobs_);
   if (!has_scores(runs)) return;
-  if (ends_with_summary()) {
-    print_terminal_summary(pool_, jobs_, output_, experiment_id());
+  if (SweepReader reader(pool_, jobs_, output_); ends_with_summary(reader)) {
+    print_terminal_summary(reader, std::nullopt, output_, experiment_id());
     std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
     return;
   }
@@ -606,9 +601,25 @@ void Sweep::print_model_results() {
   }
 }
 
+void Sweep::name_next_steps() {
+  if (const std::vector<pb::JobRow> runs = ended_runs(jobs_); runs.size() == jobs_.size()) {
+    for (const std::string& advice : partial_run_advice(joined_run(runs))) view_.say(advice);
+  }
+  if (const std::string advice = how_to_compare_answers(jobs_); !advice.empty()) {
+    view_.say(advice);
+    invocation().has_named_next_step = true;
+  }
+  const auto linked =
+      std::ranges::find_if(jobs_, [](const SweepJob& job) { return !job.page.empty(); });
+  const std::string page = linked == jobs_.end() ? "" : linked->page;
+  const std::string link = sweep_link_line(page, experiment_id(), ended_runs(jobs_), output_.lead);
+  if (!link.empty()) view_.say(link);
+}
+
 Status Sweep::print_summary() {
   const results::Summary summary = summary_of_jobs(jobs_);
-  const auto ranking = read_sweep_ranking(pool_, jobs_, output_.lead);
+  SweepReader reader(pool_, jobs_, output_);
+  const auto ranking = read_sweep_ranking(reader);
   Json json = summary.json();
   if (ranking) json["ranking"] = ranking->json();
   if (ranking && ranking->is_quantized) json["quantization"] = ranking->quantization_json();
@@ -619,7 +630,7 @@ Status Sweep::print_summary() {
                          });
   const auto rows = rows_with_variants(summary, ranking, jobs_);
   const std::string scores = summary_text(rows);
-  const std::string ranks = is_ranked ? ranking_text(*ranking) + template_line(summary) : "";
+  const std::string ranks = is_ranked ? ranking_text(*ranking) : "";
   // Write the files before the table, because stdout may be a closed pipe.
   Status written;
   if (!output_.output_path.empty()) {
@@ -630,15 +641,25 @@ Status Sweep::print_summary() {
           if (!plot.empty()) view_.say("plot written to " + csv.replace_extension(".svg").string());
         });
   }
+  const bool is_summarized = ends_with_summary(reader);
+  if (ranking && (!is_summarized || reader.compares_files())) {
+    for (const std::string& warning : ranking->warnings) {
+      if (warning != ranking->refusal || !written) view_.say("muster: warning: " + warning);
+    }
+  }
   if (output_.json) {
     Json line{{"type", "summary"}};
     line.update(json);
-    if (ranking) line["table"] = ranks_all ? ranks : scores + "\n" + ranks;
+    line["table"] = ranks_all ? ranks : scores + "\n" + ranks;
+    line["summary"] = results::summary_json(reader.models(), reader.summary());
+    if (reader.models().size() == 1 && exit_status())
+      line["joined"] =
+          results_fields(pool_, ended_runs(jobs_), jobs_.back().names, jobs_.back().grouped);
     print_json_line(line);
-  } else if (ends_with_summary()) {
+  } else if (is_summarized) {
     if (const std::string grouped = grouped_summary_text(rows); !grouped.empty())
       std::printf("%s\n", grouped.c_str());
-    print_terminal_summary(pool_, jobs_, output_, experiment_id());
+    print_terminal_summary(reader, ranking, output_, experiment_id());
   } else {
     if (!ranks_all || !invocation().is_brief) {
       std::printf("%s", scores.c_str());
@@ -648,24 +669,10 @@ Status Sweep::print_summary() {
     }
     std::printf("%s%s", ranks.c_str(), grouped_summary_text(rows).c_str());
     std::fflush(stdout);
-    if (const std::vector<pb::JobRow> runs = ended_runs(jobs_); runs.size() == jobs_.size()) {
-      for (const std::string& advice : partial_run_advice(joined_run(runs))) view_.say(advice);
-    }
-    if (const std::string advice = how_to_compare_answers(jobs_); !advice.empty()) {
-      view_.say(advice);
-      invocation().has_named_next_step = true;
-    }
-    const auto linked =
-        std::ranges::find_if(jobs_, [](const SweepJob& job) { return !job.page.empty(); });
-    const std::string page = linked == jobs_.end() ? "" : linked->page;
-    const std::string link =
-        sweep_link_line(page, experiment_id(), ended_runs(jobs_), output_.lead);
-    if (!link.empty()) view_.say(link);
-  }
-  if (ranking) {
-    for (const std::string& warning : ranking->warnings) {
-      if (warning != ranking->refusal || !written) view_.say("muster: warning: " + warning);
-    }
+    std::printf("%s",
+                verdict_paragraph(reader.summary(), invocation().is_brief && !ranks_all).c_str());
+    std::fflush(stdout);
+    name_next_steps();
   }
   const bool is_for_programs = output_.json || !output_.output_path.empty();
   if (const std::string warning = summary.metric_warning();
@@ -678,7 +685,8 @@ Status Sweep::print_summary() {
 Status Sweep::conclude() {
   view_.clear();
   if (output_.table) {
-    Status printed = print_paper_table(pool_, jobs_, *output_.table, output_.lead);
+    SweepReader reader(pool_, jobs_, output_);
+    Status printed = print_paper_table(reader, *output_.table);
     return exit_status().and_then([&] { return printed; });
   }
   if (is_one_model()) {

@@ -43,10 +43,6 @@ struct SweepJob {
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
   Json found_variant{};  // Without `variant`: how it differs from the other jobs. Only for labels.
-  // `muster results` reports each job apart, except in the summary. These two are as in
-  // ResolvedJob.
-  std::string typed_label{};
-  bool continues_model = false;
   std::string own_page{};     // As in pb::SubmitReply.
   bool was_finished = false;  // The pool already had its result.
 
@@ -125,11 +121,11 @@ class Sweep {
 
  private:
   [[nodiscard]] bool is_one_model() const;
-  [[nodiscard]] bool ends_with_summary() const;
   std::span<SweepJob> jobs_of_model(const SweepJob& job);
   void print_model_results();
   void print_model_lines();
   Status print_summary();
+  void name_next_steps();
   Result<pb::JobRow> stream(SweepJob& job);
   void show_early_scores(SweepJob& job);
   bool fall_back(SweepJob& job);

@@ -2,54 +2,104 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "base/printable.h"
 #include "cli/jobs/pool_comparison.h"
-#include "cli/output/results.h"
 #include "client/outage.h"
 #include "results/ranking/ranking_pairs.h"
+#include "wire/job_state.h"
 
 namespace muster::cli {
 
-std::vector<results::RankedRun> SweepReader::runs() const {
+SweepReader::SweepReader(client::PoolClient& pool, std::span<const SweepJob> jobs,
+                         const JobOutput& output)
+    : pool_(pool), jobs_(jobs), lead_(output.lead), layout_(output.models), places_(jobs.size()) {
+  for (size_t i = 0; output.models.empty() && i < jobs.size(); ++i) {
+    if (jobs[i].part == 0) layout_.push_back({jobs[i].model, jobs[i].variant});
+    layout_.back().jobs.push_back(i);
+  }
+  for (const auto& [name, variant, indices] : layout_) {
+    results::ModelResult model{name.empty() ? jobs[indices.front()].label() : name, {}, variant};
+    for (const size_t index : indices) {
+      const SweepJob& job = jobs[index];
+      places_[index] = {models_.size(), model.parts.size()};
+      // The job's row, unlike the stored one, has the grading that the sweep shows. If this command
+      // has computed it, only the job has its verdicts.
+      pb::JobRow& row =
+          model.parts.emplace_back(readable_in_pool(pool, {job.row, {}, job.item_scores})).row;
+      // This user has typed the settings, even if the server is too old to record or mark them.
+      if (!job.variant.is_null()) row.set_shows_private_options(true);
+      if (!job.prompt.empty()) row.mutable_request()->set_prompt_template(job.prompt);
+    }
+    models_.push_back(std::move(model));
+  }
+}
+
+std::vector<results::RankedRun> SweepReader::runs_so_far() const {
   std::vector<results::RankedRun> runs;
   for (const SweepJob& job : jobs_) {
-    runs.push_back({job.model, with_shown_notes(job.row), runs.size() - job.part});
-    if (job.variant.is_null()) continue;
-    // This user has typed the settings, even if the server is too old to record or mark them.
-    runs.back().row.set_shows_private_options(true);
-    runs.back().row.mutable_request()->set_prompt_template(job.prompt);
+    const Place& place = places_[runs.size()];
+    runs.push_back({job.model, models_[place.model].parts[place.part].row, runs.size() - job.part});
   }
   return runs;
 }
 
+bool SweepReader::compares_files() const {
+  const std::vector<results::RankedRun> all = runs_so_far();
+  return results::has_quantized_model(all) || results::has_divergence(all);
+}
+
 bool SweepReader::is_ranked() const {
-  const std::vector<results::RankedRun> all = runs();
-  return !jobs_.front().variant.is_null() || results::has_quantized_model(all) ||
-         results::has_variants(all) || results::has_divergence(all);
+  return !jobs_.front().variant.is_null() || compares_files() ||
+         results::has_variants(runs_so_far());
 }
 
-// The job's row, unlike the stored one, has the grading that the sweep shows. If this command has
-// computed it, only the job has its verdicts.
-Result<std::span<const results::RunItems>> SweepReader::items_of(size_t job) {
-  if (!items_.contains(job)) {
-    const SweepJob& own = jobs_[job];
-    const auto read = [&] { return pool_.items(own.row.job(), own.row.run()); };
-    MUSTER_TRY(const pb::ItemsReply reply, client::through_outage(pool_, read));
-    results::RunItems run{own.row, {reply.tasks().begin(), reply.tasks().end()}, own.item_scores};
-    if (!own.prompt.empty()) run.row.mutable_request()->set_prompt_template(own.prompt);
-    items_.emplace(job, readable_in_pool(pool_, std::move(run)));
+// Without its items, a job keeps its scores, and the views say that they were not paired.
+void SweepReader::read_items() {
+  if (std::exchange(has_items_, true)) return;
+  Status reachable;
+  for (size_t model = 0; model < models_.size(); ++model) {
+    for (size_t part = 0; part < models_[model].parts.size(); ++part) {
+      results::RunItems& run = models_[model].parts[part];
+      if (!wire::is_over(run.row.state())) continue;
+      const auto fetch = [&] { return pool_.items(run.row.job(), run.row.run()); };
+      const Status read = reachable.and_then([&] { return client::through_outage(pool_, fetch); })
+                              .map([&](const pb::ItemsReply& reply) {
+                                run.tasks.assign(reply.tasks().begin(), reply.tasks().end());
+                              });
+      places_[layout_[model].jobs[part]].read = read;
+      if (!read && read.error().code == Code::kUnavailable) reachable = read;
+    }
   }
-  return std::span<const results::RunItems>(&items_.at(job), 1);
+  if (const Status aligned = align_readable(models_); !aligned) {
+    for (Place& place : places_) place.read = aligned;
+  }
 }
 
-Result<std::vector<results::TaskComparison>> SweepReader::compare(size_t a, size_t b,
-                                                                  wire::Lead lead) {
+std::vector<results::RankedRun> SweepReader::runs() {
+  read_items();
+  return runs_so_far();
+}
+
+results::ExperimentSummary SweepReader::summary() {
+  if (models_.size() > 1) read_items();
+  return summarize_readable(models_, lead_);
+}
+
+Result<std::span<const results::RunItems>> SweepReader::items_of(size_t job) {
+  read_items();
+  const Place& place = places_[job];
+  MUSTER_TRY_STATUS(place.read);
+  return std::span<const results::RunItems>(&models_[place.model].parts[place.part], 1);
+}
+
+Result<std::vector<results::TaskComparison>> SweepReader::compare(size_t a, size_t b) {
   MUSTER_TRY(const auto of_a, items_of(a));
   MUSTER_TRY(const auto of_b, items_of(b));
-  return compare_readable(of_a, of_b, "", lead);
+  return compare_readable(of_a, of_b, "", lead_);
 }
 
 Result<results::AnswerSource> SweepReader::answers(size_t job, const std::string& task) {
@@ -57,16 +107,15 @@ Result<results::AnswerSource> SweepReader::answers(size_t job, const std::string
   return open_answers(items, task);
 }
 
-std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
-                                                   std::span<const SweepJob> jobs,
-                                                   wire::Lead lead) {
-  SweepReader reader(pool, jobs);
+std::optional<results::Ranking> read_sweep_ranking(SweepReader& reader) {
+  const std::span<const SweepJob> jobs = reader.jobs();
+  const wire::Lead lead = reader.lead();
   if (!reader.is_ranked()) return std::nullopt;
   const std::vector<results::RankedRun> runs = reader.runs();
   const bool is_quantized = results::has_quantized_model(runs);
   const auto is_done = [](const SweepJob& job) { return job.row.state() == pb::JOB_STATE_DONE; };
   if (std::ranges::all_of(jobs.first(jobs.back().part + 1), is_done)) {
-    const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b, lead); };
+    const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b); };
     const auto answers = [&](size_t job, const std::string& task) {
       return reader.answers(job, task);
     };
@@ -78,12 +127,13 @@ std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
       .warnings = {"the models were not compared, because the first one did not finish"}};
 }
 
-Status print_paper_table(client::PoolClient& pool, std::span<const SweepJob> jobs,
-                         results::TableFormat format, wire::Lead lead) {
-  SweepReader reader(pool, jobs);
-  const std::vector<results::RankedRun> runs = reader.runs();
-  const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b, lead); };
-  const results::Ranking ranking = results::pair_with_baseline(runs, pair, lead);
+Status print_paper_table(SweepReader& reader, results::TableFormat format) {
+  std::vector<results::RankedRun> runs = reader.runs();
+  std::map<size_t, size_t> first_jobs;  // By model.
+  for (size_t i = 0; i < runs.size(); ++i)
+    runs[i].first_part = first_jobs.try_emplace(reader.model_of(i), i).first->second;
+  const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b); };
+  const results::Ranking ranking = results::pair_with_baseline(runs, pair, reader.lead());
   if (ranking.tasks.empty()) return fail(Code::kFailed, "no finished run has a score for a table");
   std::printf("%s", results::paper_table(runs, ranking, format).c_str());
   std::fflush(stdout);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,6 +11,7 @@
 #include "results/answer_row.h"
 #include "results/ranking/paper_table.h"
 #include "results/ranking/ranking.h"
+#include "results/summary/experiment_summary.h"
 
 namespace muster::cli {
 
@@ -19,33 +19,50 @@ namespace muster::cli {
 // jobs.
 class SweepReader {
  public:
-  // Both must outlive the reader, which must outlive the sources that it opens.
-  SweepReader(client::PoolClient& pool, std::span<const SweepJob> jobs)
-      : pool_(pool), jobs_(jobs) {}
+  // `pool` and `jobs` must outlive the reader, which must outlive the sources that it opens.
+  SweepReader(client::PoolClient& pool, std::span<const SweepJob> jobs, const JobOutput& output);
 
-  [[nodiscard]] std::vector<results::RankedRun> runs() const;
-  Result<std::vector<results::TaskComparison>> compare(size_t a, size_t b, wire::Lead lead);
-  Result<results::AnswerSource> answers(size_t job, const std::string& task);
-  Result<std::span<const results::RunItems>> items_of(size_t job);  // It has one element.
-  // Whether the jobs are variants, measure a KL divergence, or have a quantized model after the
-  // first.
+  [[nodiscard]] std::span<const SweepJob> jobs() const { return jobs_; }
+  [[nodiscard]] std::span<const results::ModelResult> models() const { return models_; }
+  [[nodiscard]] wire::Lead lead() const { return lead_; }
+  [[nodiscard]] size_t model_of(size_t job) const { return places_[job].model; }
+  // Whether the jobs measure a KL divergence, or have a quantized model after the first.
+  [[nodiscard]] bool compares_files() const;
+  // Whether they do that, or are variants.
   [[nodiscard]] bool is_ranked() const;
 
+  // These read the jobs' items, and score them by one edition of the rules.
+  std::vector<results::RankedRun> runs();
+  results::ExperimentSummary summary();
+  Result<std::vector<results::TaskComparison>> compare(size_t a, size_t b);
+  Result<results::AnswerSource> answers(size_t job, const std::string& task);
+
  private:
+  struct Place {
+    size_t model = 0, part = 0;
+    Status read{};
+  };
+
+  void read_items();
+  [[nodiscard]] std::vector<results::RankedRun> runs_so_far() const;
+  Result<std::span<const results::RunItems>> items_of(size_t job);  // It has one element.
+
   client::PoolClient& pool_;
   std::span<const SweepJob> jobs_;
-  std::map<size_t, results::RunItems> items_;
+  wire::Lead lead_;
+  std::vector<ModelJobs> layout_;
+  std::vector<results::ModelResult> models_;
+  std::vector<Place> places_;  // By job.
+  bool has_items_ = false;
 };
 
 // Compares each finished job with the first that has its tasks. A job whose answers cannot be read
 // gets a warning, because its scores are still valid. None unless the jobs are variants or a later
 // model is quantized. It has no tasks if the first model did not finish.
-std::optional<results::Ranking> read_sweep_ranking(client::PoolClient& pool,
-                                                   std::span<const SweepJob> jobs, wire::Lead lead);
+std::optional<results::Ranking> read_sweep_ranking(SweepReader& reader);
 
 // Prints the finished jobs as results::paper_table(), and their warnings to stderr. kFailed: none
 // has a score.
-Status print_paper_table(client::PoolClient& pool, std::span<const SweepJob> jobs,
-                         results::TableFormat format, wire::Lead lead);
+Status print_paper_table(SweepReader& reader, results::TableFormat format);
 
 }  // namespace muster::cli

@@ -1,20 +1,20 @@
 #pragma once
 
-#include <span>
+#include <optional>
+#include <string>
 
 #include "cli/jobs/job_output.h"
-#include "cli/jobs/sweep.h"
-#include "client/pool_client.h"
+#include "cli/jobs/sweep_ranking.h"
 
 namespace muster::cli {
 
-// Whether the summary can stand for these jobs. Rankings, scores that are not final and tasks
-// without a score have tables of their own.
-bool has_terminal_summary(client::PoolClient& pool, std::span<const SweepJob> jobs);
+// Whether the command ends with the terminal's summary. Scores that are not final and tasks without
+// a score have tables of their own.
+bool ends_with_summary(const SweepReader& reader);
 
-// Pairs each model with the first, and prints the summary. Answers that cannot be read give a
-// warning. `experiment` is the id for the link to the website, or empty.
-void print_terminal_summary(client::PoolClient& pool, std::span<const SweepJob> jobs,
+// Answers that cannot be read give a warning. Quantized files and KL divergences show `ranking` in
+// place of the scores. `experiment` is the id for the link to the website, or empty.
+void print_terminal_summary(SweepReader& reader, const std::optional<results::Ranking>& ranking,
                             const JobOutput& output, const std::string& experiment);
 
 }  // namespace muster::cli

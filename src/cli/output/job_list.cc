@@ -87,15 +87,19 @@ Json scores_json(const pb::JobResult& result) {
 }
 
 // The command that resumes a run would not survive wrapping, so a terminal only points to it.
-std::string reason_below_table(const pb::JobRow& row, size_t columns) {
+std::string terminal_reason(const pb::JobRow& row) {
   constexpr size_t kMaxReasonBytes = 1000;
   if (!has_own_reason(row) || wire::is_running_snapshot(row)) return "";
-  const std::string id = wire::short_id(row.job());
-  const std::string text = wire::is_snapshot(row)
-                               ? quoted_command("why " + id) + " prints the command that resumes it"
-                               : wire::reason_with_queue(row);
-  std::string lines, lead = id + ": ";
-  for (const std::string& line : wrapped(printable(text, kMaxReasonBytes), columns - lead.size())) {
+  if (!wire::is_snapshot(row)) return printable(wire::reason_with_queue(row), kMaxReasonBytes);
+  return printable(quoted_command("why " + wire::short_id(row.job()))) +
+         " prints the command that resumes it";
+}
+
+std::string reason_below_table(const pb::JobRow& row, size_t columns) {
+  const std::string text = terminal_reason(row);
+  if (text.empty()) return "";
+  std::string lines, lead = wire::short_id(row.job()) + ": ";
+  for (const std::string& line : wrapped(text, columns - lead.size())) {
     lines.append(lead).append(line).append("\n");
     lead.assign(lead.size(), ' ');
   }
@@ -123,16 +127,9 @@ Json queue_json(const pb::JobRow& row) {
 
 Json main_scores_json(const pb::JobRow& row) { return scores_json(row.result()); }
 
-void keep_latest_runs(pb::JobList& list) {
-  constexpr int kLatestRuns = 20;
-  auto& rows = *list.mutable_rows();
-  if (rows.size() <= kLatestRuns) return;
-  const auto end =
-      std::remove_if(rows.begin() + kLatestRuns, rows.end(), [](const pb::JobRow& row) {
-        return row.state() != pb::JOB_STATE_RUNNING || row.assignments().empty();
-      });
-  list.set_left_out(list.left_out() + static_cast<uint32_t>(rows.end() - end));
-  rows.erase(end, rows.end());
+std::string listed_job_note(const pb::JobRow& row) {
+  const std::string reason = terminal_reason(row);
+  return reason.empty() ? printable(provisional_text(row)) : reason;
 }
 
 Json listed_job_json(const pb::JobRow& row) {

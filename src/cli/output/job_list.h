@@ -13,8 +13,8 @@ namespace muster::cli {
 // With 0, each job has one line of any length.
 std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& rows, size_t columns);
 
-// Keeps the first 20 rows and the later ones that have begun to run. The others count as left out.
-void keep_latest_runs(pb::JobList& list);
+// Why a job waits or has ended, or else its provisional scores. It is printable, or empty.
+std::string listed_job_note(const pb::JobRow& row);
 
 Json listed_job_json(const pb::JobRow& row);
 Json main_scores_json(const pb::JobRow& row);

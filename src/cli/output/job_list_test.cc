@@ -52,22 +52,6 @@ TEST(JobList, FitsATerminalAndNamesTheSubmitter) {
   EXPECT_THAT(jobs_table(list.rows(), 0), HasSubstr(interrupted.reason()));
 }
 
-TEST(JobList, KeepsTheLatestRunsAndThoseInProgress) {
-  pb::JobList list;
-  list.set_left_out(5);
-  for (int i = 0; i < 30; ++i) {
-    pb::JobRow& row = *list.add_rows();
-    row.set_job(std::to_string(i));
-    row.set_state(i == 24 || i == 27 ? pb::JOB_STATE_RUNNING : pb::JOB_STATE_DONE);
-    if (i != 24) row.add_assignments();  // That one is queued.
-  }
-  keep_latest_runs(list);
-  ASSERT_EQ(list.rows_size(), 21);
-  EXPECT_EQ(list.rows(19).job(), "19");
-  EXPECT_EQ(list.rows(20).job(), "27");
-  EXPECT_EQ(list.left_out(), 14U);
-}
-
 TEST(JobList, AProvisionalScoreIsMarkedAndNeverStandsWhereProgramsReadFinalOnes) {
   pb::JobList list;
   pb::JobRow& row = *list.add_rows();

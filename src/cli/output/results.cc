@@ -13,7 +13,6 @@
 #include "results/run_settings.h"
 #include "results/score_notes.h"
 #include "wire/results/full_run_time.h"
-#include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
@@ -50,23 +49,12 @@ std::string number_or_none(bool there, double value) {
 
 }  // namespace
 
-pb::JobRow with_shown_notes(pb::JobRow row) {
-  if (!invocation().is_brief || !row.has_result()) return row;
-  for (pb::TaskResult& task : *row.mutable_result()->mutable_tasks()) {
-    wire::Notes notes = wire::notes_of(task);
-    std::erase_if(notes, [](const pb::Note& note) { return note.is_detail(); });
-    wire::set_notes(std::move(notes), task);
-  }
-  return row;
-}
-
 std::vector<std::string> table_notes(const pb::JobRow& row) {
-  std::vector<std::string> lines = results::run_notes(with_shown_notes(row));
-  if (invocation().is_brief) std::erase(lines, wire::kAboutScorerMetric);
+  wire::ResultNotes notes = results::run_notes(
+      row, invocation().is_brief ? wire::NoteLevel::kDetail : wire::NoteLevel::kExplanation);
   if (invocation().hides_pool())  // Only a pool ranks runs.
-    std::erase_if(lines,
-                  [](const std::string& line) { return line.starts_with("Reported scores"); });
-  return lines;
+    std::erase_if(notes, [](const auto& note) { return note.kind == wire::NoteKind::kReported; });
+  return wire::note_lines(notes);
 }
 
 std::vector<std::string> partial_run_advice(const pb::JobRow& row) {

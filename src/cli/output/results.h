@@ -10,8 +10,6 @@ namespace muster::cli {
 // An ended job as lm-eval shows it: the line about the model, then the table, with our column
 // `votes` after Stderr.
 std::string results_table(const pb::JobRow& row);
-// The row without the notes that only --verbose and --json show, unless one of them was given.
-pb::JobRow with_shown_notes(pb::JobRow row);
 // The lines below that table.
 std::vector<std::string> table_notes(const pb::JobRow& row);
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <utility>
 
 #include "base/printable.h"
@@ -22,6 +21,7 @@ namespace muster::cli {
 namespace {
 
 using results::ExperimentSummary;
+using results::metric_in_words;
 using results::SummaryScore;
 using results::Trend;
 using ScreenRow = std::vector<ScreenText::Cell>;
@@ -36,12 +36,6 @@ Ink ink_of(Trend trend, Ink unclear = Ink::kPlain) {
 const char* word_of(Trend trend) {
   if (trend == Trend::kUnclear) return "";
   return trend == Trend::kBetter ? "better" : trend == Trend::kWorse ? "worse" : "changed";
-}
-
-// "exact_match (strict-match)"
-std::string metric_in_words(const std::string& metric) {
-  const wire::MetricName name = wire::split_metric_name(printable(metric));
-  return name.filter == "none" ? name.metric : fmt::format("{} ({})", name.metric, name.filter);
 }
 
 std::string with_unit(double value, bool is_share) {
@@ -131,17 +125,10 @@ void append_change(const SummaryScore& row, size_t model, ScreenRow& cells) {
 
 std::string task_label(const SummaryScore& row) { return row.task + (row.is_at_chance ? "*" : ""); }
 
-bool has_losses(const ExperimentSummary& summary) {
-  return summary.models.size() == 2 &&
-         std::ranges::any_of(summary.tasks, [](const SummaryScore& row) {
-           return row.cells[1].change && row.cells[1].change->loss_ratio;
-         });
-}
-
 void add_two_models(const ExperimentSummary& summary, ScreenText& screen) {
   constexpr size_t kMinNameColumns = 10;
   ScreenText::Rows rows{
-      {{}, {}, {}, {"change"}, {"95% interval"}, {}, {has_losses(summary) ? "loss" : ""}}};
+      {{}, {}, {}, {"change"}, {"95% interval"}, {}, {summary.has_losses() ? "loss" : ""}}};
   const auto add_row = [&](const SummaryScore& row, Ink ink) {
     ScreenRow cells{
         {task_label(row), ink}, score_cell(summary, row, 0), score_cell(summary, row, 1)};
@@ -201,41 +188,6 @@ void add_many_models(const ExperimentSummary& summary, ScreenText& screen) {
   screen.add_columns(std::move(changes));
 }
 
-// "acc_norm in %; acc in % for winogrande". The most frequent metric names no tasks.
-std::vector<std::string> metric_phrases(const ExperimentSummary& summary) {
-  std::map<std::string, std::vector<std::string>> tasks;
-  for (const SummaryScore& row : summary.tasks) {
-    if (!row.metric.empty())
-      tasks[metric_in_words(row.metric) + (row.is_share ? " in %" : "")].push_back(row.task);
-  }
-  if (tasks.empty()) return {};
-  const auto usual =
-      std::ranges::max_element(tasks, {}, [](const auto& one) { return one.second.size(); });
-  std::vector<std::string> phrases{usual->first};
-  tasks.erase(usual);
-  for (const auto& [metric, names] : tasks)
-    phrases.push_back(metric + " for " + results::names_in_words(names));
-  return phrases;
-}
-
-std::string summary_caption(std::span<const results::ModelResult> models,
-                            const ExperimentSummary& summary, bool shows_checks) {
-  std::vector<std::string> phrases =
-      models.size() == 1 ? std::vector{summary.models[0].name} : metric_phrases(summary);
-  for (std::string& phrase : results::summary_settings(models, summary))
-    phrases.push_back(std::move(phrase));
-  if (shows_checks) phrases.push_back(results::cross_check_words(models));
-  if (summary.mean && !std::ranges::all_of(summary.tasks, &SummaryScore::is_share))
-    phrases.emplace_back("the mean is of the scores in %");
-  if (models.size() == 1) phrases.emplace_back("95% intervals");
-  std::erase(phrases, "");
-  std::string text = fmt::format("{}.", fmt::join(phrases, "; "));
-  if (has_losses(summary)) text += " The loss is that on the right answers.";
-  if (std::ranges::any_of(summary.tasks, &SummaryScore::is_at_chance))
-    text += fmt::format(" *{} is not clearly above guessing.", summary.models[0].name);
-  return text;
-}
-
 }  // namespace
 
 void add_summary(std::span<const results::ModelResult> models, const ExperimentSummary& whole,
@@ -249,14 +201,30 @@ void add_summary(std::span<const results::ModelResult> models, const ExperimentS
   if (models.size() == 1) add_one_model(models.front(), summary, screen);
   if (models.size() == 2) add_two_models(summary, screen);
   if (models.size() > 2) add_many_models(summary, screen);
-  screen.add_paragraph(summary_caption(models, summary, footer.shows_checks), Ink::kDim);
+  screen.add_paragraph(results::summary_caption(models, summary, footer.shows_checks), Ink::kDim);
+  add_summary_end(summary, footer, screen);
+}
+
+void add_summary_end(const ExperimentSummary& summary, const SummaryFooter& footer,
+                     ScreenText& screen) {
   for (const std::string& hint : footer.hints)
     screen.add_paragraph(printable(hint, kMaxSummaryLineBytes), Ink::kDim);
-  if (models.size() > 1 || !summary.warnings.empty()) screen.add_paragraph("");
+  if ((summary.models.size() > 1 && !summary.tasks.empty()) || !summary.warnings.empty())
+    screen.add_paragraph("");
   for (const std::string& warning : summary.warnings)
     screen.add_paragraph("warning: " + warning, Ink::kWarning);
   for (const auto& [text, trend] : results::verdict_sentences(summary))
     screen.add_paragraph(text, ink_of(trend, Ink::kBold));
+}
+
+std::string verdict_paragraph(const ExperimentSummary& summary, bool with_warnings) {
+  std::string text;
+  if (with_warnings) {
+    for (const std::string& warning : summary.warnings)
+      text += fmt::format("warning: {}\n", warning);
+  }
+  for (const auto& sentence : results::verdict_sentences(summary)) text += sentence.text + "\n";
+  return text.empty() ? "" : "\n" + text;
 }
 
 void add_gate(const results::Gate& gate, ScreenText& screen) {

@@ -21,6 +21,13 @@ void add_summary(std::span<const results::ModelResult> models,
                  const results::ExperimentSummary& summary, const SummaryFooter& footer,
                  ScreenText& screen);
 
+// Only the hints, the warnings and the verdict.
+void add_summary_end(const results::ExperimentSummary& summary, const SummaryFooter& footer,
+                     ScreenText& screen);
+
+// The last two below a table in a pipe, with one line for each sentence.
+std::string verdict_paragraph(const results::ExperimentSummary& summary, bool with_warnings = true);
+
 // What the summary does not show of a gate: why it failed, and last whether it did.
 void add_gate(const results::Gate& gate, ScreenText& screen);
 

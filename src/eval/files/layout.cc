@@ -357,8 +357,8 @@ class LayoutFinder {
                                               const std::string& option) const {
     return bad_file("no column is called " + quote(name) + "; " + found_columns() +
                     ". Rename a column or pass " + option +
-                    ". The header needs context, choices and gold for multiple choice, context and "
-                    "target for exact match, or text for perplexity. If the file has no header, "
+                    ". The header needs question and answer, with choices for multiple choice, or "
+                    "text for perplexity. If the file has no header, "
                     "name its columns with --columns");
   }
 
@@ -450,7 +450,7 @@ class LayoutFinder {
     if (!is_text || columns.empty())
       columns.insert(columns.end(), contexts.begin(), contexts.end());
     if (columns.empty() && !is_text) columns = columns_among(kMessagesNames);
-    if (columns.empty()) return missing(is_text ? "text" : "context", "--prompt '{COLUMN}'");
+    if (columns.empty()) return missing(is_text ? "text" : "question", "--prompt '{COLUMN}'");
     // Alpaca's layout. Many of its rows have no input.
     const Columns instruction = columns_like("instruction"), input = columns_like("input");
     if (!is_text && columns.size() == 2 && instruction.size() == 1 && input.size() == 1)
@@ -478,7 +478,7 @@ class LayoutFinder {
     if (columns.empty() && !has_reply(layout)) columns = columns_among(kLastAnswerNames);
     if (columns.empty() && layout.messages && layout.type == Output::kGenerate)
       return *layout.messages;
-    if (columns.empty()) return missing(usual, "--gold_column");
+    if (columns.empty()) return missing("answer", "--gold_column");
     return only_one(columns, "the answer", "choose one with --gold_column");
   }
 

@@ -147,7 +147,7 @@ TEST_F(JudgingTest, AJudgeThatPassesButAcceptsAWrongControlGetsAWarning) {
     note.set_kind(pb::Note::SCORER);
     note.set_text(graded.notes.front());
   }
-  const std::vector<std::string> lines = wire::result_notes(row.result());
+  const std::vector<std::string> lines = wire::note_lines(wire::result_notes(row.result()));
   EXPECT_THAT(lines, Contains(HasSubstr("all tasks: warning: the judge accepted 4 of 16 wrong")));
   EXPECT_THAT(lines, Contains(HasSubstr("4 of 12 misses of the rules, which alone score 0.2500")));
 }

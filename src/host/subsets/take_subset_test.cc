@@ -135,14 +135,16 @@ TEST(TakeSubset, AGroupCountsAndNamesItsOmittedTasks) {
   const double mean = pooled.metrics(0).value();
   ASSERT_TRUE(mean > 0 && mean < 1);
   EXPECT_NEAR(pooled.metrics(0).stderr(), std::sqrt(mean * (1 - mean) / 5), 1e-12);
-  EXPECT_THAT(wire::subset_notes(result), ElementsAre("g: 6 random of 80 questions",
-                                                      HasSubstr("g: 2 tasks got no question (")));
+  EXPECT_THAT(
+      wire::note_lines(wire::subset_notes(result)),
+      ElementsAre("g: 6 random of 80 questions", HasSubstr("g: 2 tasks got no question (")));
   EXPECT_TRUE(wire::unfinished_tasks(run).empty());
 
   group.weight_by_size = false;
   const pb::JobResult unweighted = scores_of_drawn(tasks, &group);
   EXPECT_TRUE(unweighted.groups(0).metrics().empty());
-  EXPECT_THAT(wire::subset_notes(unweighted).back(), HasSubstr("needs a larger --subset"));
+  EXPECT_THAT(wire::note_lines(wire::subset_notes(unweighted)).back(),
+              HasSubstr("needs a larger --subset"));
 }
 
 }  // namespace

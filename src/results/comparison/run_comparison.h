@@ -98,6 +98,8 @@ struct TaskComparison {
   std::optional<RightAnswerBits> bits{};
   std::vector<std::string> notes{};  // Sentences that change how to read the result.
   std::optional<double> chance{};    // The accuracy of guessing. It is known only with `bits`.
+  // In place of `bits` for a task with one continuation, such as lambada. They are in nats.
+  std::optional<RightAnswerBits> loglikelihoods{};
 
   [[nodiscard]] int64_t left_out_a() const { return items_a - common - further_a; }
   [[nodiscard]] int64_t left_out_b() const { return items_b - common - further_b; }

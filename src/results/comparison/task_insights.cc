@@ -102,14 +102,25 @@ bool is_other_metric(const pb::Metric& metric, const TaskComparison& compared) {
          without_average(name).find('@') == std::string::npos;
 }
 
-void note_other_metrics(const ComparedTask& a, const ComparedTask& b, CompareSources sources,
-                        size_t tasks, TaskComparison& out) {
-  if (!sources.answers) return;
-  // The caller's own reader would make a missing value an error of the whole comparison.
+// The caller's own reader would make a missing value an error of the whole comparison.
+CompareSources with_optional_values(CompareSources sources) {
   sources.values = [answers = sources.answers](const RunItems& run, const pb::TaskResult& task,
                                                uint32_t index, size_t count) {
     return read_document_values(answers(run, task), task, index, count);
   };
+  return sources;
+}
+
+void add_loglikelihoods(const ComparedTask& a, const ComparedTask& b, const CompareSources& sources,
+                        TaskComparison& out) {
+  const pb::Metric* metric = named_metric(a.result.metrics(), "perplexity");
+  if (metric == nullptr || out.by_loglikelihood) return;
+  auto other = compare_other_metric(a, b, *metric, sources, out);
+  if (other && other->by_loglikelihood) out.loglikelihoods = test_bits(std::move(other->tested), 0);
+}
+
+void note_other_metrics(const ComparedTask& a, const ComparedTask& b, const CompareSources& sources,
+                        size_t tasks, TaskComparison& out) {
   std::vector<const pb::Metric*> metrics;
   for (const pb::Metric& metric : a.result.metrics()) {
     if (is_other_metric(metric, out)) metrics.push_back(&metric);
@@ -175,12 +186,13 @@ void add_insights(const ComparedTask& a, const ComparedTask& b, const CompareSou
     out.bits = test_bits(std::move(by_bits.tested), left_out);
     find_chance_level(*a.questions(sources), out);
   }
+  if (sources.answers) add_loglikelihoods(a, b, with_optional_values(sources), out);
   if (insight != Insight::kNotes) return;
   if (only_guesses(out)) {
     out.notes.push_back("A is not clearly better than guessing (" + noted_number(*out.chance) +
                         "), so even a ruined model may score as well or better.");
   }
-  note_other_metrics(a, b, sources, tasks, out);
+  if (sources.answers) note_other_metrics(a, b, with_optional_values(sources), tasks, out);
 }
 
 }  // namespace muster::results

@@ -16,7 +16,6 @@
 #include "wire/results/grades.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
-#include "wire/results/result_outline.h"
 #include "wire/results/result_table.h"
 #include "wire/results/sampling_notes.h"
 #include "wire/results/subset_score.h"
@@ -117,21 +116,6 @@ std::string column_name(const MainScore& score) {
          (score.metric.traits().is_of_scorer() ? std::string(" ") + wire::kScorerMetric : "");
 }
 
-// The task's own notes belong to its main column.
-std::string column_note(const MainScore& score, const pb::JobRow& run) {
-  if (!score.metric.traits().is_of_scorer()) return wire::actionable_note(score.task);
-  std::string note = wire::misses_in_words(score.task);
-  for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(run))) {
-    if (entry.group == nullptr || entry.group->group() != score.task.task()) continue;
-    for (const pb::TaskResult* task : entry.tasks) {
-      const auto first = std::ranges::find(task->notes(), pb::Note::SCORER, &pb::Note::kind);
-      if (first == task->notes().end()) continue;
-      return note + (note.empty() ? "in " : "; in ") + task->task() + ", " + first->text();
-    }
-  }
-  return note;
-}
-
 std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::string>> cells) {
   std::vector<std::vector<std::string>> turned(cells.front().size());
   for (std::vector<std::string>& line : cells) {
@@ -216,25 +200,7 @@ std::vector<std::string> Summary::legend() const {
   for (const SummaryRow& row : rows_) protocols.add(row.label(), wire::protocol_lines(row.run));
   for (std::string& line : protocols.lines(rows_.size(), "All")) lines.push_back(std::move(line));
   for (const SummaryRow& row : rows_) add_incomplete_notes(row, lines);
-  for (std::string& note : notes()) lines.push_back(std::move(note));
   return lines;
-}
-
-// Other notes of a job are repeated in its tasks.
-std::string Summary::template_note() const {
-  std::string first, text;
-  int count = 0;
-  for (const SummaryRow& row : rows_) {
-    const auto& notes = wire::scores_of(row.run).notes();
-    const auto note = std::find_if(notes.begin(), notes.end(), [](const pb::Note& one) {
-      return one.kind() == pb::Note::CHAT_TEMPLATE;
-    });
-    if (note == notes.end() || count++ > 0) continue;
-    first = row.model;
-    text = note->text();
-  }
-  if (count > 1) first += " and " + std::to_string(count - 1) + " more";
-  return count > 0 ? first + ": " + text : "";
 }
 
 std::string Summary::metric_warning() const {
@@ -251,23 +217,11 @@ std::string Summary::metric_warning() const {
   return "";
 }
 
-// A note that several models share is given once.
 std::vector<std::string> Summary::notes() const {
-  std::vector<std::string> lines;
-  if (std::string note = template_note(); !note.empty()) lines.push_back(std::move(note));
-  for (const Column& column : columns_) {
-    std::set<std::string> given = {""};
-    std::map<size_t, std::string> by_row;
-    for (const auto& [row, score] : column.scores) by_row[row] = column_note(score, rows_[row].run);
-    for (const auto& [row, note] : by_row) {
-      if (!given.insert(note).second) continue;
-      const auto count = std::ranges::count(by_row, note, &decltype(by_row)::value_type::second);
-      std::string line = column.name + " of " + rows_[row].label();
-      if (count > 1) line += " and " + std::to_string(count - 1) + " more";
-      lines.push_back(line.append(": ").append(note));
-    }
-  }
-  return lines;
+  SharedNotes notes;
+  for (const SummaryRow& row : rows_)
+    notes.add(row.label(), wire::note_lines(wire::result_notes(wire::scores_of(row.run))));
+  return notes.lines(rows_.size(), "All");
 }
 
 Json Summary::json() const {

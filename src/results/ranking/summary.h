@@ -37,10 +37,10 @@ class Summary {
   // The cells for a terminal, beginning with the header. Beyond 256 columns, the table has a column
   // per model instead.
   [[nodiscard]] std::vector<std::vector<std::string>> table() const;
-  // The lines below that table: what each column holds, and the runs' notes. Not yet printable().
+  // The lines below that table: what each column holds, and what it lacks. Not yet printable().
   [[nodiscard]] std::vector<std::string> legend() const;
-  // The one of those lines that is about a chat template which was not applied, or empty.
-  [[nodiscard]] std::string template_note() const;
+  // The runs' notes. One that several share is given once.
+  [[nodiscard]] std::vector<std::string> notes() const;
   // Empty unless a column that is named after its task alone has other values than the task's
   // muster_acc, which leads everywhere else.
   [[nodiscard]] std::string metric_warning() const;
@@ -57,7 +57,6 @@ class Summary {
     [[nodiscard]] const MainScore* find(size_t row) const;
   };
   Column& column_for(const MainScore& score);
-  [[nodiscard]] std::vector<std::string> notes() const;
 
   std::vector<SummaryRow> rows_;
   std::vector<Column> columns_;

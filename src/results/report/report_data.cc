@@ -44,7 +44,7 @@ Json reported_run_json(const RankedRun& run) {
   const pb::JobRow& row = run.row;
   const pb::JobRequest& request = row.request();
   Json settings = run_settings(request);
-  std::vector<std::string> notes = run_notes(row);
+  std::vector<std::string> notes = wire::note_lines(run_notes(row));
   if (!wire::route_of(row).records_settings()) {
     const Json stated = stated_settings(row);
     for (const auto& setting : stated.items()) {
@@ -140,11 +140,12 @@ Result<Json> report_data(ReportSources sources) {
       sources.lead);
   MUSTER_TRY(ReportAnswers answers, report_answers(sources));
   Json runs = Json::array(), comparisons = Json::array();
-  std::vector<std::string> warnings = is_ranking ? ranking.warnings : sources.warnings;
-  if (is_ranking && sources.runs.size() > 1)
-    warnings.insert(warnings.end(), ranking.run_notes.begin(), ranking.run_notes.end());
+  std::vector<std::string> warnings;  // Those that the summary lacks.
+  if (is_ranking && (ranking.is_quantized || has_divergence(sources.runs)))
+    warnings = ranking.warnings;
   for (const RankedRun& run : sources.runs) {
     runs.push_back(reported_run_json(run));
+    if (!sources.labels.empty()) runs.back()["label"] = sources.labels[runs.size() - 1];
     if (run.row.state() == pb::JOB_STATE_DONE) continue;
     warnings.push_back(runs.back()["label"].get<std::string>() + " is incomplete: its state is " +
                        std::string(wire::state_word(run.row)));
@@ -154,7 +155,7 @@ Result<Json> report_data(ReportSources sources) {
   return Json{
       {"version", MUSTER_VERSION},
       {"gate", sources.gate},
-      {"overall", sources.overall},
+      {"summary", sources.summary},
       {"runs", std::move(runs)},
       {"scores", ranked_tasks_json(ranking, is_ranking)},
       {"comparisons", std::move(comparisons)},

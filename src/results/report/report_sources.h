@@ -18,9 +18,10 @@ struct ReportSources {
   // What `muster compare` has found for two runs. If there are any, they replace the differences of
   // the ranking, and `pair` returns them.
   std::vector<TaskComparison> comparisons{};
-  std::string gate{};     // The outcome of --max_drop as the terminal shows it, or empty.
-  std::string overall{};  // OverallDifference::sentence(), or empty.
-  std::vector<std::string> warnings{};  // Of a comparison, as compared_warnings() gives them.
+  std::string gate{};  // The outcome of --max_drop as the terminal shows it, or empty.
+  Json summary{};      // From summary_json().
+  std::vector<std::string>
+      labels{};  // By run. Without them, a run has its own name or its model's.
 };
 
 }  // namespace muster::results

@@ -45,6 +45,8 @@ ScoreChange change_of(const TaskComparison& one, double level) {
     change.interval = eval::Interval{std::min(first, second), std::max(first, second)};
   }
   if (one.bits) measure_loss(one.bits->values, one.bits->result, change);
+  if (one.loglikelihoods)
+    measure_loss(one.loglikelihoods->values, one.loglikelihoods->result, change);
   if (one.by_loglikelihood) measure_loss(one.tested, *one.result, change);
   return change;
 }
@@ -53,9 +55,11 @@ class Summarizer {
  public:
   Summarizer(std::span<const ModelResult> models, std::span<const PairedTasks> pairs)
       : models_(models), pairs_(pairs) {
-    for (std::string& name : short_names(models))
+    for (std::string& name : short_names(models)) {
+      const ModelResult& model = models[summary_.models.size()];
       summary_.models.push_back(
-          {std::move(name), models[summary_.models.size()].unfinished_state()});
+          {std::move(name), model.unfinished_state(), std::nullopt, model.variant});
+    }
   }
 
   ExperimentSummary run(wire::Lead lead, bool only_paired) {
@@ -95,7 +99,7 @@ class Summarizer {
   void add_own_scores(size_t model, wire::Lead lead) {
     for (const RunItems& part : models_[model].parts) {
       for (const MainScore& score : leading_scores(part.row, lead)) {
-        if (score.task.provisional()) continue;
+        if (score.task.provisional() || score.task.listed_tokens() > 0) continue;
         const TaskComparison* renamed =
             paired(model, score.task.task(), &TaskComparison::task_of_b);
         SummaryScore& row = row_of(renamed != nullptr ? renamed->task : score.task.task());
@@ -182,6 +186,12 @@ class Summarizer {
 };
 
 }  // namespace
+
+bool ExperimentSummary::has_losses() const {
+  return models.size() == 2 && std::ranges::any_of(tasks, [](const SummaryScore& row) {
+           return row.cells[1].change && row.cells[1].change->loss_ratio;
+         });
+}
 
 bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric) {
   const pb::MetricTraits traits = wire::traits_of(task.task(), metric);

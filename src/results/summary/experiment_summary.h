@@ -31,7 +31,7 @@ struct ScoreChange {
   bool has_far_higher_loss = false;    // It has clearly risen by half or more.
 };
 
-// A task, a group that stands for its tasks, or the mean of those.
+// A task, a group that stands for its tasks, or the mean of those. A KL divergence is no score.
 struct SummaryScore {
   struct Cell {
     std::optional<double> score{};  // None if the model has no final score by this metric.
@@ -49,11 +49,15 @@ struct ExperimentSummary {
     std::string state{};  // ModelResult::unfinished_state().
     // None for the first model, and if either model is unfinished or a task could not be paired.
     std::optional<Trend> trend{};
+    Json variant{};  // As in ModelResult.
   };
   std::vector<Model> models;
   std::vector<SummaryScore> tasks;
   std::optional<SummaryScore> mean;   // Of the tasks that are shares, if there are several.
   std::vector<std::string> warnings;  // Each says why a score may mislead.
+
+  // Whether there are two models, and some task has their loss ratio.
+  [[nodiscard]] bool has_losses() const;
 };
 
 // As SummaryScore::is_share.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <map>
 #include <set>
@@ -12,50 +13,29 @@
 #include "results/main_scores.h"
 #include "results/run_settings.h"
 #include "results/score_notes.h"
+#include "results/summary/summary_words.h"
 #include "wire/results/document_count.h"
-#include "wire/results/grades.h"
-#include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
-#include "wire/route.h"
 
 namespace muster::results {
 namespace {
 
-// Plain prompts are usual for log-likelihoods, so there the missing template is only a setting.
-bool omits_template_harmlessly(const pb::JobResult& result) {
-  const std::string generation(eval::to_string(eval::Output::kGenerate));
-  return std::ranges::count(result.notes(), pb::Note::CHAT_TEMPLATE, &pb::Note::kind) > 0 &&
-         std::ranges::count(result.tasks(), generation, &pb::TaskResult::output_type) == 0;
-}
-
-std::vector<std::string> warnings_of_job(const pb::JobRow& run) {
-  pb::JobResult result = wire::scores_of(run);
-  const bool is_harmless = omits_template_harmlessly(result);
-  const auto keep_warnings = [&](auto& noted, bool skips_first) {
-    wire::Notes notes = wire::notes_of(noted);
-    if (skips_first && !notes.empty()) notes.erase(notes.begin());
-    std::erase_if(notes, [&](const pb::Note& note) {
-      return note.is_detail() || note.kind() == pb::Note::ESTIMATE ||
-             (is_harmless && note.kind() == pb::Note::CHAT_TEMPLATE);
-    });
-    wire::set_notes(std::move(notes), noted);
+bool has_setting(std::span<const ModelResult> models, wire::NoteKind kind) {
+  const auto is_it = [&](const wire::ResultNote& note) {
+    return note.kind == kind && note.level == wire::NoteLevel::kSetting;
   };
-  // An import's first note only says where it came from.
-  keep_warnings(result, wire::route_of(run).answered_by == wire::AnsweredBy::kImport);
-  int64_t ungraded = 0;
-  for (pb::TaskResult& task : *result.mutable_tasks()) {
-    keep_warnings(task, false);
-    ungraded += wire::count_of(pb::MISS_NOT_GRADED, task);
-  }
-  std::vector<std::string> lines = wire::result_notes(result, wire::NoteLevel::kWarning);
-  if (ungraded > 0) lines.push_back(fmt::format("{} of the answers could not be graded", ungraded));
-  return lines;
+  return std::ranges::any_of(models, [&](const ModelResult& model) {
+    return std::ranges::any_of(model.parts, [&](const RunItems& part) {
+      return std::ranges::any_of(
+          wire::result_notes(wire::scores_of(part.row), wire::NoteLevel::kSetting), is_it);
+    });
+  });
 }
 
 // In these, the first model is A and the other is B.
-std::vector<std::string> pairing_warnings(const TaskComparison& one) {
+std::vector<std::string> pairing_warnings(const TaskComparison& one, bool are_variants) {
   if (one.common == 0 && one.obstacle.empty()) return {"no question is common"};
   std::vector<std::string> lines;
   if (!one.obstacle.empty()) lines.push_back("not tested: " + one.obstacle);
@@ -64,6 +44,7 @@ std::vector<std::string> pairing_warnings(const TaskComparison& one) {
                     " questions that both answered are compared");
   if (one.is_reweighted)
     lines.emplace_back("the change is a mean over the questions, and not over the rows");
+  if (are_variants) return lines;  // Their user has asked for different settings.
   if (!one.settings_difference.empty()) {
     lines.push_back(one.settings_difference);
   } else if (one.prompts_differ) {
@@ -79,7 +60,9 @@ std::vector<std::string> pairing_warnings(const PairedTasks& pair, size_t model,
   SharedNotes notes;
   for (const SummaryScore& row : summary.tasks) {
     const auto found = std::ranges::find(*pair, row.task, &TaskComparison::task);
-    if (found != pair->end()) notes.add(row.task, pairing_warnings(*found));
+    if (found != pair->end())
+      notes.add(row.task, pairing_warnings(
+                              *found, summary.models[model].variant != summary.models[0].variant));
     const bool has_obstacle = found != pair->end() && !found->result;
     if (!has_obstacle && !row.cells[model].change && row.cells[0].score && row.cells[model].score)
       notes.add(row.task, {"the scores could not be paired"});
@@ -134,24 +117,7 @@ std::vector<std::string> settings_of_model(const ModelResult& model,
   return phrases;
 }
 
-}  // namespace
-
-std::vector<std::string> summary_warnings(std::span<const ModelResult> models,
-                                          std::span<const PairedTasks> pairs,
-                                          const ExperimentSummary& summary) {
-  SharedNotes of_runs, of_pairs;
-  for (size_t i = 0; i < models.size(); ++i) {
-    for (const RunItems& part : models[i].parts)
-      of_runs.add(summary.models[i].name, warnings_of_job(part.row));
-    if (i > 0) of_pairs.add(summary.models[i].name, pairing_warnings(pairs[i - 1], i, summary));
-  }
-  std::vector<std::string> lines = of_runs.lines(models.size());
-  for (const std::string& line : of_pairs.lines())
-    lines.push_back(
-        fmt::format("A = {}, B = {}", summary.models.front().name, printable(line, 2000)));
-  return lines;
-}
-
+// These hold for all models. Where those differ, the summary has a warning.
 std::vector<std::string> summary_settings(std::span<const ModelResult> models,
                                           const ExperimentSummary& summary) {
   std::vector<std::string> phrases = settings_of_model(models.front(), summary);
@@ -161,10 +127,8 @@ std::vector<std::string> summary_settings(std::span<const ModelResult> models,
     std::erase_if(phrases,
                   [&](const std::string& phrase) { return std::ranges::count(own, phrase) == 0; });
   }
-  const auto omits_template = [](const ModelResult& model) {
-    return omits_template_harmlessly(wire::scores_of(model.parts.front().row));
-  };
-  if (std::ranges::any_of(models, omits_template)) phrases.emplace_back("no chat template");
+  if (has_setting(models, wire::NoteKind::kUnusedTemplate))
+    phrases.emplace_back("no chat template");
   return phrases;
 }
 
@@ -187,6 +151,68 @@ std::string cross_check_words(std::span<const ModelResult> models) {
   if (checked == items) return fmt::format("{} machines agree on each answer", votes);
   return fmt::format("{} of {} answers were checked on {} machines", in_thousands(checked),
                      in_thousands(items), votes);
+}
+
+// "acc_norm in %; acc in % for winogrande". The most frequent metric names no tasks.
+std::vector<std::string> metric_phrases(const ExperimentSummary& summary) {
+  std::map<std::string, std::vector<std::string>> tasks;
+  for (const SummaryScore& row : summary.tasks) {
+    if (!row.metric.empty())
+      tasks[metric_in_words(row.metric) + (row.is_share ? " in %" : "")].push_back(row.task);
+  }
+  if (tasks.empty()) return {};
+  const auto usual =
+      std::ranges::max_element(tasks, {}, [](const auto& one) { return one.second.size(); });
+  std::vector<std::string> phrases{usual->first};
+  tasks.erase(usual);
+  for (const auto& [metric, names] : tasks)
+    phrases.push_back(metric + " for " + names_in_words(names));
+  return phrases;
+}
+
+}  // namespace
+
+std::vector<std::string> summary_warnings(std::span<const ModelResult> models,
+                                          std::span<const PairedTasks> pairs,
+                                          const ExperimentSummary& summary) {
+  SharedNotes of_runs, of_pairs;
+  for (size_t i = 0; i < models.size(); ++i) {
+    for (const RunItems& part : models[i].parts) {
+      of_runs.add(summary.models[i].name, wire::note_lines(wire::result_notes(
+                                              wire::scores_of(part.row), wire::NoteLevel::kWarning,
+                                              part.row.is_imported())));
+    }
+    if (i > 0) of_pairs.add(summary.models[i].name, pairing_warnings(pairs[i - 1], i, summary));
+  }
+  std::vector<std::string> lines = of_runs.lines(models.size());
+  for (const std::string& line : of_pairs.lines())
+    lines.push_back(
+        fmt::format("A = {}, B = {}", summary.models.front().name, printable(line, 2000)));
+  return lines;
+}
+
+std::string summary_caption(std::span<const ModelResult> models, const ExperimentSummary& summary,
+                            bool shows_checks) {
+  std::vector<std::string> phrases;
+  if (models.size() > 1) phrases = metric_phrases(summary);
+  if (models.size() == 1) phrases.push_back(summary.models[0].name);
+  if (are_variants_of_one_model(models))
+    phrases.insert(phrases.begin(),
+                   short_names(std::vector{ModelResult{models[0].name, {}}}).front());
+  for (std::string& phrase : summary_settings(models, summary))
+    phrases.push_back(std::move(phrase));
+  if (shows_checks) phrases.push_back(cross_check_words(models));
+  if (shows_checks && has_setting(models, wire::NoteKind::kReported))
+    phrases.emplace_back("with scores that their submitter computed");
+  if (summary.mean && !std::ranges::all_of(summary.tasks, &SummaryScore::is_share))
+    phrases.emplace_back("the mean is of the scores in %");
+  if (models.size() == 1) phrases.emplace_back("95% intervals");
+  std::erase(phrases, "");
+  std::string text = fmt::format("{}.", fmt::join(phrases, "; "));
+  if (summary.has_losses()) text += " The loss is that on the right answers.";
+  if (std::ranges::any_of(summary.tasks, &SummaryScore::is_at_chance))
+    text += fmt::format(" *{} is not clearly above guessing.", summary.models[0].name);
+  return text;
 }
 
 }  // namespace muster::results

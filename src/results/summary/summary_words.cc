@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/printable.h"
 #include "results/comparison/comparison_words.h"
 
 namespace muster::results {
@@ -88,7 +89,7 @@ std::string why_no_verdict(const ExperimentSummary& summary, size_t model) {
 }
 
 VerdictSentence sentence_on_model(const ExperimentSummary& summary, size_t model) {
-  const auto& [name, state, trend] = summary.models[model];
+  const auto& [name, state, trend, variant] = summary.models[model];
   if (!trend) return {fmt::format("No verdict on {}: {}.", name, why_no_verdict(summary, model))};
   const std::vector<double> losses = far_higher_losses(summary, model);
   if (losses.empty()) {
@@ -134,6 +135,11 @@ std::vector<VerdictSentence> sentences_by_outcome(const ExperimentSummary& summa
 
 }  // namespace
 
+std::string metric_in_words(const std::string& metric) {
+  const wire::MetricName name = wire::split_metric_name(printable(metric));
+  return name.filter == "none" ? name.metric : fmt::format("{} ({})", name.metric, name.filter);
+}
+
 std::string summary_number(double value, bool is_share) {
   return is_share ? fmt::format("{:.1f}", 100 * value) : fmt::format("{:.4g}", value);
 }
@@ -150,6 +156,7 @@ std::string summary_interval(const eval::Interval& interval, bool is_share) {
 
 std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary) {
   constexpr size_t kMaxOwnSentences = 3;
+  if (summary.tasks.empty()) return {};
   if (summary.models.size() - 1 > kMaxOwnSentences) return sentences_by_outcome(summary);
   std::vector<VerdictSentence> sentences;
   for (size_t i = 1; i < summary.models.size(); ++i)

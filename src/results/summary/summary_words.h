@@ -7,6 +7,9 @@
 
 namespace muster::results {
 
+// "exact_match (strict-match)"
+std::string metric_in_words(const std::string& metric);
+
 // A share in percent, as in "32.5", or another score with four significant digits.
 std::string summary_number(double value, bool is_share);
 // The same with its sign, unless it rounds to 0.

@@ -450,7 +450,9 @@ TEST_P(AudiencesTest, AnExperimentIsForItsOwnerAndOperators) {
   experiment.set_name("codename");
   experiment.set_command("muster run --tasks salaries.csv");
   for (const std::string& job : std::vector<std::string>{kSecond, kFirst, hidden}) {
-    pb::ExperimentRun& run = *experiment.add_entries()->add_runs();
+    pb::ExperimentEntry& entry = *experiment.add_entries();
+    entry.set_model("./codename");
+    pb::ExperimentRun& run = *entry.add_runs();
     run.set_job(job);
     run.set_run(1);
   }
@@ -470,6 +472,13 @@ TEST_P(AudiencesTest, AnExperimentIsForItsOwnerAndOperators) {
     EXPECT_EQ(has(page.body, hidden), letter == "O");
     EXPECT_EQ(has(page.body, "recipe"), letter == "O");
     EXPECT_FALSE(has(page.body, "secret"));
+    const Said summary = ask("GET", "/summary?verdict=leading&experiment=" + id, fields);
+    ASSERT_EQ(summary.status, has("KV", letter) ? 401 : 200);
+    EXPECT_EQ(summary.json()["models"].size(), has("KV", letter) ? 0U : letter == "G" ? 2U : 3U);
+    EXPECT_EQ(has(summary.body, "codename"), has("AO", letter));
+    EXPECT_EQ(has(summary.body, hidden), has("SO", letter));
+    EXPECT_TRUE(has("SO", letter) || !has(summary.body, "recipe"));
+    EXPECT_THAT(summary.body, Not(testing::ContainsRegex("secret|salaries")));
     EXPECT_EQ(has(ask("GET", "/experiments?q=salaries", fields).body, "codename"), letter == "A");
     for (const std::string& path :
          {std::string("/jobs/") + kFirst, std::string("/models/org/aa/sweeps")})

@@ -11,8 +11,10 @@
 #include "results/comparison/comparison_words.h"
 #include "results/comparison/overall_difference.h"
 #include "results/comparison/run_comparison.h"
+#include "results/summary/model_pairs.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
+#include "web/comparison/summary_route.h"
 #include "web/http/json_reply.h"
 #include "web/items/stored_task.h"
 #include "web/json/grade_json.h"
@@ -425,8 +427,10 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(query.viewer, job_viewer(sources, request));
-  MUSTER_ANSWER(RunItems a, find_run_items(sources, query.a, query.viewer));
-  MUSTER_ANSWER(RunItems b, find_run_items(sources, query.b, query.viewer));
+  std::vector<results::ModelResult> sides{{"run A", {}}, {"run B", {}}};
+  RunItems &a = sides[0].parts.emplace_back(), &b = sides[1].parts.emplace_back();
+  MUSTER_ANSWER(a, find_run_items(sources, query.a, query.viewer));
+  MUSTER_ANSWER(b, find_run_items(sources, query.b, query.viewer));
   wire::mark_readable_options(query.viewer, a.row);
   wire::mark_readable_options(query.viewer, b.row);
   MUSTER_ANSWER(const auto gradings_a,
@@ -453,7 +457,10 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
   };
   std::vector<std::string> about_editions;
   if (query.by_scorer || query.verdict.lead == wire::Lead::kScorer) {
-    MUSTER_ANSWER(about_editions, regraded.align(sources.archive, a, b, may_read));
+    const auto regrade = [&](RunItems& run) {
+      return regraded.regrade(sources.archive, run, may_read);
+    };
+    MUSTER_ANSWER(about_editions, results::align_rules_editions(sides, {regrade}));
   }
   results::CompareSources compared = compare_sources(sources.archive, shown, may_read);
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
@@ -493,6 +500,9 @@ void add_compare_routes(Routes& routes, const ApiSources& sources) {
   const auto regraded = std::make_shared<RegradedRuns>(sources.current_rules);
   routes.add("GET", "/compare", [=](const Request& request, const Captured&) {
     return compare(sources, *regraded, request);
+  });
+  routes.add("GET", "/summary", [=](const Request& request, const Captured&) {
+    return get_summary(sources, *regraded, request);
   });
 }
 

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "results/ranking/ranking.h"
+#include "results/summary/model_entries.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
+#include "web/experiments/listed_runs.h"
 #include "web/experiments/score_table.h"
 #include "web/experiments/trainings.h"
 #include "web/http/json_reply.h"
@@ -95,7 +97,8 @@ class ExperimentRuns {
   tl::expected<Json, Problem> read(pb::ExperimentRun& listed) {
     if (!wire::is_present(listed))
       return Json{{"state", listed.is_removed() ? "removed" : "unsubmitted"}};
-    MUSTER_ANSWER(std::optional<pb::JobRow> row, find(listed));
+    MUSTER_ANSWER(std::optional<pb::JobRow> row,
+                  find_listed_run(sources_.archive, listed, job_viewer(caller_)));
     if (!row) {
       const bool is_unkept = listed.accepted_at_ms() != 0;
       listed.clear_job();
@@ -117,19 +120,6 @@ class ExperimentRuns {
   [[nodiscard]] bool has_scorer() const { return has_scorer_; }
 
  private:
-  [[nodiscard]] Result<std::optional<pb::JobRow>> find(const pb::ExperimentRun& listed) const {
-    const wire::JobViewer viewer = job_viewer(caller_);
-    const auto is_meant = [&](const std::optional<pb::JobRow>& row) {
-      return listed.accepted_at_ms() == 0 ||
-             (row && row->accepted_at_ms() == listed.accepted_at_ms());
-    };
-    MUSTER_TRY(auto numbered, sources_.archive.run(listed.job(), listed.run(), viewer));
-    if (is_meant(numbered)) return numbered;
-    MUSTER_TRY(auto latest, sources_.archive.run(listed.job(), std::nullopt, viewer));
-    if (is_meant(latest)) return latest;
-    return std::optional<pb::JobRow>();
-  }
-
   [[nodiscard]] Json run_state_json(const JobNow& job) const {
     const Json whole = job_json(job);
     Json json = Json::object();
@@ -146,29 +136,6 @@ class ExperimentRuns {
   std::vector<pb::JobRow> done_;
   bool has_scorer_ = false;
 };
-
-std::string entry_variant_label(const pb::ExperimentEntry& entry) {
-  const auto variant = parse_json(entry.variant(), wire::kMaxEntryVariantBytes);
-  return variant && variant->is_object() ? results::describe_variant(*variant) : "";
-}
-
-// Keeps the latest entries that one request may read, and the first, which is the baseline.
-// Returns whether those are all.
-bool keep_readable_entries(pb::Experiment& experiment) {
-  auto& entries = *experiment.mutable_entries();
-  if (entries.empty()) return true;
-  auto runs = static_cast<size_t>(entries[0].runs_size());
-  int kept_from = entries.size();
-  for (; kept_from > 1; --kept_from) {
-    runs += static_cast<size_t>(entries[kept_from - 1].runs_size());
-    if (runs > kMaxShownExperimentRuns) break;
-  }
-  entries.DeleteSubrange(1, kept_from - 1);
-  auto& first = *entries[0].mutable_runs();
-  const int excess = first.size() - static_cast<int>(kMaxShownExperimentRuns);
-  if (excess > 0) first.DeleteSubrange(first.size() - excess, excess);
-  return kept_from == 1 && excess <= 0;
-}
 
 // Adds the columns, the cells of each of `json`'s rows, and the trainings.
 void add_experiment_scores(const pb::Experiment& experiment, const RunsByName& runs,
@@ -207,7 +174,7 @@ Answer get_experiment(const ApiSources& sources, const Request& request, const s
   }
   pb::Experiment& experiment = found.front();
   Json json = experiment_json(experiment);
-  json["is_complete"] = keep_readable_entries(experiment);
+  json["is_complete"] = keep_readable_entries(experiment, kMaxShownExperimentRuns);
   json["rows"] = Json::array();
   ExperimentRuns runs(sources, caller, verdict);
   for (pb::ExperimentEntry& entry : *experiment.mutable_entries()) {
@@ -217,7 +184,7 @@ Answer get_experiment(const ApiSources& sources, const Request& request, const s
       states.push_back(std::move(state));
     }
     json["rows"].push_back({{"model", entry.model()},
-                            {"variant", entry_variant_label(entry)},
+                            {"variant", results::describe_variant(results::entry_variant(entry))},
                             {"name", entry.name()},
                             {"runs", std::move(states)},
                             {"cells", Json::array()}});

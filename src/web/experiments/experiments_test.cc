@@ -89,6 +89,26 @@ TEST_P(ExperimentPagesTest, AnExperimentSaysWhichPartsHaveNoScore) {
   EXPECT_EQ(shown["rows"][2]["runs"][0]["reason"], "out of memory");
   EXPECT_EQ(shown["command"], "muster run --name x");
   EXPECT_EQ(shown["unsubmitted_count"], 1);
+  const Json models = read("/summary?experiment=" + id_of('e')).at("models");
+  EXPECT_THAT(each(models, "/state"),
+              ElementsAre("done", "missing", "failed", "missing", "missing"));
+  EXPECT_THAT(each(models, "/trend"), testing::Each(Json()));
+}
+
+TEST_P(ExperimentPagesTest, TwoRunsHaveTheSummaryOfTheirExperimentAndOthersSeeNoPath) {
+  save(checkpoint('1', "plan/a"), {graded_sums(std::vector(8, pb::MISS_NONE))});
+  save(checkpoint('2', "plan/b"), {graded_sums(std::vector(8, pb::MISS_NO_ANSWER))});
+  save_experiment('e', "x", {{"./base", '1'}, {"./lora", '2'}});
+  const std::string whole = "/summary?verdict=leading&experiment=" + id_of('e');
+  const std::string pair = "/summary?verdict=leading&a=" + id_of('1') + ".1&b=" + id_of('2') + ".1";
+  const Json own = read(whole);
+  EXPECT_THAT(own.at("verdicts").dump(), testing::HasSubstr("./lora is worse than ./base"));
+  EXPECT_EQ(read(pair), own);
+  add("Sam");
+  for (const Said& other : {get(whole, sign_in("Sam")), get(pair)}) {
+    EXPECT_EQ(other.json().at("tasks"), own.at("tasks"));
+    EXPECT_THAT(other.body, testing::Not(testing::ContainsRegex("lora|plan|work")));
+  }
 }
 
 TEST_P(ExperimentPagesTest, TheListIsSearchedAndPaged) {

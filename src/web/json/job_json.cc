@@ -476,7 +476,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   for (const TaskItems& task : items) json["task_details"].push_back(job_task_json(row, task));
   json["groups"] = groups_json(row, row.result());
   if (wire::partially_scored_tasks(row) > 0) json["partial"] = partial_result_json(row);
-  json["notes"] = is_over(row) ? results::run_notes(row) : wire::result_notes(row.partial());
+  json["notes"] =
+      wire::note_lines(is_over(row) ? results::run_notes(row) : wire::result_notes(row.partial()));
   if (const std::string time = wire::full_run_words(row.result()); !time.empty())
     json["full_run"] = time;
   json["report"] = nullptr;

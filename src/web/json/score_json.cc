@@ -147,7 +147,7 @@ Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const p
                               : first_documents_json(run, task, metric, marks, values);
   if (const auto notes = results::score_notes(run, task); !notes.empty()) {
     score["notes"] = notes;
-    if (!results::score_warnings(run, task).empty()) score["has_warnings"] = true;
+    score["has_warnings"] = !results::score_warnings(run, task).empty();
   }
   return score;
 }

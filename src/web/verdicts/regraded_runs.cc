@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "base/digest.h"
-#include "results/comparison/comparison_words.h"
 #include "results/comparison/rules_editions.h"
 #include "web/items/stored_task.h"
 
@@ -44,14 +43,14 @@ Result<std::shared_ptr<const RegradedRuns::Entry>> RegradedRuns::regraded(io::Ar
   const StoredAnswers open = stored_answers(archive, [](const pb::TaskResult&) { return true; });
   results::RunItems changed{.row = run, .tasks = {}};
   int64_t items_left = kMaxRegradedItems;
-  const auto regrade = [&](const std::string& task) -> Result<pb::ItemScores> {
+  const auto score = [&](const std::string& task) -> Result<pb::ItemScores> {
     const int64_t items = task_to_regrade(run, task).items();
     if (items > items_left) return fail(Code::kUnsupported, "the run has too many answers");
     items_left -= items;
     MUSTER_TRY(results::AnswerSource source, open(run, task));
     return rules_(std::move(source.answers), source.task, changed.row);
   };
-  MUSTER_TRY(const results::Regrading done, results::regrade_other_editions(changed, regrade));
+  MUSTER_TRY(const results::Regrading done, results::regrade_other_editions(changed, score));
   for (const auto& [task, error] : done.failures) {
     // These may pass, so they are not kept.
     if (error.code == Code::kUnavailable || error.code == Code::kDisk) return fail(error);
@@ -66,32 +65,23 @@ Result<std::shared_ptr<const RegradedRuns::Entry>> RegradedRuns::regraded(io::Ar
   return kept;
 }
 
-Result<std::vector<std::string>> RegradedRuns::align(
-    io::Archive& archive, results::RunItems& a, results::RunItems& b,
+Result<results::Regrading> RegradedRuns::regrade(
+    io::Archive& archive, results::RunItems& run,
     const std::function<bool(const pb::TaskResult&)>& may_read) {
-  std::vector<std::string> notes;
-  if (!rules_ || !results::differ_in_rules_edition({&a, 1}, {&b, 1})) return notes;
-  for (const results::RunItems* run : {&a, &b}) {
-    for (const std::string& task : results::tasks_of_other_editions(run->row)) {
-      if (!may_read(task_to_regrade(run->row, task))) return notes;
-    }
-  }
-  for (results::RunItems* run : {&a, &b}) {
-    if (results::tasks_of_other_editions(run->row).empty()) continue;
-    MUSTER_TRY(const std::shared_ptr<const Entry> entry, regraded(archive, run->row));
-    *run->row.mutable_result() = entry->result;
-    run->scores = entry->scores;
-    const std::string name = run == &a ? "run A" : "run B";
-    if (!entry->scores.empty()) {
-      notes.push_back("Another edition of the rules scored " + name +
-                      ", so its answers were scored again for this comparison. Its own page shows "
-                      "the stored score.");
-    }
-    if (entry->failed_tasks.empty()) continue;
-    notes.push_back("The website cannot score " + results::names_in_words(entry->failed_tasks) +
-                    " of " + name + " by the current rules. Try 'muster compare'.");
-  }
-  return notes;
+  const std::vector<std::string> tasks = results::tasks_of_other_editions(run.row);
+  const auto is_readable = [&](const std::string& task) {
+    return may_read(task_to_regrade(run.row, task));
+  };
+  if (!rules_ || tasks.empty() || !std::ranges::all_of(tasks, is_readable))
+    return results::Regrading();
+  MUSTER_TRY(const std::shared_ptr<const Entry> entry, regraded(archive, run.row));
+  *run.row.mutable_result() = entry->result;
+  run.scores = entry->scores;
+  results::Regrading done{.has_changed = !entry->scores.empty()};
+  for (const std::string& task : entry->failed_tasks)
+    done.failures.emplace_back(
+        task, Error{Code::kUnsupported, "that is beyond the website; try 'muster compare'"});
+  return done;
 }
 
 }  // namespace muster::web

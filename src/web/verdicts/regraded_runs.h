@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "io/database/jobs/archive.h"
+#include "results/comparison/rules_editions.h"
 #include "results/comparison/run_comparison.h"
 #include "web/verdicts/current_rules.h"
 
@@ -21,11 +22,10 @@ class RegradedRuns {
  public:
   explicit RegradedRuns(CurrentRules rules) : rules_(std::move(rules)) {}
 
-  // Changes the rows and `scores` of both runs, and returns sentences for the reader. It does
-  // nothing unless `may_read` accepts every task that it would score. Errors are those of Archive.
-  Result<std::vector<std::string>> align(
-      io::Archive& archive, results::RunItems& a, results::RunItems& b,
-      const std::function<bool(const pb::TaskResult&)>& may_read);
+  // As results::AnswerReader::regrade. It does nothing unless `may_read` accepts every task that it
+  // would score. Errors are those of Archive.
+  Result<results::Regrading> regrade(io::Archive& archive, results::RunItems& run,
+                                     const std::function<bool(const pb::TaskResult&)>& may_read);
 
  private:
   struct Entry {

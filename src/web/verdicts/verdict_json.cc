@@ -14,12 +14,6 @@
 namespace muster::web {
 namespace {
 
-// The page names a subset beside the score, and has room for only one warning.
-pb::TaskResult without_subset(pb::TaskResult task) {
-  task.clear_subset();
-  return task;
-}
-
 struct ColumnLimits {
   size_t count = 0, bytes = 0;
 };
@@ -95,8 +89,7 @@ void add_verdict_to_run(const VerdictChoice& choice, const pb::JobRow& run,
   for (size_t i = 0; i < tasks.size(); ++i) {
     count_by_verdict(choice, tasks[i].outline, json["task_details"][i]);
     if (!tasks[i].outline.result.metrics().empty())
-      json["task_details"][i]["warnings"] =
-          results::score_warnings(run, without_subset(tasks[i].outline.result));
+      json["task_details"][i]["warnings"] = results::score_warnings(run, tasks[i].outline.result);
     if (tasks[i].outline.result.has_grading()) unrank_graded_scores(json["task_details"][i]);
   }
   if (gradings.shown.empty()) return;

@@ -131,7 +131,7 @@ std::vector<std::string> table_head(const char* first) {
 
 ResultTable result_table(const pb::JobResult& result) {
   const std::vector<OutlineEntry> outline = result_outline(result);
-  ResultTable table{.rows = {table_head("Tasks")}, .legend = result_notes(result)};
+  ResultTable table{.rows = {table_head("Tasks")}, .legend = note_lines(result_notes(result))};
   for (const OutlineEntry& entry : outline) {
     const TableRows rows = entry_rows(entry);
     table.rows.insert(table.rows.end(), rows.begin(), rows.end());

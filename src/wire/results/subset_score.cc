@@ -22,9 +22,8 @@ std::string omitted_line(const OutlineEntry& group) {
     }
   }
   if (count == 0) return "";
-  return group.group->group() + ": " + std::to_string(count) +
-         (count == 1 ? " task got" : " tasks got") + " no question (" + names +
-         (named < count ? " and " + std::to_string(count - named) + " more" : "") + ")" +
+  return std::to_string(count) + (count == 1 ? " task got" : " tasks got") + " no question (" +
+         names + (named < count ? " and " + std::to_string(count - named) + " more" : "") + ")" +
          (aggregates(group) ? "" : "; a mean over tasks needs a larger --subset");
 }
 
@@ -44,10 +43,6 @@ std::string subset_in_words(const pb::TaskResult& task) {
          std::to_string(task.subset().questions()) + " questions";
 }
 
-std::string subset_line(const pb::TaskResult& task) {
-  return task.task() + ": " + subset_in_words(task);
-}
-
 std::set<std::string> omitted_tasks(const pb::JobResult& scores) {
   std::set<std::string> names;
   for (const pb::TaskResult& task : scores.tasks())
@@ -61,9 +56,9 @@ int count_asked_tasks(const pb::JobRow& run) {
   return std::max(1, run.request().tasks_size() - static_cast<int>(omitted.size()));
 }
 
-std::vector<std::string> subset_notes(const pb::JobResult& result) {
+ResultNotes subset_notes(const pb::JobResult& result) {
   constexpr size_t kMaxSubsetLines = 12;
-  std::vector<std::string> lines;
+  ResultNotes lines;
   const auto is_drawn = [](const pb::TaskResult& task) { return task.has_subset(); };
   if (std::ranges::none_of(result.tasks(), is_drawn)) return lines;
   bool has_score = false;  // The last entry at depth 0.
@@ -72,14 +67,16 @@ std::vector<std::string> subset_notes(const pb::JobResult& result) {
     // A group such as lm-eval's `leaderboard` has no score, so its subgroups stand for it.
     if (entry.depth > 0 && (has_score || entry.depth > 1 || !aggregates(entry))) continue;
     if (const pb::TaskResult task = entry_as_task(entry); is_subset(task))
-      lines.push_back(subset_line(task));
-    if (entry.group != nullptr && entry.depth == 0) lines.push_back(omitted_line(entry));
+      lines.push_back({NoteLevel::kSetting, task.task(), subset_in_words(task), NoteKind::kSubset});
+    if (entry.group != nullptr && entry.depth == 0)
+      lines.push_back({NoteLevel::kSetting, entry.group->group(), omitted_line(entry)});
   }
-  std::erase(lines, "");
+  std::erase_if(lines, [](const ResultNote& note) { return note.text.empty(); });
   if (lines.size() <= kMaxSubsetLines) return lines;
   const size_t others = lines.size() - (kMaxSubsetLines - 1);
   lines.resize(kMaxSubsetLines);
-  lines.back() = std::to_string(others) + " more scores are from random subsets";
+  lines.back() = {NoteLevel::kSetting, "",
+                  std::to_string(others) + " more scores are from random subsets"};
   return lines;
 }
 

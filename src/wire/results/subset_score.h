@@ -6,6 +6,7 @@
 
 #include "eval/task_data.h"
 #include "wire/pb.h"
+#include "wire/results/task_notes.h"
 
 // What a result says about --subset (docs/reference/subsets.md).
 namespace muster::wire {
@@ -21,16 +22,13 @@ inline bool is_subset(const pb::TaskResult& task) {
 // "200 random of 14042 questions".
 std::string subset_in_words(const pb::TaskResult& task);
 
-// "mmlu: 200 random of 14042 questions", the line that result_notes() has for a subset.
-std::string subset_line(const pb::TaskResult& task);
-
 // The tasks of the request that got no question, as far as these scores show them.
 std::set<std::string> omitted_tasks(const pb::JobResult& scores);
 
 // The number of the request's tasks that get a score, as far as the run's scores show it.
 int count_asked_tasks(const pb::JobRow& run);
 
-// The lines for each requested task or group that is a subset, and for its omitted tasks.
-std::vector<std::string> subset_notes(const pb::JobResult& result);
+// The notes for each requested task or group that is a subset, and for its omitted tasks.
+ResultNotes subset_notes(const pb::JobResult& result);
 
 }  // namespace muster::wire

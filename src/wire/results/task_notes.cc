@@ -70,83 +70,10 @@ Notes own_notes(const pb::TaskResult& task, const std::string& job_note) {
   return notes;
 }
 
-// Joins the notes into as few lines as hold them whole. A result's joined `note` may be cut short.
-void add_note_lines(const std::string& prefix, const Notes& notes,
-                    std::vector<std::string>& lines) {
-  bool is_first = true;
-  for (const pb::Note& note : notes) {
-    if (!std::exchange(is_first, false) &&
-        lines.back().size() + 2 + note.text().size() <= kMaxNoteLineBytes) {
-      append_clause(note.text(), lines.back());
-    } else {
-      lines.push_back(prefix + note.text());
-    }
-  }
-}
-
-// Tasks with the same note share a line.
-void add_task_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
-  std::map<std::string, std::vector<std::string>> tasks_by_note;
-  std::vector<Notes> distinct;
-  const std::string job_note = join_notes(notes_of(result));
-  for (const pb::TaskResult& task : result.tasks()) {
-    const Notes notes = own_notes(task, job_note);
-    const std::string note = join_notes(notes);
-    if (!note.empty() && !tasks_by_note.contains(note)) distinct.push_back(notes);
-    tasks_by_note[note].push_back(task.task());
-  }
-  for (const Notes& notes : distinct) {
-    const std::vector<std::string>& tasks = tasks_by_note[join_notes(notes)];
-    std::string line = tasks.front();
-    if (tasks.size() > kMaxNamedTasks) {
-      line += " and " + std::to_string(tasks.size() - 1) + " other tasks";
-    } else {
-      for (size_t i = 1; i < tasks.size(); ++i) line += ", " + tasks[i];
-    }
-    add_note_lines(line + ": ", notes, lines);
-  }
-}
-
-// They come first, because a page shows only the first line until the reader asks for more.
-void add_judge_warnings(const pb::JobResult& result, std::vector<std::string>& lines) {
-  size_t tasks = 0;
-  for (const pb::TaskResult& task : result.tasks()) {
-    if (has_failed_controls(task.judge_check()) && ++tasks <= kMaxNamedTasks)
-      lines.push_back(task.task() + ": " + judge_warning(task));
-  }
-  if (tasks > kMaxNamedTasks)
-    lines.push_back("warning: the judge failed the controls of " + std::to_string(tasks) +
-                    " tasks");
-}
-
-// In a large group, nearly every task has such notes, each with counts of its own.
-void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
-  size_t tasks = 0;
-  for (const pb::TaskResult& task : result.tasks()) {
-    Notes notes = notes_of(task);
-    std::erase_if(notes, [warning = judge_warning(task)](const pb::Note& note) {
-      return note.kind() != pb::Note::SCORER || note.text() == warning;
-    });
-    if (notes.empty() || ++tasks > kMaxNamedTasks) continue;
-    if (task.has_judge_check()) {  // A warning would be lost in a long line.
-      for (const pb::Note& note : notes) lines.push_back(task.task() + ": " + note.text());
-    } else {
-      add_note_lines(task.task() + ": ", notes, lines);
-    }
-  }
-  if (tasks > kMaxNamedTasks) {
-    lines.push_back(std::to_string(tasks) +
-                    " tasks have notes on their answers; the results file has them all.");
-    for (const std::string& note : overturned_misses_in_words(summed_judge_checks(result)))
-      lines.push_back("all tasks: " + note);
-  }
-}
-
-std::string misses_line(const pb::TaskResult& task) {
-  const std::string misses = misses_in_words(task);
-  if (misses.empty()) return "";
-  const bool by_scorer = scorer_metric(task.metrics()) != nullptr;
-  return task.task() + ": " + (by_scorer ? std::string("by ") + kScorerMetric + ", " : "") + misses;
+std::string misses_note(const pb::TaskResult& task) {
+  std::string misses = misses_in_words(task);
+  if (misses.empty() || scorer_metric(task.metrics()) == nullptr) return misses;
+  return std::string("by ") + kScorerMetric + ", " + misses;
 }
 
 // Empty unless the job asked for a 16-bit type and a machine gave values in float32.
@@ -198,7 +125,7 @@ std::string gguf_sampling_line(const pb::JobResult& result) {
 std::string tolerance_line(const pb::TaskResult& task) {
   char tolerance[32];
   std::snprintf(tolerance, sizeof tolerance, "%.2g", task.tolerance());
-  std::string line = task.task() + ": tolerance " + tolerance + " x (1 + tokens) nats";
+  std::string line = std::string("tolerance ") + tolerance + " x (1 + tokens) nats";
   if (!task.output_type().empty() && task.output_type() != "multiple_choice") return line;
   return line + "; " + share_of_items(task.ties(), task) +
          " items have their two best choices within it";
@@ -206,9 +133,8 @@ std::string tolerance_line(const pb::TaskResult& task) {
 
 std::string repeats_line(const pb::TaskResult& task) {
   const int64_t documents = document_count(task);
-  return task.task() + ": " + std::to_string(documents) +
-         (documents == 1 ? " document, " : " documents, ") + std::to_string(task.repeats()) +
-         " samples each; standard errors are over documents";
+  return std::to_string(documents) + (documents == 1 ? " document, " : " documents, ") +
+         std::to_string(task.repeats()) + " samples each; standard errors are over documents";
 }
 
 // Names the reported tasks unless all are reported. Empty if none is.
@@ -241,34 +167,147 @@ std::string usage_line(const pb::JobResult& result) {
          " that muster ended at a stop string or that came without counts.";
 }
 
-void add_partial_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
-  size_t incomplete = 0;
-  bool has_values = false, is_provisional = false;
-  for (const pb::TaskResult& task : result.tasks()) {
-    has_values |= !task.incomplete().metrics().empty();
-    is_provisional |= task.provisional();
-    if (task.has_incomplete() && ++incomplete <= kMaxIncompleteLines)
-      lines.push_back(task.task() + ": " + why_incomplete(task));
-  }
-  if (incomplete > kMaxIncompleteLines) {
-    lines.push_back(std::to_string(incomplete) +
-                    " tasks are incomplete; the results file has the cause for each.");
-  }
-  if (has_values) {
-    lines.emplace_back(
-        "An incomplete value omits the documents with a failed item. For an accuracy, [LOW, HIGH] "
-        "bounds the complete score.");
-  }
-  if (is_provisional) {
-    lines.emplace_back("Provisional scores include answers that had not been checked yet.");
-  }
-}
+// Collects the notes of one result, which must outlive it.
+class NoteCollector {
+ public:
+  using enum NoteLevel;
 
-std::vector<std::string> printable_lines(std::vector<std::string> lines) {
-  std::erase(lines, "");
-  for (std::string& line : lines) line = printable(line, kMaxNoteLineBytes);
-  return lines;
-}
+  NoteCollector(const pb::JobResult& result, NoteLevel lowest)
+      : result_(result),
+        lowest_(lowest),
+        generates_(std::ranges::count(result.tasks(), eval::to_string(eval::Output::kGenerate),
+                                      &pb::TaskResult::output_type) > 0) {}
+
+  ResultNotes take() { return std::move(notes_); }
+
+  void add(ResultNote note) {
+    if (note.level >= lowest_ && !note.text.empty()) notes_.push_back(std::move(note));
+  }
+
+  // Joins them into as few lines as hold them whole. A result's joined `note` may be cut short.
+  void add_stored(const std::string& scope, const Notes& stored) {
+    const size_t before = notes_.size(), prefix = scope.empty() ? 0 : scope.size() + 2;
+    for (const pb::Note& note : wanted(stored)) {
+      if (notes_.size() == before ||
+          prefix + notes_.back().text.size() + 2 + note.text().size() > kMaxNoteLineBytes)
+        notes_.push_back({kExplanation, scope, ""});
+      ResultNote& line = notes_.back();
+      append_clause(note.text(), line.text);
+      line.level = std::max(line.level, level_of(note));
+      if (note.kind() == pb::Note::CHAT_TEMPLATE) line.kind = NoteKind::kUnusedTemplate;
+    }
+  }
+
+  // Tasks with the same note share a line.
+  void add_task_notes() {
+    std::map<std::string, std::vector<std::string>> tasks_by_note;
+    std::vector<Notes> distinct;
+    const std::string job_note = join_notes(notes_of(result_));
+    for (const pb::TaskResult& task : result_.tasks()) {
+      const Notes notes = wanted(own_notes(task, job_note));
+      const std::string note = join_notes(notes);
+      if (!note.empty() && !tasks_by_note.contains(note)) distinct.push_back(notes);
+      tasks_by_note[note].push_back(task.task());
+    }
+    for (const Notes& notes : distinct) {
+      const std::vector<std::string>& tasks = tasks_by_note[join_notes(notes)];
+      std::string scope = tasks.front();
+      if (tasks.size() > kMaxNamedTasks) {
+        scope += " and " + std::to_string(tasks.size() - 1) + " other tasks";
+      } else {
+        for (size_t i = 1; i < tasks.size(); ++i) scope += ", " + tasks[i];
+      }
+      add_stored(scope, notes);
+    }
+  }
+
+  void add_judge_warnings() {
+    size_t tasks = 0;
+    for (const pb::TaskResult& task : result_.tasks()) {
+      if (has_failed_controls(task.judge_check()) && ++tasks <= kMaxNamedTasks)
+        add({kWarning, task.task(), judge_warning(task)});
+    }
+    if (tasks > kMaxNamedTasks)
+      add({kWarning, "",
+           "warning: the judge failed the controls of " + std::to_string(tasks) + " tasks"});
+  }
+
+  // In a large group, nearly every task has such notes, each with counts of its own.
+  void add_scorer_notes() {
+    size_t tasks = 0;
+    for (const pb::TaskResult& task : result_.tasks()) {
+      Notes notes = wanted(notes_of(task));
+      std::erase_if(notes, [warning = judge_warning(task)](const pb::Note& note) {
+        return note.kind() != pb::Note::SCORER || note.text() == warning;
+      });
+      if (notes.empty() || ++tasks > kMaxNamedTasks) continue;
+      if (task.has_judge_check()) {  // A warning would be lost in a long line.
+        for (const pb::Note& note : notes) add_stored(task.task(), {note});
+      } else {
+        add_stored(task.task(), notes);
+      }
+    }
+    if (tasks <= kMaxNamedTasks) return;
+    add({lowest_, "",
+         std::to_string(tasks) +
+             " tasks have notes on their answers; the results file has them all."});
+    for (const std::string& note : overturned_misses_in_words(summed_judge_checks(result_)))
+      add({kWarning, "all tasks", note});
+  }
+
+  void add_partial_notes() {
+    size_t incomplete = 0;
+    bool has_values = false, is_provisional = false;
+    for (const pb::TaskResult& task : result_.tasks()) {
+      has_values |= !task.incomplete().metrics().empty();
+      is_provisional |= task.provisional();
+      if (task.has_incomplete() && ++incomplete <= kMaxIncompleteLines)
+        add({kWarning, task.task(), why_incomplete(task)});
+    }
+    if (incomplete > kMaxIncompleteLines)
+      add({kWarning, "",
+           std::to_string(incomplete) +
+               " tasks are incomplete; the results file has the cause for each."});
+    if (has_values)
+      add({kDetail, "",
+           "An incomplete value omits the documents with a failed item. For an accuracy, [LOW, "
+           "HIGH] "
+           "bounds the complete score."});
+    if (is_provisional)
+      add({kWarning, "", "Provisional scores include answers that had not been checked yet."});
+  }
+
+  void add_counts(const pb::TaskResult& task) {
+    // protocol_lines() has the samples of a chat task.
+    if (task.repeats() > 1 && !eval::is_chat_task(task.task()))
+      add({kSetting, task.task(), repeats_line(task)});
+    add({kWarning, task.task(), note_on_cuts(task)});
+    add({count_of(pb::MISS_NOT_GRADED, task) > 0 ? kWarning : kDetail, task.task(),
+         misses_note(task)});
+    if (task.reused() > 0)
+      add({kDetail, task.task(),
+           share_of_items(task.reused(), task) +
+               " items were reused from earlier jobs; --force computes them again"});
+  }
+
+ private:
+  [[nodiscard]] NoteLevel level_of(const pb::Note& note) const {
+    if (note.is_detail()) return kExplanation;
+    if (note.kind() == pb::Note::ESTIMATE) return kDetail;
+    // Plain prompts are usual for log-likelihoods.
+    return note.kind() == pb::Note::CHAT_TEMPLATE && !generates_ ? kSetting : kWarning;
+  }
+
+  [[nodiscard]] Notes wanted(Notes notes) const {
+    std::erase_if(notes, [&](const pb::Note& note) { return level_of(note) < lowest_; });
+    return notes;
+  }
+
+  const pb::JobResult& result_;
+  NoteLevel lowest_;
+  bool generates_;
+  ResultNotes notes_;
+};
 
 }  // namespace
 
@@ -293,64 +332,62 @@ std::string note_on_cuts(const pb::TaskResult& task) {
   return note;
 }
 
-std::string actionable_note(const pb::TaskResult& task) {
-  return join_notes(actionable_notes(task));
+std::string ResultNote::line() const {
+  return printable(scope.empty() ? text : scope + ": " + text, kMaxNoteLineBytes);
 }
 
-std::vector<std::string> result_notes(const pb::JobResult& result, NoteLevel lowest) {
+std::vector<std::string> note_lines(const ResultNotes& notes) {
   std::vector<std::string> lines;
-  // What is added without a level is a warning.
-  const auto add = [&](NoteLevel level, std::string line) {
-    if (level >= lowest) lines.push_back(std::move(line));
-  };
-  add_judge_warnings(result, lines);
-  add_note_lines("", notes_of(result), lines);
-  add_partial_notes(result, lines);
-  for (std::string& line : subset_notes(result)) add(NoteLevel::kSetting, std::move(line));
-  for (const pb::TaskResult& task : counted_entries(result)) {
-    // protocol_lines() has the samples of a chat task.
-    if (task.repeats() > 1 && !eval::is_chat_task(task.task()))
-      add(NoteLevel::kSetting, repeats_line(task));
-    if (const std::string cuts = note_on_cuts(task); !cuts.empty()) {
-      lines.push_back(task.task() + ": " + cuts);
-    }
-    add(NoteLevel::kDetail, misses_line(task));
-    if (task.reused() == 0) continue;
-    add(NoteLevel::kDetail,
-        task.task() + ": " + share_of_items(task.reused(), task) +
-            " items were reused from earlier jobs; --force computes them again");
+  for (const ResultNote& note : notes) lines.push_back(note.line());
+  return lines;
+}
+
+ResultNotes result_notes(const pb::JobResult& result, NoteLevel lowest, bool is_imported) {
+  using enum NoteLevel;
+  NoteCollector notes(result, lowest);
+  notes.add_judge_warnings();  // A page shows only the first line until the reader asks for more.
+  Notes of_job = notes_of(result);
+  if (is_imported && !of_job.empty()) {
+    notes.add({kDetail, "", of_job.front().text()});
+    of_job.erase(of_job.begin());
   }
-  add_task_notes(result, lines);
+  notes.add_stored("", of_job);
+  notes.add_partial_notes();
+  for (ResultNote& note : subset_notes(result)) notes.add(std::move(note));
+  for (const pb::TaskResult& task : counted_entries(result)) notes.add_counts(task);
+  notes.add_task_notes();
   for (const pb::GroupResult& group : result.groups()) {
     if (has_partial_metrics(result, group))
-      lines.push_back(group.group() + ": each metric covers only the tasks that have it");
+      notes.add({kWarning, group.group(), "each metric covers only the tasks that have it"});
   }
-  if (std::any_of(result.tasks().begin(), result.tasks().end(), is_unscored)) {
-    lines.emplace_back(
-        "The pool answered the uploaded requests; their client computes the metrics.");
-  }
-  add(NoteLevel::kSetting, reported_line(result));
-  add(NoteLevel::kDetail, usage_line(result));
-  lines.push_back(float32_line(result));
-  add(NoteLevel::kSetting, gguf_arithmetic_line(result.model()));
-  lines.push_back(gguf_sampling_line(result));
-  add_scorer_notes(result, lines);
+  if (std::ranges::any_of(result.tasks(), is_unscored))
+    notes.add({kSetting, "",
+               "The pool answered the uploaded requests; their client computes the metrics."});
+  notes.add({kSetting, "", reported_line(result), NoteKind::kReported});
+  notes.add({kDetail, "", usage_line(result)});
+  notes.add({kWarning, "", float32_line(result)});
+  notes.add({kSetting, "", gguf_arithmetic_line(result.model())});
+  notes.add({kWarning, "", gguf_sampling_line(result)});
+  notes.add_scorer_notes();
   const auto has_scorer = [](const pb::TaskResult& task) {
     return scorer_metric(task.metrics()) != nullptr;
   };
-  if (std::ranges::any_of(result.tasks(), has_scorer)) add(NoteLevel::kDetail, kAboutScorerMetric);
-  return printable_lines(std::move(lines));
+  if (std::ranges::any_of(result.tasks(), has_scorer))
+    notes.add({kExplanation, "",
+               "muster_acc is muster's own metric, not lm-eval's. The scorer named beside it finds "
+               "the answer in a text of any form."});
+  return notes.take();
 }
 
 std::vector<std::string> result_details(const pb::JobResult& result) {
-  std::vector<std::string> lines;
+  NoteCollector notes(result, NoteLevel::kExplanation);
   for (const pb::TaskResult& task : result.tasks()) {
-    if (task.tolerance() > 0) lines.push_back(tolerance_line(task));
-    add_note_lines(task.task() + ": ", notes_of(task), lines);
+    if (task.tolerance() > 0) notes.add({NoteLevel::kDetail, task.task(), tolerance_line(task)});
+    notes.add_stored(task.task(), notes_of(task));
   }
   for (const std::string& name : result.numeric_classes())
-    lines.push_back("numeric class: " + name);
-  return printable_lines(std::move(lines));
+    notes.add({NoteLevel::kDetail, "", "numeric class: " + name});
+  return note_lines(notes.take());
 }
 
 }  // namespace muster::wire

@@ -25,7 +25,7 @@ TEST(TaskNotes, AGroupCountsTheCutPromptsOfItsTasks) {
     set_notes({make_note(pb::Note::OTHER, "odd"), make_note(pb::Note::CUTS, note_on_cuts(task))},
               task);
   }
-  EXPECT_THAT(result_notes(result),
+  EXPECT_THAT(note_lines(result_notes(result)),
               ElementsAre(testing::StartsWith("both: 3 of 20 prompts were cut"), "a, b: odd"));
 }
 
@@ -37,9 +37,9 @@ TEST(TaskNotes, ManyNotesAreShownWhole) {
   pb::TaskResult& task = *result.add_tasks();
   task.set_task("t");
   set_notes(notes, task);
-  EXPECT_THAT(result_notes(result), ElementsAre("t: " + a + "; " + b, "t: " + c));
+  EXPECT_THAT(note_lines(result_notes(result)), ElementsAre("t: " + a + "; " + b, "t: " + c));
   set_notes(notes, result);
-  EXPECT_THAT(result_notes(result), ElementsAre(a + "; " + b, c));
+  EXPECT_THAT(note_lines(result_notes(result)), ElementsAre(a + "; " + b, c));
 }
 
 TEST(TaskNotes, AnEstimateThatALimitRulesOutIsOnlyADetail) {
@@ -49,10 +49,10 @@ TEST(TaskNotes, AnEstimateThatALimitRulesOutIsOnlyADetail) {
   task.set_documents(100);
   task.set_items(5);
   task.set_note("no gp-IRT");
-  EXPECT_THAT(result_notes(result), ElementsAre());
+  EXPECT_THAT(note_lines(result_notes(result)), ElementsAre());
   EXPECT_THAT(result_details(result), ElementsAre("t: no gp-IRT"));
   task.set_items(100);
-  EXPECT_THAT(result_notes(result), ElementsAre("t: no gp-IRT"));
+  EXPECT_THAT(note_lines(result_notes(result)), ElementsAre("t: no gp-IRT"));
 }
 
 }  // namespace

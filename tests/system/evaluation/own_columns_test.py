@@ -64,7 +64,7 @@ class OwnColumns(ChatPoolTest):
         self.assertNotRegex(text, "same correct answers|Turin")
         self.assertNotIn("Lima", self.out("compare", "one", "two", "--show", "worse"))
         for flag in ("--verdict", "--grading"):
-            self.assertIn("same correct answers", self.out("compare", "one", "two", flag, "lm_eval"))
+            self.assertIn("same correct answers", self.out("compare", "one", "two", flag, "lm_eval", "--verbose"))
         self.assertEqual(self.last_line("compare", "one", "two")["tasks"][0]["metric"], "exact_match")
 
     def check_misses_in_the_terminal(self) -> None:

@@ -60,9 +60,19 @@ class Summary(PoolTest):
         self.assertRegex(self.screen("results", "--local", "./base", columns=80).text, "own +12 of 12 right +100.0%")
 
         piped = self.out("compare", "--local", "ft").splitlines()
-        for flags, env in ((["--verbose"], {}), ([], {"CI": "true"}), ([], {"TERM": "dumb"})):
-            shown = self.screen("compare", "--local", "ft", *flags, fits=False, **env)
-            self.assertEqual(shown.written.splitlines(), piped)
+        self.assertEqual(piped[-2:], ["", run.rows[-1]])
+        self.assertEqual(self.out("results", "--local").splitlines()[-1], run.rows[-1])
+        for env in ({"CI": "true"}, {"TERM": "dumb"}):
+            self.assertEqual(self.screen("compare", "--local", "ft", fits=False, **env).written.splitlines(), piped)
+        self.assertIn("unadjusted p = ", self.screen("compare", "--local", "--verbose", fits=False).written)
+        paper = self.succeed("results", "--local", "--table", "markdown", "--html", self.path("report.html"))
+        self.assertNotIn("warning", paper.stderr)
+        self.assertIn(run.rows[-1], Path(self.path("report.html")).read_text())
+
+        varied = self.screen("run", "--local", "./base", "-t", "own.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", columns=80)
+        self.assertRegex(varied.text, r"\n\nnum_fewshot=.?1.? (is|shows) ")
+        listed = self.screen("jobs", "--local", columns=80).rows
+        self.assertRegex("\n".join(listed[1:-1]), r"^- +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*ago$")
 
     def test_a_gate_on_two_models_checks_all_common_tasks_of_their_commands(self):
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2)

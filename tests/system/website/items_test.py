@@ -168,7 +168,7 @@ class Items(PagesTest):
                              counts["both_wrong"])
         smaller = min(p_values)  # Holm's correction of two.
         self.assertAlmostEqual(min(one["p_adjusted"] for one in compared["tasks"]), min(1, 2 * smaller), places=12)
-        printed = self.muster("compare", a, b, "--task", "tinyMMLU").stdout
+        printed = self.muster("compare", a, b, "--task", "tinyMMLU", "--verbose").stdout
         self.assertIn("tinyMMLU: On the same 8 items, ", printed)
         self.assert_what_is_not_the_same(a, b, run_a)
 

@@ -109,6 +109,7 @@ class PrivateRuns(HubPoolTest):
         run, public = f"{job}.1", f"{self.public_job}.1"
         names = {"job": job, "run": 1, "task": TASK, "number": 0, "organisation": organisation, "name": name, "id": job}
         required = {"/marks": f"task={TASK}", "/compare": f"a={public}&b={run}"}
+        required["/summary"] = required["/compare"]
         required["/1/scores"] = f"task={TASK}&group_by=topic"
         queries = {"q": [name, job], "model": [model], "shares": [run, public], "pin": [run], "job": [job]}
         queries |= {"show": ["all"], "machine": self.machines}

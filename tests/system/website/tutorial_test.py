@@ -97,7 +97,7 @@ class Tutorial(ChatPoolTest):
         self.assertRegex(self.run_scripted(second), r"muster_acc.*0\.8333")
         for name in MISTAKES:
             self.assertIn(name, self.output_of(jobs))
-        self.assertIn("B answers 1 more correctly than A", self.output_of(compare))
+        self.assertIn("second shows no clear difference from first", self.output_of(compare))
         self.check_pages(self.browse(view))
         self.output_of(remove)
         left = self.output_of(jobs)

@@ -1,17 +1,15 @@
-#include "cli/jobs/model_jobs.h"
+#include "results/summary/model_entries.h"
 
 #include <algorithm>
 #include <tuple>
 
 #include "base/json.h"
-#include "cli/experiments/stored_experiments.h"
-#include "results/ranking/ranking.h"
 #include "wire/runs/experiment.h"
 
-namespace muster::cli {
+namespace muster::results {
 
-Result<std::vector<ModelEntry>> entries_with_run(client::PoolClient& pool, const pb::JobRow& run) {
-  MUSTER_TRY(const auto experiments, experiments_with_run(pool, run.job(), run.run()));
+std::vector<ModelEntry> entries_with_run(const std::vector<pb::Experiment>& experiments,
+                                         const pb::JobRow& run) {
   const auto is_it = [&](const pb::ExperimentRun& one) {
     return one.job() == run.job() && one.run() == run.run();
   };
@@ -42,9 +40,9 @@ std::pair<ModelEntry, ModelEntry> matching_entries(std::vector<ModelEntry> of_a,
   return best;
 }
 
-std::string entry_label(const pb::ExperimentEntry& entry) {
-  return results::label_with_variant(
-      entry.model(), parse_json(entry.variant(), wire::kMaxEntryVariantBytes).value_or(Json()));
+Json entry_variant(const pb::ExperimentEntry& entry) {
+  Json variant = parse_json(entry.variant(), wire::kMaxEntryVariantBytes).value_or(Json());
+  return variant.is_object() ? variant : Json();
 }
 
-}  // namespace muster::cli
+}  // namespace muster::results

@@ -1,0 +1,49 @@
+#include "results/summary/model_pairs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/printable.h"
+
+namespace muster::results {
+
+Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> models,
+                                                      const AnswerReader& reader) {
+  std::vector<std::string> notes;
+  const auto differs = [&](const ModelResult& model) {
+    return differ_in_rules_edition(models.front().parts, model.parts);
+  };
+  if (std::ranges::none_of(models.subspan(1), differs)) return notes;
+  const std::vector<std::string> names = short_names(models);
+  for (size_t i = 0; i < models.size(); ++i) {
+    bool has_changed = false;
+    for (RunItems& part : models[i].parts) {
+      MUSTER_TRY(const Regrading done, reader.regrade(part));
+      has_changed |= done.has_changed;
+      for (const auto& [task, error] : done.failures)
+        notes.push_back(fmt::format("The current rules cannot score {} of {}: {}", printable(task),
+                                    names[i], printable(error.message, 1000)));
+    }
+    if (has_changed)
+      notes.push_back(
+          fmt::format("Another edition of the rules scored {}, so its answers were scored again "
+                      "for this comparison. The stored run is unchanged.",
+                      names[i]));
+  }
+  return notes;
+}
+
+ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const AnswerReader& reader,
+                                     wire::Lead lead) {
+  const auto aligned = align_rules_editions(models, reader);
+  std::vector<PairedTasks> pairs;
+  for (const ModelResult& model : models.subspan(1))
+    pairs.push_back(
+        aligned.and_then([&](const auto&) { return reader.compare(models.front(), model); }));
+  ExperimentSummary summary = summarize(models, pairs, lead);
+  if (aligned) summary.warnings.insert(summary.warnings.end(), aligned->begin(), aligned->end());
+  return summary;
+}
+
+}  // namespace muster::results
