@@ -29,6 +29,21 @@ def test_a_sweep_ranks_the_runs_that_single_calls_give(loopback):
     assert r"Q: {question}\nA:" in str(ranking)
 
 
+def test_any_list_of_models_and_any_name_gives_rows(loopback):
+    loopback.start_pool([[]])
+    models = [NEOX, os.path.join(MODELS, "pythia-14m")]
+    ranking = muster.run(models, "tinyMMLU", name="both", limit=2, **OPTIONS)
+    assert [(row["task"], row["model"]) for row in ranking.rows] == [
+        (task, model) for task in ("tinyMMLU", "questions") for model in models
+    ]
+    assert ranking.means[1]["difference"] == pytest.approx(sum(row["difference"] for row in ranking.rows[1::2]) / 2)
+    assert ranking.verdict.startswith("pythia-14m shows no clear difference from ")
+    again = muster.Job("both", quiet=True).wait()
+    assert (again.rows, again.verdict) == (ranking.rows, ranking.verdict)
+    assert muster.compare(*models).verdict == ranking.verdict
+    assert {row["task"] for row in muster.Job("both/pythia-14m", quiet=True).wait().rows} == {"tinyMMLU", "questions"}
+
+
 def test_a_sweep_and_a_comparison_have_the_divergence(loopback):
     loopback.start_pool([[]])
     options = {"limit": 3, "redundancy": 1, "quiet": True}

@@ -11,6 +11,7 @@ from muster.api.html_table import html_table
 from muster.api.options import JobLocation, StrPath, flags
 from muster.api.program import call
 from muster.api.results import Result
+from muster.api.sweeps import read_verdict
 
 
 @dataclass(frozen=True)
@@ -92,6 +93,7 @@ class Comparison:
     gate: Gate | None = None
     overall: Overall | None = None
     warnings: tuple[str, ...] = ()
+    verdict: str = ""  # The sentence with which `muster compare` ends.
 
     def __bool__(self) -> bool:
         """False only if a gate has failed, so that `assert muster.compare(..., max_drop=0.02)` cannot pass then."""
@@ -102,7 +104,7 @@ class Comparison:
 
     def __str__(self) -> str:
         lines = [f"{name}: {task.summary}" for name, task in self.tasks.items()]
-        return "\n".join([*([self.overall.summary] if self.overall else []), *lines, *self._notes()])
+        return "\n".join([*lines, *self.verdict.splitlines(), *self._notes()])
 
     def _notes(self) -> list[str]:
         notes = [f"{name}: {note}" for name, task in self.tasks.items() for note in task.notes]
@@ -112,7 +114,7 @@ class Comparison:
         rows = [
             (name, one.metric, one.items, one.difference, one.p_value, one.summary) for name, one in self.tasks.items()
         ]
-        title = self.overall.summary if self.overall else ""
+        title = self.verdict
         return html_table(title, ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, self._notes())
 
     def answers(self, show: Literal["changed", "better", "worse", "texts", "all"] = "changed") -> list[Row]:
@@ -152,7 +154,7 @@ def compare(
     gate = _gate(document["gate"]) if "gate" in document else None
     mean = document.get("overall")
     overall = Overall(mean["difference"], _interval(mean), mean["p"], mean["sentence"]) if mean else None
-    return Comparison(tasks, arguments, gate, overall, tuple(document.get("warnings", ())))
+    return Comparison(tasks, arguments, gate, overall, tuple(document.get("warnings", ())), read_verdict(document))
 
 
 def _run_argument(run: object, where: list[str]) -> str:

@@ -5,7 +5,7 @@ import math
 import os
 import re
 import time
-from typing import Literal, Unpack, cast
+from typing import Any, Literal, Unpack, cast, overload
 
 from muster.api.errors import JobCancelledError, JobFailedError, MusterError, TryLaterError, UsageError
 from muster.api.options import (
@@ -26,6 +26,7 @@ from muster.api.options import (
 from muster.api.program import Event, call
 from muster.api.questions import Questions, with_questions
 from muster.api.results import Result, check_job, job_id, read_partial, read_result
+from muster.api.sweeps import Ranking, read_ranking, sweep
 
 State = Literal["running", "failed", "cancelled", "done"]
 
@@ -33,6 +34,7 @@ _JOB_ID = re.compile(r"[0-9a-f]+(\.\d+)?")
 _MIN_WAIT_SECONDS = 2  # Even a finished job's results take a moment to fetch.
 
 
+@overload
 def run(
     model: StrPath,
     tasks: Tasks = None,
@@ -40,15 +42,35 @@ def run(
     questions: Questions = None,
     quiet: bool = False,
     **options: Unpack[RunOptions],
-) -> Result:
+) -> Result: ...
+@overload
+def run(
+    model: list[Any] | tuple[StrPath, ...],
+    tasks: Tasks = None,
+    *,
+    questions: Questions = None,
+    quiet: bool = False,
+    **options: Unpack[RunOptions],
+) -> Ranking: ...
+def run(
+    model: StrPath | list[Any] | tuple[StrPath, ...],
+    tasks: Tasks = None,
+    *,
+    questions: Questions = None,
+    quiet: bool = False,
+    **options: Unpack[RunOptions],
+) -> Result | Ranking:
     """Evaluates a Hub model or a directory, and waits for the result. The options are the flags of `muster run`.
 
+    A list of models gives the result of `sweep`.
     With `backend="local-chat-completions"`, `model` is a name on the server that `model_args` has as `base_url`.
     `questions` are rows or a DataFrame with the columns of a benchmark file. They become the task "questions".
 
     Messages and progress go to sys.stderr unless `quiet`. After a KeyboardInterrupt, a job on a standing pool keeps
     running, and the same call attaches to it. A run with `local` or `slurm` is kept on this machine, unless `no_keep`.
     """
+    if isinstance(model, list | tuple):
+        return sweep(model, tasks, questions=questions, quiet=quiet, **options)
     location = flags({name: value for name, value in options.items() if name in ConnectionOptions.__annotations__})
     if is_kept_locally(options):
         location = flags({"local": True, "no_keep": options.get("no_keep")})
@@ -111,10 +133,11 @@ class Job:
 
     def wait(
         self, timeout: float | None = None, *, quiet: bool | None = None, **options: Unpack[WaitOptions]
-    ) -> Result:
+    ) -> Result | Any:
         """Returns the result, or raises WaitTimeoutError after `timeout` seconds, but no sooner than after 2.
 
         Scoring on this machine does not count towards the timeout. `quiet` defaults to the job's own.
+        The name of several models or variants gives a `Ranking`.
         """
         deadline = math.inf if timeout is None else time.monotonic() + max(timeout, _MIN_WAIT_SECONDS)
         quiet = self._quiet if quiet is None else quiet
@@ -147,11 +170,10 @@ class Job:
                 warnings += check_job(output, lines).warnings
             except JobFailedError as error:
                 failure = failure or error
-            lines += output.events("done")
-        # Joining the jobs of a sweep would show one model's scores as those of all.
-        tasks = [task for line in lines for task in line.get("results", {}).get("results", ())]
-        if len(self._parts) == 1 and len(set(tasks)) < len(tasks):
-            raise UsageError(f"{self.id!r} names a sweep; name one of its runs, which 'muster jobs' lists")
+            summary = next(iter(output.events("summary")), {})
+            if summary and "joined" not in summary and not failure:
+                return read_ranking(summary, warnings)
+            lines += [summary["joined"]] if "joined" in summary else output.events("done")
         if failure:
             failure.partial = read_partial(lines, warnings, self._connection)
             raise failure

@@ -124,7 +124,7 @@ def is_kept_locally(options: Mapping[str, object]) -> bool:
 def run_arguments(model: StrPath, tasks: Tasks, options: Mapping[str, object]) -> list[str]:
     """The arguments of `muster run` for one model."""
     if not isinstance(model, str | os.PathLike) or _is_sweep(os.fspath(model)) or options.get("revisions"):
-        raise UsageError(f"expected one model, not a sweep of {model!r}; call muster.submit for each model")
+        raise UsageError(f"expected one model, not a sweep of {model!r}; pass it to muster.sweep, or submit each model")
     if options.get("vary"):
         raise UsageError("vary gives several runs; pass it to muster.sweep")
     return sweep_arguments(model, tasks, {}, options)

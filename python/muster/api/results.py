@@ -134,6 +134,15 @@ class Result:
         return [row for job in jobs for row in read_answers(job, self._location, self._gradings.get(job), name)]
 
     @property
+    def rows(self) -> list[dict[str, Any]]:
+        """One row per task and metric. `pandas.DataFrame` takes the list."""
+        return [
+            {"task": task.name, "metric": name, "model": self.model, "score": metric.value, "stderr": metric.stderr}
+            for task in self.tasks.values()
+            for name, metric in task.metrics.items()
+        ]
+
+    @property
     def scores(self) -> dict[str, float]:
         """Every value, under "TASK/METRIC"."""
         tasks = self.tasks.values()
