@@ -4,7 +4,7 @@ import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
 import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
-import { experiment_page, experiments } from './fixtures_experiments.ts';
+import { experiment_page, experiments, summary } from './fixtures_experiments.ts';
 import { checkpoint_scores, model_sweeps, ranking } from './answers_sweeps.ts';
 import { board_detail, board_list } from './answers_boards.ts';
 import { account } from './answers_account.ts';
@@ -150,6 +150,7 @@ const kAnswers: Record<string, Ask> = {
   getCheckpoints: (_p, _q, _b, s) => ok(checkpoint_scores(s)),
   listExperiments: (_p, q, _b, s) => ok(experiment_page(q, s)),
   getExperiment: (p, _q, _b, s) => experiments(s).filter(({ id }) => id === p['id']).map(ok)[0] ?? not_found('You have no such experiment.'),
+  getSummary: (_p, q, _b, s) => summary(q, s).map(ok)[0] ?? not_found('No such experiment has a score that you may see.'),
   getRanking: (_p, q) => ranking(q),
   listTasks: () => ok({ ...fx.task_list(), has_lm_eval: true }),
   searchLmEvalTasks: (_p, q) => {

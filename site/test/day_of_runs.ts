@@ -31,11 +31,14 @@ async function open_experiment(name: string): Promise<void> {
 try {
   await page.goto(link);
   await page.getByRole('heading', { name: 'sizes', level: 1 }).waitFor();
-  const last = row_of('./models/large');
-  assert.match(await last.innerText(), /\d\.\d{4}/);
+  const last = row_of('large').first();
+  assert.match(await last.innerText(), /\d\.\d to /);
   assert.ok((await last.boundingBox())!.y < 700);
   await page.locator('#all li').nth(10).waitFor();
   await check_page();
+  await last.getByRole('link').click();
+  await page.getByRole('heading', { name: 'Items' }).waitFor();
+  await page.getByRole('region', { name: 'Summary' }).getByText(/^large .* small/).waitFor();
 
   await open_experiment('<b>50%_of|it');
   await page.getByText('--tasks choices.csv,topics.csv').waitFor();

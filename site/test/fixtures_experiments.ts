@@ -47,3 +47,25 @@ export function experiment_page(query: URLSearchParams, scenario: fx.Scenario): 
   const items = found.slice(0, limit).map((one) => Object.fromEntries(Object.entries(one).filter(([key]) => !kOnlyInDetail.includes(key))));
   return { items, next: found.length > limit ? '1' : null };
 }
+
+export const kColleaguesExperiment = fx.hex(899, 16);
+
+// One summary, or none. Two runs and the colleague's experiment have two of the models of the first experiment.
+export function summary(query: URLSearchParams, scenario: fx.Scenario): fx.Schemas['Summary'][] {
+  const asked = query.get('experiment') ?? kColleaguesExperiment, is_pair = asked === kColleaguesExperiment;
+  const points = (share: number) => `${share > 0 ? '+' : ''}${(100 * share).toFixed(1)}`;
+  return experiments(scenario).filter(({ id }) => id === (is_pair ? experiment_id('models') : asked)).map((experiment) => {
+    const rows = experiment.rows.slice(0, is_pair ? 2 : undefined);
+    const models = rows.map(({ model, variant, runs }) => ({ name: variant || model, model, variant: {}, state: runs[0]!.state }));
+    const tasks = experiment.columns.filter((column) => !column.measures_divergence).map(({ task, metric }, t) => ({
+      task, metric, is_share: true, is_at_chance: t === 0,
+      cells: rows.map(({ cells }, m): fx.Schemas['SummaryCell'] => {
+        if (cells.length === 0) return { score: null, text: '' };
+        const difference = 0.06 * m * (t === 1 ? -1 : 1), low = difference - 0.08, high = difference + 0.08;
+        const change = { difference, text: points(difference), trend: low > 0 ? 'better' : high < 0 ? 'worse' : 'unclear', interval: { low, high, text: `${points(low)} to ${points(high)}` }, loss: { ratio: m, is_far_higher: m > 1 } } as const;
+        return { score: 0.4 + difference, text: points(0.4 + difference).slice(1), run: `${cells[0]!.job}.1`, ...(m > 0 && { change }) };
+      }),
+    }));
+    return { models, tasks, caption: 'acc in %; 100 random questions each.', warnings: is_pair ? [] : [fx.kHostile.markup], verdicts: [{ text: `${models.at(-1)!.name} is mixed against ${models[0]!.name}.`, trend: 'mixed' }] };
+  });
+}

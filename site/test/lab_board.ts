@@ -24,6 +24,8 @@ try {
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'All boards' }).waitFor();
+  await page.goto(`${base}/leaderboard`);
+  await page.getByText('Ranks are unpaired, so').waitFor();
 
   await page.goto(base);
   await page.getByText('own questions or an uploaded task').first().waitFor();

@@ -1,7 +1,7 @@
 // Every page in every state: which URL, in which pool. `does` brings a page into its state after it was opened.
 import type { Page } from 'playwright-core';
 import { kDropped, kJobs, kOfPlugin, kOwnFile, kWithGroups, hex, model } from './fixtures.ts';
-import { experiment_id, kExperiments } from './fixtures_experiments.ts';
+import { experiment_id, kColleaguesExperiment, kExperiments } from './fixtures_experiments.ts';
 import { kChatItem } from './fixtures_items.ts';
 
 export interface View { name: string; url: string; pool?: string; does?: (page: Page) => Promise<void>; expects?: number }
@@ -31,6 +31,7 @@ export const kViews: View[] = [
   { name: 'experiments-none-found', url: '/experiments?q=zzzz', pool: 'user=operator' },
   { name: 'experiments-error', url: '/experiments', pool: 'user=lender&fail=/experiments', expects: 503 },
   { name: 'experiment-missing', url: '/experiments/0000000000000000', pool: 'user=lender', expects: 404 },
+  { name: 'experiment-of-colleague', url: `/experiments/${kColleaguesExperiment}`, pool: 'user=lender', expects: 404, does: (page) => page.getByRole('region', { name: 'Summary' }).waitFor() },
   { name: 'experiment-signed-out', url: `/experiments/${experiment_id('models')}` },
   { name: 'experiment-of-link', url: sweep_link, pool: 'user=lender', does: (page) => page.getByRole('heading', { name: 'lr3', level: 1 }).waitFor() },
   { name: 'experiment-of-link-signed-out', url: sweep_link, does: (page) => page.getByRole('heading', { name: 'Scores over training' }).waitFor() },

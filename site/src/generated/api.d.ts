@@ -1475,6 +1475,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/summary": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Summarize an experiment, or the models of two runs
+         * @description Give either `experiment`, which needs a sign-in, or `a` and `b`. Of another user's experiment, the reply has only the finished runs that the caller can already see, under their public labels. All pairs share the limits of one comparison.
+         */
+        get: operations["getSummary"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/ranking": {
         parameters: {
             query?: never;
@@ -5000,6 +5020,89 @@ export interface components {
             /** @description The latest first. */
             items: components["schemas"]["Experiment"][];
             next: components["schemas"]["Next"];
+        };
+        /**
+         * @description What a test shows after the correction for all models and tasks.
+         * @enum {string}
+         */
+        Trend: "unclear" | "better" | "worse" | "mixed";
+        /** @description One model's score. */
+        SummaryCell: {
+            /** @description Null if it has no final one. */
+            score: number | null;
+            /** @description As muster prints it. A share is in percent. */
+            text: string;
+            /** @description The run that has it, as JOB.RUN. */
+            run?: string;
+            /** @description From the first model, on the questions that both answered. */
+            change?: {
+                /** @description In the score's unit. */
+                difference: number | null;
+                /** @description As muster prints it. A share is in percent. */
+                text: string;
+                trend: components["schemas"]["Trend"];
+                /** @description At 95%, without a correction. */
+                interval?: {
+                    /** @description Its lower end. */
+                    low: number | null;
+                    /** @description Its upper end. */
+                    high: number | null;
+                    /** @description As muster prints it. A share is in percent. */
+                    text: string;
+                };
+                /** @description The loss on the right answers. */
+                loss?: {
+                    /** @description 2 means that it has doubled. */
+                    ratio: number | null;
+                    /** @description Whether it has clearly risen by half or more. */
+                    is_far_higher: boolean;
+                };
+            };
+        };
+        /** @description A task, a group, or the mean of those that are shares. */
+        SummaryRow: {
+            /** @description Its name. */
+            task: string;
+            /** @description Empty for the mean. */
+            metric: string;
+            /** @description Whether the scores lie between 0 and 1, and higher is better. */
+            is_share: boolean;
+            /** @description Whether the first model is not clearly better than guessing. */
+            is_at_chance: boolean;
+            /** @description By model. */
+            cells: components["schemas"]["SummaryCell"][];
+        };
+        /** @description The scores of several models, and how each differs from the first. */
+        Summary: {
+            /** @description The first is the baseline. */
+            models: {
+                /** @description A short name that differs from the others. */
+                name: string;
+                /** @description As its owner typed it. Others get its label. */
+                model: string;
+                /** @description The values of --vary. */
+                variant: {
+                    [key: string]: unknown;
+                };
+                /** @description `done`, or else why its scores are not final. */
+                state: string;
+                trend?: components["schemas"]["Trend"];
+            }[];
+            /** @description KL divergences and tasks without a score are left out. */
+            tasks: components["schemas"]["SummaryRow"][];
+            mean?: components["schemas"]["SummaryRow"];
+            /** @description The metrics and the settings. */
+            caption: string;
+            /** @description Why a score may mislead. */
+            warnings: string[];
+            /** @description One for each later model, or for each outcome if there are many. */
+            verdicts: {
+                /** @description For people to read. */
+                text: string;
+                trend: components["schemas"]["Trend"];
+            }[];
+            /** @description False if it has only the first model and the latest ones, with 64 runs on a pool. */
+            is_complete?: boolean;
         };
         /** @description An experiment with its runs and scores. */
         ExperimentDetail: {
@@ -10250,6 +10353,42 @@ export interface operations {
             };
             400: components["responses"]["BadRequest"];
             401: components["responses"]["Unauthorized"];
+            404: components["responses"]["NotFound"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getSummary: {
+        parameters: {
+            query?: {
+                /** @description The experiment's id. */
+                experiment?: string;
+                /** @description The baseline, as JOB.RUN. In the caller's own experiment, it stands for its model with all tasks. */
+                a?: string;
+                /** @description The other run, in the same form. */
+                b?: string;
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Summarize an experiment, or the models of two runs */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Summary"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
             404: components["responses"]["NotFound"];
             429: components["responses"]["TooManyRequests"];
             500: components["responses"]["Internal"];

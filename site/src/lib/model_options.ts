@@ -12,6 +12,13 @@ export function gguf_file({ options }: WithOptions): string | undefined {
   return found?.[1] ?? found?.[2];
 }
 
+/** The run's adapter, such as "./lora" or "org/lora", if it has one. A folder's name has no slash. */
+export function adapter_name({ options }: WithOptions): string | undefined {
+  const found = /(?:^|,)peft=(?:"([^"]*)"|([^,]*))/.exec(options ?? '');
+  const name = (found?.[1] ?? found?.[2])?.replace(/@[0-9a-f]+$/, '');
+  return name === undefined || name.includes('/') ? name : `./${name}`;
+}
+
 /** A run's model, named so that the checkpoints of a sweep differ: "org/model@step1000", "./run-a/checkpoint-500" or "./q/m-Q8_0.gguf". */
 export function checkpoint_label(model: Checkpoint): string {
   const { name, label, revision } = model;

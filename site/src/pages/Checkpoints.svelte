@@ -39,7 +39,7 @@
   <Shown of={table} what="The table of checkpoints" bars={8}>
     {#snippet children(data)}
       {@const grid = checkpoint_grid(matching_scores(data, phrase), place.query.get('setting')?.split(',') ?? [])}
-      {#if grid.rows.length > 0}<ScoreGrid {grid} heading="Checkpoint" />
+      {#if grid.rows.length > 0}<ScoreGrid {grid} />
       {:else}<section class="card"><Empty says={data.rows.length > 0 ? `No score matches “${phrase}”.` : 'None of your runs has a score yet.'}><a class="button" href={runs_path}>All your runs</a></Empty></section>{/if}
       {#if trainings.length > 0}<TrainingPlot {trainings} />{/if}
       {#if !data.is_complete}<p class="caption">The table lacks older runs or further tasks. <a href={runs_path}>All your runs</a></p>{/if}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Is B really better? One sentence decides; then the difference with its interval, the four counts, the items.
+  // The summary of two runs' models, and then one task: its test, the four counts and the items.
   import AxisLine from '../parts/scores/AxisLine.svelte';
   import CompareItems from '../parts/items/CompareItems.svelte';
   import CompareTexts from '../parts/items/CompareTexts.svelte';
@@ -13,6 +13,8 @@
   import Pager from '../parts/controls/Pager.svelte';
   import RunPicker from '../parts/jobs/RunPicker.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import SummaryPlot from '../parts/summary/SummaryPlot.svelte';
+  import { answers_path } from '../parts/summary/answers_path.ts';
   import VerdictChoice from '../parts/scores/VerdictChoice.svelte';
   import { verdict_of } from '../parts/scores/verdict.ts';
   import { run_label } from '../parts/scores/comparison.ts';
@@ -33,10 +35,18 @@
   const a = $derived(side('a')), b = $derived(side('b'));
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
   const verdict = $derived(verdict_of(place.query));
-  const has_answers_first = place.query.has('only');
+  let has_answers_first = $state(place.query.has('only'));
+  function open_answers(): void {
+    has_answers_first = true;
+    scrollTo(0, 0);
+  }
   const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, verdict, only, cursor: place.query.get('cursor') ?? undefined });
   const comparison = resource((signal) => GET('/compare', { params: { query }, signal }), { when: () => a !== null && b !== null, identity: () => `${a}|${b}` });
   const data = $derived(a !== null && b !== null ? comparison.data : null);
+  // A named grading may cover only these two runs, and not their models' other tasks.
+  const has_summary = $derived(data?.task != null && ['leading', 'lm_eval', 'default'].includes(verdict));
+  const summary = resource((signal) => GET('/summary', { params: { query: { a: a ?? '', b: b ?? '', verdict } }, signal }), { when: () => has_summary });
+  const is_summarized = $derived(has_summary && !summary.problem && summary.data?.tasks.length !== 0);
   // A link to two runs opens on their scores. The fields stay open for someone who is choosing.
   let is_picking = $state(false);
   $effect.pre(() => {
@@ -88,15 +98,18 @@
         {@render task_picker()}
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
-        {#if data.overall}<p class="overall" dir="auto">{unbroken(data.overall.sentence)}</p>{/if}
+        {#snippet overview()}
+          {#if has_summary}<Shown of={summary} what="The summary" bars={3}>{#snippet children(whole)}{#if is_summarized}<SummaryPlot summary={whole} answers={answers_path} onopen={open_answers} />{/if}{/snippet}</Shown>{/if}
+        {/snippet}
+        {#if !has_answers_first}{@render overview()}{/if}
         {@render task_picker()}
         <dl class="runs">
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             <div><dt><span class="strong">{letter}</span> <a class="cut" dir="auto" href={run_path(one.job, one.run)}>{run_label(one)}</a></dt><dd>{one.score ? score(one.score.value) : kNone}</dd></div>
           {/each}
         </dl>
-        <p class="sentence" class:of-one={data.overall !== undefined}>{unbroken(data.whole_sentence ?? data.sentence ?? '')}</p>
-        <Notes notes={data.notes} />
+        <p class="sentence">{unbroken(data.whole_sentence ?? data.sentence ?? '')}</p>
+        {#each data.notes ?? [] as note, index (index)}<p class="second small-text" dir="auto">{note}</p>{/each}
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
         {:else if data.a.score?.uploaded && !session.is_local}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
@@ -117,8 +130,7 @@
             {/if}
             <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
             {#if data.test}<p class="caption">The runs are compared {unit} by {unit} with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
-            <Notes notes={data.a.score?.notes} title="Notes on A" />
-            <Notes notes={data.b.score?.notes} title="Notes on B" />
+            {#if !is_summarized}<Notes notes={data.a.score?.notes} title="Notes on A" /><Notes notes={data.b.score?.notes} title="Notes on B" />{/if}
           </section>{/if}
         {/snippet}
         <!-- A link to the answers that changed shows those first. -->
@@ -135,7 +147,7 @@
             <Pager next={data.next} />
           </section>
         {/if}
-        {#if has_answers_first}{@render scores()}{/if}
+        {#if has_answers_first}{@render scores()}{@render overview()}{/if}
       {/if}
     {/snippet}
   </Shown>
@@ -147,10 +159,8 @@
   .runs { display: flex; flex-wrap: wrap; gap: 0.25rem 2.5rem; margin: 0 }
   .runs div { min-width: 0; max-width: 100% }
   .runs dt { display: flex; gap: 0.5rem }
-  .runs dd { margin: 0; font-size: var(--size-24); font-weight: 600; font-variant-numeric: tabular-nums }
-  .sentence { font-size: var(--size-24); font-weight: 600; line-height: 1.3; letter-spacing: -0.01em; max-width: 90ch }
-  .overall { font-size: var(--size-17); font-weight: 600; max-width: 90ch }
-  .sentence.of-one { font-size: var(--size-17) }
+  .runs dd { margin: 0; font-weight: 600; font-variant-numeric: tabular-nums }
+  .sentence { font-weight: 600; max-width: 110ch }
   .figure { white-space: nowrap }
   .metric { font-weight: 400 }
   .line { display: grid; grid-template-columns: 1rem minmax(4rem, 20rem) 5rem minmax(0, 1fr); gap: 0.75rem; align-items: center }
@@ -160,7 +170,6 @@
   @media (max-width: 639px) {
     .pickers { grid-template-columns: minmax(0, 1fr) }
     .pickers button { justify-self: start }
-    .sentence { font-size: var(--size-17) }
     /* The name has a line of its own. */
     .line { grid-template-columns: 1rem 4.75rem minmax(0, 1fr); gap: 0 0.4rem }
     .line > :nth-child(2) { grid-column: 2 / -1 }

@@ -11,5 +11,5 @@
 {#if session.user || session.is_local}
   <ExperimentView id={params['id']!} />
 {:else if session.known}
-  <NeedsSignIn title="Experiment" why="Sign in to see this experiment. Only its owner and operators can." />
+  <NeedsSignIn title="Experiment" why="Sign in to see this experiment." />
 {:else}<WhoAsks />{/if}

@@ -53,7 +53,7 @@
           <BoardTables detail={data} />
           <p class="caption">
             {session.is_local ? 'These are your own questions, not a public benchmark.' : 'These are the lab’s own questions, not a public benchmark. Visitors see the scores of public runs, but not this board.'}
-            A <Definition term="rank" text="rank" /> is a range where intervals overlap. The baseline is the first row.
+            A <Definition term="rank" text="rank" /> is a range where the scores’ own intervals overlap. Ranks are unpaired, so the paired difference from the first row can be clear even within such a range.
           </p>
         {/snippet}
       </Shown>

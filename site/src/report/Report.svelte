@@ -5,6 +5,7 @@
   import Notes from '../parts/scores/Notes.svelte';
   import RankingTable from '../parts/scores/RankingTable.svelte';
   import SweepPlot from '../parts/scores/SweepPlot.svelte';
+  import SummaryPlot from '../parts/summary/SummaryPlot.svelte';
   import { letter_of, type ReportData } from './data.ts';
   import ReportAnswers from './ReportAnswers.svelte';
   import ReportComparison from './ReportComparison.svelte';
@@ -13,16 +14,15 @@
 
   const labels = $derived([...new Set(data.runs.map((run) => run.label))]);
   const title = $derived(labels.length <= 2 ? labels.join(' and ') : `${labels[0]} and ${counted(labels.length - 1, 'other run')}`);
+  const is_summarized = $derived(data.summary.models.length > 1 && data.summary.tasks.length > 0);
+  let task_name = $state('');
+  // A group has its answers under its tasks' names.
+  const open_answers = (task: string) => (task_name = data.answers.some((one) => one.task === task) ? task : '');
 </script>
 
 <svelte:head><title>{title} · muster report</title></svelte:head>
 
-<header class="frame"><Logo />muster report</header>
-<main class="stack wide">
-  <h1 dir="auto">{title}</h1>
-  {#if data.overall !== ''}<p class="overall" dir="auto">{data.overall}</p>{/if}
-  <Notes notes={data.warnings} title="Warnings" />
-  {#if data.gate !== ''}<pre class="card text-block" dir="auto">{data.gate}</pre>{/if}
+{#snippet tasks()}
   {#each data.comparisons as comparison, index (index)}<ReportComparison {comparison} />{/each}
   {#each data.scores as ranked, index (index)}
     <section class="card stack tight">
@@ -36,6 +36,16 @@
       </RankingTable>
     </section>
   {/each}
+{/snippet}
+
+<header class="frame"><Logo />muster report</header>
+<main class="stack wide">
+  <h1 dir="auto">{title}</h1>
+  {#if is_summarized}<SummaryPlot summary={data.summary} answers={() => '#answers-title'} onopen={open_answers} />{/if}
+  <Notes notes={[...(is_summarized ? [] : data.summary.warnings), ...data.warnings]} title="Warnings" />
+  {#if data.gate !== ''}<pre class="card text-block" dir="auto">{data.gate}</pre>{/if}
+  {#if is_summarized}<details open={data.scores.length > data.summary.tasks.length}><summary>Each task in detail</summary><div class="stack wide">{@render tasks()}</div></details>
+  {:else}{@render tasks()}{/if}
   {#each data.series as series, index (index)}
     <section class="card stack tight"><h2><bdi>{series.task}</bdi> over training</h2>{#if series.settings_label}<p class="second small-text" dir="auto">{series.settings_label}</p>{/if}<SweepPlot {series} marked={null} has_notes={false} /></section>
   {/each}
@@ -43,13 +53,13 @@
     <h2 id="runs-title">Runs and their settings</h2>
     {#each data.runs as run, index (index)}<ReportRun {run} {index} is_open={data.runs.length === 1} />{/each}
   </section>
-  <ReportAnswers tasks={data.answers} runs={data.runs} left_out={data.left_out} />
+  <ReportAnswers bind:task_name tasks={data.answers} runs={data.runs} left_out={data.left_out} />
 </main>
 <footer class="caption">Written by muster {data.version}. Intervals are 95% confidence intervals.</footer>
 
 <style>
   main, footer { max-width: 85rem; margin-inline: auto; padding: 1.5rem }
-  .overall { font-size: var(--size-17); font-weight: 600; max-width: 90ch }
+  summary { cursor: pointer; padding-block: 0.25rem }
   footer { padding-top: 0 }
   @media (max-width: 639px) { main, footer { padding-inline: 1rem } }
 </style>

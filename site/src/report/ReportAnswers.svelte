@@ -5,10 +5,10 @@
   import ComparedText from '../parts/items/ComparedText.svelte';
   import Notes from '../parts/scores/Notes.svelte';
   import { has_phrase, kFilters, letter_of, type Run, type TaskAnswers } from './data.ts';
-  let { tasks, runs, left_out }: { tasks: TaskAnswers[]; runs: Run[]; left_out: string[] } = $props();
+  let { tasks, runs, left_out, task_name = $bindable() }: { tasks: TaskAnswers[]; runs: Run[]; left_out: string[]; task_name: string } = $props();
 
   const kPageSize = 25;
-  let phrase = $state(''), task_name = $state(''), filter = $state<keyof typeof kFilters>('All'), limit = $state(kPageSize);
+  let phrase = $state(''), filter = $state<keyof typeof kFilters>('All'), limit = $state(kPageSize);
 
   const names = $derived([...new Set(tasks.map(({ task }) => task))]);
   const all = $derived(tasks.flatMap((task) => task.questions.map((question) => ({ task, question }))));

@@ -19,7 +19,7 @@ export type Answer = ShownAnswer & Required<Pick<ShownAnswer, 'text'>> & { has_v
 export interface Question { id: number; question: string; choices: string[]; target: string; columns: [string, string][]; has_changed: boolean; answers: (Answer | null)[] }
 export interface TaskAnswers { task: string; runs: number[]; total: number; questions: Question[] }
 export interface ReportData {
-  version: string; gate: string; overall: string; runs: Run[]; scores: Schemas['RankedTask'][]; comparisons: Comparison[]; series: PlottedSeries[];
+  version: string; gate: string; summary: Schemas['Summary']; runs: Run[]; scores: Schemas['RankedTask'][]; comparisons: Comparison[]; series: PlottedSeries[];
   answers: TaskAnswers[]; warnings: string[]; left_out: string[];
 }
 

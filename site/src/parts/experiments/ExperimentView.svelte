@@ -6,11 +6,11 @@
   import { place } from '../../lib/router.svelte.ts';
   import { session } from '../../lib/session.svelte.ts';
   import Command from '../controls/Command.svelte';
-  import Missing from '../display/Missing.svelte';
   import Shown from '../display/Shown.svelte';
   import When from '../display/When.svelte';
   import { verdict_of } from '../scores/verdict.ts';
   import VerdictChoice from '../scores/VerdictChoice.svelte';
+  import ExperimentSummary from '../summary/ExperimentSummary.svelte';
   import { experiment_facts, experiment_title } from './experiment_words.ts';
   import ExperimentAnswer from './ExperimentAnswer.svelte';
   import OpenRuns from './OpenRuns.svelte';
@@ -34,7 +34,7 @@
 <svelte:window onfocus={() => detail.again(kCalm_ms)} />
 
 <Shown of={detail} what="This experiment" bars={6}>
-  {#snippet missing(problem)}<Missing {problem} what="experiment" asked={id} />{/snippet}
+  {#snippet missing()}<ExperimentSummary {id} is_foreign />{/snippet}
   {#snippet children(experiment)}
     {@const { command, owner } = experiment}
     <header class="stack tight">

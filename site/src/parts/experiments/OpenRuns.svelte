@@ -10,8 +10,8 @@
 
   const kFirstRuns = 4;
   let shows_all = $state(false);
-  const all = $derived(experiment.rows.flatMap((row) => row.runs.flatMap((run, part) => (row.cells.some((cell) => cell.job === run.job) ? [] : [{
-    run, label: entry_names(row, experiment).label + (row.runs.length > 1 ? `, part ${part + 1}` : ''),
+  const all = $derived(experiment.rows.flatMap((row) => row.runs.flatMap((run) => (row.cells.some((cell) => cell.job === run.job) ? [] : [{
+    run, label: entry_names(row, experiment).label + (row.runs.length > 1 ? ', some tasks' : ''),
   }]))));
   const is_running = (run: Run) => run.state === 'running' || run.unfinished === 'running';
   const shape_of = (run: Run) => (is_running(run) ? 'running' : run.state === 'unsubmitted' ? 'away' : run.state);

@@ -11,8 +11,8 @@
   import { carrying, verdict_of } from '../scores/verdict.ts';
   import { kMaxRankedRuns } from './divergences.svelte.ts';
   import type { RankableTask } from './score_grid.ts';
-  // There is at least one task. `onfailure` is called if the runs cannot be ranked.
-  let { tasks, onfailure }: { tasks: RankableTask[]; onfailure?: () => void } = $props();
+  // There is at least one task.
+  let { tasks }: { tasks: RankableTask[] } = $props();
 
   const id = $props.id();
   const chosen = $derived(tasks.find(({ task }) => task === place.query.get('rank')) ?? tasks[0]!);
@@ -22,9 +22,6 @@
   const runs = $derived(listed.map(({ word }) => word).join(','));
   const baseline = $derived((listed.find(({ word }) => word === place.query.get('baseline')) ?? listed[0]!).word);
   const ranking = resource((signal) => GET('/ranking', { params: { query: { runs, task, verdict, baseline } }, signal }), { identity: () => task });
-  $effect(() => {
-    if (ranking.problem) onfailure?.();
-  });
 </script>
 
 <section class="card stack tight" aria-labelledby={id}>

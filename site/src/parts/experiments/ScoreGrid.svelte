@@ -12,8 +12,7 @@
   import GridCell from './GridCell.svelte';
   import RankingCard from './RankingCard.svelte';
   import { choosing, type Grid, type GridColumn, type RankableTask, ranked_run, type RankedRun, type Setting } from './score_grid.ts';
-  // `ranks`: the page has no ranking of its own.
-  let { grid, heading, ranks = true }: { grid: Grid; heading: string; ranks?: boolean } = $props();
+  let { grid }: { grid: Grid } = $props();
 
   const kRowsPerStep = 30;
   let limit = $state(kRowsPerStep), width = $state(0), selected = $state.raw<RankableTask>({ task: '', runs: [] });
@@ -38,10 +37,10 @@
     const others = selected.task === task ? selected.runs.filter(({ word }) => word !== run.word) : [];
     selected = { task, runs: is_selected(task, run) ? others : [...others, run] };
   }
-  const can_rank = $derived(ranks && selected.runs.length > 1 && grid.columns.some(({ task, is_scored }) => task === selected.task && is_scored));
+  const can_rank = $derived(selected.runs.length > 1 && grid.columns.some(({ task, is_scored }) => task === selected.task && is_scored));
 </script>
 
-<section class="card" aria-label="Scores by {heading.toLowerCase()} and task">
+<section class="card" aria-label="Scores by checkpoint and task">
   <div bind:clientWidth={width}>
     {#if shown.length < grid.columns.length}
       <nav class="row pages small-text no-print" aria-label="Tasks of the table">
@@ -54,7 +53,7 @@
     <table class="table">
       <thead>
         <tr>
-          <th scope="col"><span class="task">{heading}</span></th>
+          <th scope="col"><span class="task">Checkpoint</span></th>
           {#each shown as { column, index }, n (index)}
             <th scope="col" style:width="{widths.columns[n]}px">
               <bdi class="task">{#each words_of_task(column.task) as word, i (i)}{#if i > 0}<wbr />{/if}{word}{/each}</bdi>
@@ -76,16 +75,15 @@
           <tr>
             <th scope="row">
               {#snippet title()}{#each row.title.split(/(?<=[/:])|(?=@)/) as part, n (n)}{#if n > 0}<wbr />{/if}{part}{/each}{/snippet}
-              {#if row.model}<a class="title" href={model_path(row.model, true)} dir="auto">{@render title()}</a>{:else}<bdi class="title">{@render title()}</bdi>{/if}
+              <a class="title" href={model_path(row.model, true)} dir="auto">{@render title()}</a>
               {#each row.details as detail (detail)}<span class="caption facts" dir="auto" title={detail}>{#each detail.split(/(?<==)/) as part, n (n)}{part}<wbr />{/each}</span>{/each}
             </th>
             {#each shown as { column, index }, n (index)}
-              {@const { cell, caption, elsewhere } = row.places[index]!}
+              {@const { cell, elsewhere } = row.places[index]!}
               <td>
                 {#if cell}
                   {@const run = ranked_run(cell, row)}
                   <GridCell {cell} {column} label={row.label} axis={axes[n]!} measured={divergences.of({ task: column.task, cell })} is_selected={is_selected(column.task, run)} toggle={() => toggle(column.task, run)} />
-                  {#if caption !== ''}<span class="caption facts" dir="auto" title={caption}>{caption}</span>{/if}
                 {:else if elsewhere}
                   <a class="caption cut elsewhere" href={setting_path(column, elsewhere)} title="Show {column.task} with {elsewhere.label}" dir="auto">{widths.is_roomy || elsewhere.label.length <= 12 ? elsewhere.label : 'other setting'}</a>
                 {/if}
@@ -117,7 +115,6 @@
   .table :is(th, td) { padding-right: 0.35rem; white-space: normal; vertical-align: top; font-weight: 400 }
   .task { color: var(--text); font-weight: 600 }
   .title { display: inline-block; padding-block: 0.15rem; min-height: 1.5rem }
-  bdi.title { color: var(--text) }
   tbody tr:last-child th { border-bottom: 0 }
   .facts { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 4; line-clamp: 4; overflow: hidden }
   /* A column is too narrow for a setting's label, so the list lies unseen over a short one. */

@@ -1,7 +1,7 @@
-// Lays out the scores of checkpoints, or of an experiment's models and variants, with one column for each task.
+// Lays out the scores of checkpoints, with one column for each task.
 import type { Schemas } from '../../lib/api.ts';
 import { counted } from '../../lib/format.ts';
-import { checkpoint_label, further_options, with_options } from '../../lib/model_options.ts';
+import { adapter_name, checkpoint_label, further_options, with_options } from '../../lib/model_options.ts';
 import { metric, run_word } from '../../lib/words.ts';
 
 type Checkpoints = Pick<Schemas['CheckpointTable'], 'columns' | 'rows'>;
@@ -12,10 +12,10 @@ export type Cell = Schemas['CheckpointCell'];
 // One way in which a task was run. `label` has what tells it from the others, and `rows` counts its scores.
 export interface Setting { id: string; label: string; rows: number; is_shown: boolean }
 export interface GridColumn { task: string; facts: string[]; is_scored: boolean; measures_divergence: boolean; settings: Setting[] }
-// A row's place in a column: a score, or else the setting under which it has one. `caption` is what only this score has.
-export interface Place { cell?: Cell; caption: string; elsewhere?: Setting }
+// A row's place in a column: a score, or else the setting under which it has one.
+export interface Place { cell?: Cell; elsewhere?: Setting }
 // `label` names the row in a sentence, and `places` follow the columns.
-export interface GridRow { title: string; details: string[]; label: string; model?: Schemas['ModelRef']; places: Place[] }
+export interface GridRow { title: string; details: string[]; label: string; model: Schemas['ModelRef']; places: Place[] }
 export interface Grid { columns: GridColumn[]; rows: GridRow[] }
 
 export function facts_of(column: Column): string[] {
@@ -27,7 +27,7 @@ const shared_facts = (columns: Column[]) => columns.map(facts_of).reduce((shared
 const own_facts = (column: Column, all: Column[]) => facts_of(column).filter((fact) => !shared_facts(all).includes(fact)).join(' · ');
 
 // A run's own score on a KL divergence is its bits per byte, which a grid does not show.
-function grid_column(columns: Column[], settings: Setting[] = []): GridColumn {
+function grid_column(columns: Column[], settings: Setting[]): GridColumn {
   const first = columns[0]!, { task, measures_divergence } = first, facts = shared_facts(columns);
   return { task, measures_divergence, settings, is_scored: first.metric !== '', facts: measures_divergence ? ['KL ↓', ...facts.slice(1)] : facts };
 }
@@ -49,7 +49,7 @@ function grouped<T>(all: T[], key_of: (one: T) => string): T[][] {
 // The table with only the scores that a search finds.
 export function matching_scores({ columns, rows }: Checkpoints, phrase: string): Checkpoints {
   const has_phrase = (text: string | undefined) => text?.toLowerCase().includes(phrase.toLowerCase());
-  const found = rows.map(({ model, cells }) => ({ model, cells: cells.filter(({ name, column }) => [checkpoint_label(model), name, columns[column]!.task, columns[column]!.settings_label].some(has_phrase)) }));
+  const found = rows.map(({ model, cells }) => ({ model, cells: cells.filter(({ name, column }) => [checkpoint_label(model), adapter_name(model), name, columns[column]!.task, columns[column]!.settings_label].some(has_phrase)) }));
   return { columns, rows: found.filter((row) => row.cells.length > 0) };
 }
 
@@ -65,16 +65,16 @@ export function checkpoint_grid(table: Checkpoints, chosen: string[]): Grid {
     shown.is_shown = true;
     return [{ shown, column: grid_column(columns.filter(({ id }) => id === shown.id), settings) }];
   }).sort((a, b) => b.column.settings[0]!.rows - a.column.settings[0]!.rows);
-  const titles = table.rows.map(({ model }) => checkpoint_label(model));
+  const titles = table.rows.map(({ model }) => adapter_name(model) ?? checkpoint_label(model));
   const rows = table.rows.map(({ model }, i): GridRow => {
     const title = titles[i]!, own = cells[i]!;
     // The same folder can hold different weights over time.
     const needs_facts = further_options(model) !== '' || titles.indexOf(title) !== titles.lastIndexOf(title);
     const places = tasks.map(({ shown, column }): Place => {
       const cell = own.get(shown.id), elsewhere = column.settings.find(({ id }) => own.has(id));
-      return cell ? { cell, caption: '' } : { caption: '', ...(elsewhere && { elsewhere }) };
+      return cell ? { cell } : { ...(elsewhere && { elsewhere }) };
     });
-    return { title, model, places, label: with_options(title, model), details: needs_facts ? [`${model.commit.slice(0, 8)}, ${with_options(model.dtype, model)}`] : [] };
+    return { title, model, places, label: with_options(checkpoint_label(model), model), details: needs_facts ? [`${adapter_name(model) === undefined ? model.commit.slice(0, 8) : checkpoint_label(model)}, ${with_options(model.dtype, model)}`] : [] };
   });
   return { columns: tasks.map(({ column }) => column), rows };
 }
@@ -91,31 +91,18 @@ export function entry_names({ model, variant, name }: Experiment['rows'][number]
   return { title, details: variant === '' ? [] : [variant], label: variant === '' || title === name ? title : `${title} with ${variant}` };
 }
 
-// Variants share a column, because they are there to be compared. Rows without a score are left out.
-export function experiment_grid(experiment: Experiment): Grid {
-  const groups = grouped(experiment.columns, (column) => JSON.stringify([column.task, column.metric, column.filter]));
-  const rows = experiment.rows.filter((row) => row.cells.length > 0).map((row): GridRow => ({
-    ...entry_names(row, experiment),
-    places: groups.map((columns) => {
-      const cell = row.cells.find((one) => columns.includes(experiment.columns[one.column]!));
-      return cell ? { cell, caption: row.variant === '' ? own_facts(experiment.columns[cell.column]!, columns) : '' } : { caption: '' };
-    }),
-  }));
-  return { columns: groups.map((columns) => grid_column(columns)), rows };
-}
-
 // `word` is JOB.RUN. The first run is the baseline.
 export interface RankedRun { word: string; job: string; run: number; title: string; label: string }
 export interface RankableTask { task: string; runs: RankedRun[] }
 
-export function ranked_run({ job, run }: Cell, { title, label }: GridRow): RankedRun {
+export function ranked_run({ job, run }: Cell, { title, label }: Pick<GridRow, 'title' | 'label'>): RankedRun {
   return { word: run_word(job, run), job, run, title, label };
 }
 
-// The tasks that at least two runs have a score on.
-export function rankable_tasks({ columns, rows }: Grid): RankableTask[] {
-  return [...new Set(columns.map(({ task }) => task))].map((task) => {
-    const runs = rows.flatMap((row) => row.places.flatMap(({ cell }, i) => (cell && columns[i]!.task === task && columns[i]!.is_scored ? [ranked_run(cell, row)] : [])));
-    return { task, runs: runs.filter(({ word }, i) => runs.findIndex((other) => other.word === word) === i) };
-  }).filter(({ runs }) => runs.length > 1);
+// The tasks of the wanted columns that at least two runs have.
+export function runs_by_task(experiment: Experiment, is_wanted: (column: Column) => boolean): RankableTask[] {
+  const all = experiment.rows.flatMap((row) => row.cells.map((cell) => ({ column: experiment.columns[cell.column]!, run: ranked_run(cell, entry_names(row, experiment)) })));
+  return grouped(all.filter(({ column }) => is_wanted(column)), ({ column }) => column.task)
+    .map((same) => ({ task: same[0]!.column.task, runs: grouped(same, ({ run }) => run.word).map(([first]) => first!.run) }))
+    .filter(({ runs }) => runs.length > 1);
 }

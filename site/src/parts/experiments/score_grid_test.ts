@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Schemas } from '../../lib/api.ts';
-import { checkpoint_grid, choosing, experiment_grid, type Grid, matching_scores, rankable_tasks } from './score_grid.ts';
+import { checkpoint_grid, choosing, type Grid, matching_scores, runs_by_task } from './score_grid.ts';
 
 const column = (id: string, more: Partial<Schemas['CheckpointColumn']> = {}): Schemas['CheckpointColumn'] => ({
   id, task: id[0]!, metric: 'acc', filter: 'none', shots: 0, n: 12, settings: [], settings_label: '', higher_is_better: true, measures_divergence: false, ...more });
@@ -30,14 +30,18 @@ test('scores that are not comparable never have the same label', () => {
   expect(new Set(columns[0]!.settings.map(({ label }) => label)).size).toBe(3);
 });
 
+test('an adapter has its own name, and not its base’s', () => {
+  const base = row('org/base', [2]), tuned = { ...base, model: { ...base.model, options: 'peft=lora@0123456789ab' } };
+  expect(checkpoint_grid({ ...table, rows: [base, tuned] }, []).rows.map(({ title }) => title)).toEqual(['org/base', './lora']);
+});
+
 test('a KL divergence is not labelled with the runs’ own metric', () => {
   const columns = [column('k', { metric: 'bits_per_byte', measures_divergence: true })];
   expect(checkpoint_grid({ columns, rows: [row('a', [0])] }, []).columns[0]!.facts).toEqual(['KL ↓', '12 items']);
 });
 
-test('an experiment’s variants share a column, and a repeated run is ranked once', () => {
+test('an experiment’s variants share a task, and a repeated run is ranked once', () => {
   const entry = (name: string, columns: number[]) => ({ model: 'm', variant: 'num_fewshot', name, runs: [], cells: cells('m', columns) });
-  const grid = experiment_grid({ model_count: 1, columns: [column('q0'), column('q5', { shots: 5 })], rows: [entry('x/v1', [0]), entry('x/v2', [1]), entry('x/v3', []), entry('x/v4', [0])] });
-  expect(layout(grid)).toEqual([['x/v1', 'm0'], ['x/v2', 'm1'], ['x/v4', 'm0']]);
-  expect(rankable_tasks(grid).map(({ runs }) => runs.map(({ label }) => label))).toEqual([['x/v1', 'x/v2']]);
+  const experiment = { model_count: 1, columns: [column('q0'), column('q5', { shots: 5 })], rows: [entry('x/v1', [0]), entry('x/v2', [1]), entry('x/v3', []), entry('x/v4', [0])] };
+  expect(runs_by_task(experiment, () => true).map(({ runs }) => runs.map(({ label }) => label))).toEqual([['x/v1', 'x/v2']]);
 });

@@ -2,6 +2,7 @@
   // For a leaderboard without a rank: what was run instead, and how to get one.
   import { GET } from '../../lib/api.ts';
   import { resource } from '../../lib/resource.svelte.ts';
+  import { go, place } from '../../lib/router.svelte.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { sign_in_path } from '../../lib/way_back.ts';
   import Copy from '../controls/Copy.svelte';
@@ -12,6 +13,12 @@
 
   const kMaxJobs = 50;
   const done = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], limit: kMaxJobs } }, signal }));
+  // Unless the reader has asked for this tab, the one that has ranks opens instead.
+  const may_leave = $derived(place.query.size === 0 && (session.user !== null || session.is_local));
+  const own = resource((signal) => GET('/boards', { params: { query: { limit: 1, verdict: 'leading' } }, signal }), { when: () => may_leave });
+  $effect(() => {
+    if (may_leave && own.data?.items.length) go(kOwnBoards, { replace: true });
+  });
   const command = $derived(`muster run${session.is_local ? ' --local' : ''} --llm_name EleutherAI/pythia-14m --tasks tinyMMLU`);
 </script>
 
