@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cause.h"
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/experiment_rows.h"
@@ -119,10 +120,12 @@ Status copy_pages(soci::session& sql, const pb::JobRow& row) {
 
 void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
   for (const TableOfRuns& table : tables_of_runs(sql)) {
-    if (wire::is_snapshot(row) && table.name == "answers") continue;
-    sql << "INSERT OR REPLACE INTO " << table.name << " (run, " << table.other_columns
-        << ") SELECT " << number << ", " << table.other_columns << " FROM source." << table.name
-        << where_copied_run_is(row),
+    // A snapshot is deleted later, so its answers must not displace those of an ended run.
+    const bool is_tentative = wire::is_snapshot(row) && table.name == "answers";
+    if (is_tentative && row.cause() != muster::to_string(Cause::kCommandInterrupted)) continue;
+    sql << (is_tentative ? "INSERT OR IGNORE INTO " : "INSERT OR REPLACE INTO ") << table.name
+        << " (run, " << table.other_columns << ") SELECT " << number << ", " << table.other_columns
+        << " FROM source." << table.name << where_copied_run_is(row),
         soci::use(row.job());
   }
   sql << "INSERT OR REPLACE INTO texts (digest, data) SELECT digest, data FROM source.texts WHERE "

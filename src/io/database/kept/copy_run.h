@@ -18,7 +18,8 @@ namespace muster::io {
 // `store`. That is its own number, unless another run of the job has taken it or a later one. A
 // second copy changes nothing. kUnsupported: a newer release has migrated the store.
 //
-// It replaces an earlier snapshot of the run. If `row` is a snapshot, its answers are not reusable.
+// It replaces an earlier snapshot of the run. A snapshot's answers are reusable once its command
+// has ended.
 Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store);
 
 // Stores a finished run that no server has computed, in one transaction, and returns its number.

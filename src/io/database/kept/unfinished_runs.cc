@@ -146,7 +146,21 @@ bool copy_snapshots(const RegisteredCommand& command, Connection& store,
   }
 }
 
+std::vector<pb::JobRow> read_snapshots(Connection& store) {
+  std::vector<pb::JobRow> runs = read_runs_in_state(store.session(), pb::JOB_STATE_CANCELLED);
+  std::erase_if(runs, [](const pb::JobRow& run) { return !wire::is_snapshot(run); });
+  return runs;
+}
+
 }  // namespace
+
+void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store) {
+  std::vector<pb::JobRow> snapshots = read_snapshots(store);
+  for (const RegisteredCommand& command : read_registry(store_file)) {
+    if (!command.is_running && command.database != own_database)
+      copy_snapshots(command, store, snapshots);
+  }
+}
 
 Result<Descriptor> register_command(const Path& store, const Path& database,
                                     const std::string& resume_command) {
@@ -162,8 +176,7 @@ Result<Descriptor> register_command(const Path& store, const Path& database,
 }
 
 void refresh_snapshots(const Path& store_file, Connection& store) {
-  std::vector<pb::JobRow> orphans = read_runs_in_state(store.session(), pb::JOB_STATE_CANCELLED);
-  std::erase_if(orphans, [](const pb::JobRow& run) { return !wire::is_snapshot(run); });
+  std::vector<pb::JobRow> orphans = read_snapshots(store);
   bool is_uncertain = false;
   for (const RegisteredCommand& command : read_registry(store_file))
     is_uncertain |= !copy_snapshots(command, store, orphans) && command.is_running;

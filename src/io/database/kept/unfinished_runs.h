@@ -7,7 +7,7 @@
 #include "io/database/connection/connection.h"
 
 // Shows the runs of other local commands in the store, as snapshots (wire/runs/unfinished_run.h).
-// The commands that read runs do the copying, so a run that nobody looks at pays nothing. Both
+// The commands that read runs do the copying, so a run that nobody looks at pays nothing. All
 // functions require lock_store().
 namespace muster::io {
 
@@ -19,5 +19,9 @@ Result<Descriptor> register_command(const Path& store, const Path& database,
 // Brings the snapshots of all registered commands up to date. It skips a command whose database is
 // busy, damaged or of another schema. It throws what SOCI throws for the store.
 void refresh_snapshots(const Path& store_file, Connection& store);
+
+// The same for the interrupted commands other than that of `own_database`, so that a new command
+// can reuse their answers.
+void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store);
 
 }  // namespace muster::io
