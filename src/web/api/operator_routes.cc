@@ -183,7 +183,7 @@ Status add_registrations(Json& health, Accounts& accounts) {
 }
 
 void add_storage(Json& health, const PoolNow& now) {
-  const int64_t copies = now.view.members_size(), wanted = now.copies_wanted;
+  const int64_t copies = now.connected_copies(), wanted = now.copies_wanted;
   health["storage"] = {{"view", now.view.number()},
                        {"copies", copies},
                        {"copies_wanted", wanted},

@@ -75,7 +75,7 @@ Json job_counts(const PoolNow& now) {
 
 Json storage_json(const PoolNow& now) {
   return {{"view", now.view.number()},
-          {"copies", now.view.members_size()},
+          {"copies", now.connected_copies()},
           {"copies_wanted", now.copies_wanted},
           {"joining", now.view.joiners_size()},
           {"notices", wire::storage_notices(now.view, now.copy, now.at_ms)}};

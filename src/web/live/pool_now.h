@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -57,6 +58,14 @@ struct PoolNow {
   std::map<std::string, int64_t> runs;         // By state, as the database has them.
   double items_per_s = 0;
   std::vector<double> rates;  // Means of kRateEveryMs, the latest last; of kRatesMs at most.
+
+  // The last storage node stays in the view while it is away.
+  [[nodiscard]] int64_t connected_copies() const {
+    return std::ranges::count_if(view.members(), [&](const pb::Member& member) {
+      const auto found = machines.find(member.machine());
+      return found != machines.end() && found->second.state != MachineState::kAway;
+    });
+  }
 };
 
 }  // namespace muster::web
