@@ -51,7 +51,7 @@ std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::Task
   Hasher hasher;
   hasher.add_field(score.task.task());
   hasher.add_field(score.metric.name());
-  if (const uint32_t edition = score.metric.traits().rules_edition())
+  if (const uint32_t edition = wire::ranked_edition(score.metric))
     hasher.add_field(std::to_string(edition));
   for (const pb::TaskResult* task : tasks) {
     hash_questions(run, *task, hasher);

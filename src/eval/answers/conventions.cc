@@ -4,6 +4,7 @@
 
 #include "eval/answers/number.h"
 #include "eval/answers/plain_text.h"
+#include "eval/answers/structured.h"
 #include "eval/answers/text.h"
 #include "eval/answers/types.h"
 #include "eval/answers/words.h"
@@ -14,9 +15,11 @@ Conventions conventions_of(std::span<const Problem> problems) {
   constexpr size_t kMaxLabels = 100, kMaxUnrepeatedLabels = 10, kMaxLabelBytes = 60;
   std::set<std::string> labels;
   std::set<bool> day_orders;
-  size_t labelled = 0, commas = 0, points = 0;
+  size_t labelled = 0, commas = 0, points = 0, programs = 0;
   for (const Problem& problem : problems) {
     if (problem.targets.empty()) continue;
+    const Syntax syntax = structured_target(problem.targets[0]).syntax;
+    programs += syntax != Syntax::kNone && syntax != Syntax::kJson;
     for (const std::string& one : problem.targets) {
       if (const auto order = shown_day_order(final_answer_of(one))) day_orders.insert(*order);
     }
@@ -36,7 +39,8 @@ Conventions conventions_of(std::span<const Problem> problems) {
   const auto is_part_of_another = [&](const std::string& part) {
     return std::ranges::count_if(labels, [&](const auto& label) { return has(label, part); }) > 1;
   };
-  Conventions conventions;
+  Conventions conventions{.has_lists = are_lists(problems),
+                          .has_code = 2 * programs > problems.size()};
   if (commas != points) conventions.decimal_separator = commas > points ? ',' : '.';
   if (day_orders.size() == 1) conventions.is_day_first = *day_orders.begin();
   const bool are_few =
@@ -75,6 +79,14 @@ std::vector<std::string> notes_on(const Conventions& conventions,
   add(Doubt::kDateOrder,
       "the answer counts as wrong, but is right if a date such as 04/03/2021 has day and month in "
       "the other order; write the targets as 2021-03-04");
+  add(Doubt::kCode,
+      "the code differs from the target, and an equivalent query or program counts as wrong too; "
+      "to run it instead, pass --scorer FILE.py:NAME");
+  if (const auto count = std::ranges::count_if(readings, &Reading::invents_turn); count > 0)
+    notes.push_back("the model does not end its turn: " + std::to_string(count) + " of " +
+                    std::to_string(readings.size()) +
+                    " texts are scored up to a turn that it invents; check that it was trained "
+                    "with its end token");
   return notes;
 }
 

@@ -318,14 +318,26 @@ char target_letter(const Options& options, std::string_view target) {
 
 Judgement judge_option(const Case& c) {
   std::string_view last_marked = c.reply.substr(0, 0);
+  // An option's own text may have letters, denials or a marker.
+  const auto copied_option = [&](std::string_view line, bool is_marked) {
+    const char letter = c.options.letter_of_line(line);
+    return letter == 0 ? Finding()
+                       : Finding{Outcome::kAnswer, std::string(1, letter), line, is_marked};
+  };
   const auto marked = [&](const Mark& mark) {
     if (mark.firmness != Firmness::kTentative && !is_comment(mark) &&
         !ends_with_denial(mark.content.substr(0, 3)))
       last_marked = mark.content;
-    return letter_under_mark(c.options, mark, c.reply);
+    const Finding copied =
+        copied_option(c.reply.substr(before(c.reply, mark.content).size()), true);
+    const Finding named = letter_under_mark(c.options, mark, c.reply);
+    return copied && copied.answer != named.answer ? copied : named;
   };
   Finding found = find_conclusion(
       c.reply, {marked, [&](std::string_view text) { return unmarked_letter(c.options, text); }});
+  if (Finding copied = copied_option(c.reply, false); copied && copied.answer != found.answer) {
+    found = std::move(copied);
+  }
   // Earlier reasoning does not replace a marked answer that names no option.
   if (found && !found.is_marked && found.where.data() < last_marked.data() &&
       count_words(before(c.reply, found.where)) > 0)

@@ -73,6 +73,16 @@ bool Options::has_letter(char letter) const {
   return is_upper(letter) && (texts_.empty() || static_cast<size_t>(letter - 'A') < texts_.size());
 }
 
+char Options::letter_of_line(std::string_view line) const {
+  const char letter = take_option_label(line);
+  if (letter == 0 || !are_known() || !has_letter(letter)) return 0;
+  const auto bare = [](std::string_view text) {
+    text = skip_markup(text);
+    return text.substr(0, text.find_last_not_of(" .*\n") + 1);
+  };
+  return bare(line) == bare(texts_[static_cast<size_t>(letter - 'A')]) ? letter : '\0';
+}
+
 char Options::letter_of(std::string_view text) const {
   const Words said = words_of(text, kMaxOptionWords);
   const auto number = sole_numeral(text);

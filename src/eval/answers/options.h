@@ -27,6 +27,8 @@ class Options {
   [[nodiscard]] bool has_letter(char letter) const;
   // The letter of the only option that says just this, or 0.
   [[nodiscard]] char letter_of(std::string_view text) const;
+  // The letter of "D. A and B only", which has an option's label and exactly its text, or 0.
+  [[nodiscard]] char letter_of_line(std::string_view line) const;
   // The option whose text the sentence states, or a hedge if it states several.
   [[nodiscard]] Finding stated_in(std::string_view sentence) const;
 

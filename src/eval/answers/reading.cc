@@ -11,6 +11,8 @@
 #include "eval/answers/option_labels.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/reply.h"
+#include "eval/answers/structured.h"
+#include "eval/answers/turns.h"
 #include "eval/answers/types.h"
 
 namespace muster::eval::answers {
@@ -125,6 +127,7 @@ struct ResponseReader {
       c.reply = text;
       judgement = type(c);
     }
+    check_whole_list(type, c, judgement);
     const Finding& found = judgement.found;
     if (!found) return {.reason = "no answer was found"};
     if (!found.is_marked && is_unfinished_step(c.reply, found.where))
@@ -174,18 +177,8 @@ struct ResponseReader {
   }
 };
 
-}  // namespace
-
-std::string_view to_string(Scorer scorer) { return kScorerNames.at(static_cast<size_t>(scorer)); }
-
-std::optional<Scorer> to_scorer(std::string_view name) {
-  const auto* found = std::ranges::find(kScorerNames, name);
-  if (found == kScorerNames.end()) return std::nullopt;
-  return static_cast<Scorer>(found - kScorerNames.begin());
-}
-
-Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
-                    const Conventions& conventions) {
+Reading read_prose(Scorer scorer, const Problem& problem, std::string_view response,
+                   const Conventions& conventions) {
   const std::string_view labels = option_labels_of(problem, response);
   const Problem plain = plain_problem(problem, labels);
   const Options options(plain);
@@ -217,6 +210,53 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
             .read(separator)
             .score == 1;
   if (is_ambiguous) reading.doubt = Doubt::kSeparator;
+  return reading;
+}
+
+Reading read_turn(Scorer scorer, const Problem& problem, std::string_view response,
+                  const Conventions& conventions) {
+  std::optional<Reading> first;
+  std::vector<std::string_view> others;
+  for (const std::string& text : problem.targets) {
+    const StructuredTarget target = structured_target(text, conventions.has_code);
+    if (target.syntax == Syntax::kNone || Options(problem).letter_of(text) != 0) {
+      others.push_back(text);
+      continue;
+    }
+    Reading reading = read_structured(target, problem.question, response);
+    std::ranges::replace_if(reading.answer, is_space, ' ');
+    reading.answer = printable(reading.answer, kMaxAnswerBytes);
+    reading.vote = bounded_vote(reading.vote);
+    if (reading.score == 1) return reading;
+    if (!first) first = std::move(reading);
+  }
+  if (!first) return read_prose(scorer, problem, response, conventions);
+  if (others.empty()) return *first;
+  return read_prose(scorer, {problem.question, problem.choices, {others.begin(), others.end()}},
+                    response, conventions);
+}
+
+}  // namespace
+
+std::string_view to_string(Scorer scorer) { return kScorerNames.at(static_cast<size_t>(scorer)); }
+
+std::optional<Scorer> to_scorer(std::string_view name) {
+  const auto* found = std::ranges::find(kScorerNames, name);
+  if (found == kScorerNames.end()) return std::nullopt;
+  return static_cast<Scorer>(found - kScorerNames.begin());
+}
+
+Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
+                    const Conventions& conventions) {
+  // A target may itself be a dialogue.
+  const auto has_turns = [](const std::string& target) {
+    return own_turn("", target).size() < target.size();
+  };
+  std::string_view turn = own_turn(problem.question, response);
+  if (turn.size() < response.size() && std::ranges::any_of(problem.targets, has_turns))
+    turn = response;
+  Reading reading = read_turn(scorer, problem, turn, conventions);
+  reading.invents_turn = turn.size() < response.size();
   return reading;
 }
 

@@ -31,10 +31,12 @@ struct Conventions {
   std::vector<std::string> labels;     // Sorted. Empty unless the targets are a few labels.
   char decimal_separator = 0;          // '.' or ',', or 0 if the targets do not show it.
   std::optional<bool> is_day_first{};  // In 04/03/2021. Absent if the targets do not show it.
+  bool has_lists = false;              // A target with one element is a list too.
+  bool has_code = false;               // Most targets are queries, commands or programs.
 };
 
 // Why the rules may have misjudged a response.
-enum class Doubt : uint8_t { kNone, kSeparator, kSentence, kFormula, kRounding, kDateOrder };
+enum class Doubt : uint8_t { kNone, kSeparator, kSentence, kFormula, kRounding, kDateOrder, kCode };
 
 // What a scorer found in one response.
 struct Reading {
@@ -44,8 +46,9 @@ struct Reading {
   bool is_marked = false;     // The response calls it the answer, as in "The answer is 70".
   // Equal for responses that give the same answer to a problem. Empty: it has no vote.
   std::string vote;
-  std::string reason;  // A short phrase that quotes neither the response nor the target.
+  std::string reason;  // A short phrase that quotes nothing but a key of JSON.
   Doubt doubt = Doubt::kNone;
+  bool invents_turn = false;  // It goes on with a further turn of the chat, which was not read.
 };
 
 // The scorer that names the score of these targets. Each target is compared by its own type.

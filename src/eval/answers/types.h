@@ -58,6 +58,10 @@ char target_letter(const Options& options, std::string_view target);
 std::string target_letters(const Options& options, std::string_view target);
 bool is_yes_no(std::string_view target);
 bool is_list(std::string_view question, std::string_view target);
+// Whether over a third of a file's targets are lists, or elements of those.
+bool are_lists(std::span<const Problem> problems);
+// Turns a right answer into a miss if it is only a part of the reply's list.
+void check_whole_list(Type type, const Case& c, Judgement& judgement);
 // The alternatives to the targets that a question such as "Canada or Belgium?" offers.
 std::vector<std::string> rivals_in(std::string_view question, std::span<const std::string> targets);
 

@@ -4,6 +4,7 @@
 
 #include "eval/repeats.h"
 #include "eval/tasks/evaluate.h"
+#include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/segments.h"
 
@@ -15,6 +16,23 @@ pb::Miss obstacle_of(const eval::Request& request, const eval::Response& answer,
   if (eval::has_unfinished_thinking(request.generation, answer))
     return pb::MISS_UNFINISHED_THINKING;
   return ending == pb::ENDING_LIMIT ? pb::MISS_CUT_AT_LIMIT : pb::MISS_NONE;
+}
+
+// A served text lacks its stop string, so it may have been any of them.
+std::string ending_stop_string(const eval::Generation& generation, const eval::Response& answer,
+                               pb::Ending ending) {
+  if (ending != pb::ENDING_STOP_STRING) return "";
+  const std::string text(eval::split_thinking(generation, answer).answer);
+  size_t first = std::string::npos;
+  std::string found;
+  for (const std::string& stop : generation.until) {
+    const size_t at = text.find(stop);
+    if (at > first) continue;
+    if (std::exchange(first, at) != at) found.clear();
+    found.append(found.empty() ? "" : " or ")
+        .append(Json(stop).dump(-1, ' ', false, Json::error_handler_t::replace));
+  }
+  return found;
 }
 
 }  // namespace
@@ -36,6 +54,8 @@ Result<AnsweredTask> final_answers(const AnsweredPart& part,
     if (requests.size() == 1 && requests.front().kind == eval::Kind::kGenerate) {
       answered.obstacles.push_back(
           obstacle_of(requests.front(), answers.front(), whole.front().ending()));
+      answered.stops.push_back(
+          ending_stop_string(requests.front().generation, answers.front(), whole.front().ending()));
     }
     for (size_t j = 0; j < answers.size(); ++j) {
       answers[j].text = eval::answer_text(requests[j].generation, answers[j]);

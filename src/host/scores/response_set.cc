@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <string_view>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "base/printable.h"
 #include "eval/answers/conventions.h"
 #include "eval/metric.h"
+#include "eval/text.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/cut_texts.h"
 #include "host/scores/repeat_metrics.h"
@@ -56,6 +58,7 @@ pb::Grade grade_of_reading(const eval::answers::Reading& reading, pb::Miss obsta
     grade.set_begin(static_cast<uint32_t>(offset + reading.begin));
     grade.set_end(static_cast<uint32_t>(offset + reading.end));
   }
+  if (reading.invents_turn && obstacle == pb::MISS_CUT_AT_LIMIT) obstacle = pb::MISS_NONE;
   if (reading.score < 1)
     grade.set_miss(cause_of_miss(obstacle, !reading.answer.empty(), reading.is_marked));
   if (grade.miss() == pb::MISS_UNFINISHED_THINKING) grade.set_reason("the thinking never ended");
@@ -128,10 +131,31 @@ void add_note_on_cut_misses(const ResponseSet& set, GradedSet& graded) {
   for (size_t i = 0; i < set.texts.size(); ++i) {
     if (wire::is_right(graded.grades[i])) continue;
     ++misses;
-    if (!graded.readings[i].is_marked && looks_cut(set.texts[i].text, set.unrecorded_limit)) ++cut;
+    if (!graded.readings[i].is_marked && !graded.readings[i].invents_turn &&
+        looks_cut(set.texts[i].text, set.unrecorded_limit))
+      ++cut;
   }
   if (std::string note = note_on_seemingly_cut(cut, misses); !note.empty())
     graded.notes.push_back(std::move(note));
+}
+
+// A text that ends with a colon has only announced its answer.
+void add_note_on_stop_strings(const ResponseSet& set, GradedSet& graded) {
+  constexpr size_t kMaxShownBytes = 100;
+  std::map<std::string, size_t> counts;
+  for (size_t i = 0; i < set.texts.size(); ++i) {
+    const ResponseSet::Text& one = set.texts[i];
+    const pb::Miss miss = graded.grades[i].miss();
+    if (!one.stop.empty() && (miss == pb::MISS_NO_ANSWER || (miss == pb::MISS_WRONG_ANSWER &&
+                                                             eval::strip(one.text).ends_with(':'))))
+      ++counts[one.stop];
+  }
+  if (counts.empty()) return;
+  const auto& [stop, count] =
+      *std::ranges::max_element(counts, {}, [](const auto& one) { return one.second; });
+  graded.notes.push_back("the stop string " + printable(stop, kMaxShownBytes) + " ended " +
+                         std::to_string(count) + " of " + std::to_string(set.texts.size()) +
+                         R"( texts before any answer; --gen_kwargs '{"until": []}' removes it)");
 }
 
 // `values` has one entry per verdict.
@@ -212,6 +236,7 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
   }
   for (const size_t text : graded.ungraded) graded.grades[text].set_miss(pb::MISS_NOT_GRADED);
   if (grading.is_by_rules()) add_note_on_cut_misses(set, graded);
+  add_note_on_stop_strings(set, graded);
   if (graded.ungraded.empty()) return graded;
   graded.notes.push_back(
       "the score is incomplete: the judge gave no verdict on " +

@@ -25,6 +25,7 @@ struct ResponseSet {
     size_t problem = 0;  // An index into `problems`. It never decreases.
     std::string text;
     pb::Miss obstacle = pb::MISS_NONE;  // Or MISS_CUT_AT_LIMIT, or MISS_UNFINISHED_THINKING.
+    std::string stop{};                 // The stop string that ended it, in quotes.
   };
 
   // What a judge needs of a problem beyond its question.

@@ -20,6 +20,7 @@ struct AnsweredTask {
   std::vector<std::vector<eval::Response>> answers;  // By item, and then by request.
   // For each item that is one generated text: MISS_CUT_AT_LIMIT, MISS_UNFINISHED_THINKING or none.
   std::vector<pb::Miss> obstacles;
+  std::vector<std::string> stops{};  // As ResponseSet::Text::stop: one per obstacle, or none.
 
   [[nodiscard]] bool has_only_texts() const {
     return !answers.empty() && obstacles.size() == answers.size();

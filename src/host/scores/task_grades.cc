@@ -50,6 +50,8 @@ std::optional<ResponseSet::AllTargets> all_targets_of(const eval::TaskData& task
   if (separator == "," || separator == ".")
     conventions.decimal_separator = separator == "," ? ',' : '.';
   if (const auto day_first = get_bool(json, "is_day_first")) conventions.is_day_first = *day_first;
+  conventions.has_lists = get_or_null(json, "has_lists") == true;
+  conventions.has_code = get_or_null(json, "has_code") == true;
   return ResponseSet::AllTargets{.scorer = *scorer,
                                  .is_automatic = get_or_null(json, "is_automatic") == true,
                                  .conventions = std::move(conventions)};
@@ -118,7 +120,10 @@ Result<TaskGrading> add_scorer_metrics(const ResponseSet& set, const Grading& gr
   if (std::max(first, result.metrics_size()) + own.metrics.size() > wire::kMaxMetrics)
     return fail(Code::kUnsupported, "the task has too many other metrics");
   const bool can_disagree = std::ranges::all_of(items.items(), &pb::ItemScore::has_grade);
+  result.clear_cut_in_further_turn();
   for (size_t i = 0; i < set.texts.size(); ++i) {
+    if (graded.readings[i].invents_turn && set.texts[i].obstacle == pb::MISS_CUT_AT_LIMIT)
+      result.set_cut_in_further_turn(result.cut_in_further_turn() + 1);
     pb::ItemScore& item = *items.mutable_items(static_cast<int>(i));
     item.mutable_values()->Resize(first, 0);
     item.mutable_values()->Add(own.values[i].begin(), own.values[i].end());
@@ -174,6 +179,8 @@ Json describe_targets(const eval::TaskData& task) {
   if (conventions.decimal_separator != 0)
     json["decimal_separator"] = std::string(1, conventions.decimal_separator);
   if (conventions.is_day_first) json["is_day_first"] = *conventions.is_day_first;
+  if (conventions.has_lists) json["has_lists"] = true;
+  if (conventions.has_code) json["has_code"] = true;
   return json;
 }
 
@@ -195,6 +202,7 @@ ResponseSet response_set_of(AnsweredTask answered) {
     set.texts.push_back({.problem = set.problems.size() - 1,
                          .text = std::move(answered.answers[i].front().text),
                          .obstacle = answered.obstacles[i]});
+    if (i < answered.stops.size()) set.texts.back().stop = std::move(answered.stops[i]);
   }
   return set;
 }

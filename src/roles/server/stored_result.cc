@@ -30,7 +30,7 @@ bool can_correct_scores(const Situation& pool, const pb::JobRow& run) {
     return false;
   if (std::ranges::none_of(run.result().tasks(), wire::has_outdated_metrics)) return false;
   wire::Needs needs = wire::needs_of(run);
-  needs.features.set(pb::FEATURE_LANGUAGE_RULES);
+  needs.features.set(pb::FEATURE_STRUCTURED_TARGETS);
   const auto can_score = [&](const std::string& machine) {
     return wire::supports(pool.nodes.find(machine)->hello.capabilities(), needs);
   };

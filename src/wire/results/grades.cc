@@ -8,7 +8,7 @@
 
 namespace muster::wire {
 
-const uint32_t kRulesEdition = 2;
+const uint32_t kRulesEdition = 3;
 
 namespace {
 
@@ -30,11 +30,23 @@ constexpr std::array<MissWords, pb::Miss_ARRAYSIZE> kMissWords{{
 // A task has at most a million items. The bound keeps the sum of a foreign result's counts finite.
 constexpr int64_t kMaxGradedTexts = int64_t{1} << 40;
 
+// Edition 3 added types of targets that these scorers rarely have.
+uint32_t oldest_ranked_edition(const pb::Metric& metric) {
+  const std::string scorer = split_metric_name(metric.name()).filter;
+  return scorer == "number" || scorer == "letter" || scorer == "math" ? 2 : kRulesEdition;
+}
+
 }  // namespace
+
+uint32_t ranked_edition(const pb::Metric& metric) {
+  const uint32_t edition = metric.traits().rules_edition();
+  return edition == kRulesEdition ? oldest_ranked_edition(metric) : edition;
+}
 
 bool has_outdated_rules(const pb::Metric& metric) {
   // The name of a function or a judge has a colon.
-  return metric.traits().is_of_scorer() && metric.traits().rules_edition() < kRulesEdition &&
+  return metric.traits().is_of_scorer() &&
+         metric.traits().rules_edition() < oldest_ranked_edition(metric) &&
          metric.name().find(':') == std::string::npos;
 }
 

@@ -23,6 +23,9 @@ inline constexpr uint32_t kMetricsEdition = 1;
 // grades.cc, so that raising it recompiles one file.
 extern const uint32_t kRulesEdition;
 
+// Equal for the editions of a scorer whose scores share a ranking.
+uint32_t ranked_edition(const pb::Metric& metric);
+
 // Whether earlier rules computed this metric. False for those of lm-eval, a function or a judge.
 bool has_outdated_rules(const pb::Metric& metric);
 

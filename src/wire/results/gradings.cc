@@ -103,7 +103,7 @@ bool is_same_grading(const pb::TaskResult& a, const pb::TaskResult& b) {
   return of_a != nullptr && of_b != nullptr &&
          split_metric_name(of_a->name()).filter == split_metric_name(of_b->name()).filter &&
          a.grading().version() == b.grading().version() &&
-         of_a->traits().rules_edition() == of_b->traits().rules_edition() &&
+         ranked_edition(*of_a) == ranked_edition(*of_b) &&
          a.metrics_edition() == b.metrics_edition();
 }
 

@@ -8,6 +8,7 @@
 #include "wire/bounds.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/notes.h"
+#include "wire/results/task_notes.h"
 #include "wire/score_limits.h"
 
 namespace muster::wire {
@@ -97,6 +98,11 @@ void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
   if (scores.num_fewshot() > 0) task.set_num_fewshot(scores.num_fewshot());
   if (scores.documents() > 0) task.set_documents(scores.documents());
   if (!task.notes().empty()) set_notes(without_kind(notes_of(task), pb::Note::SCORER), task);
+  if (scores.cut_in_further_turn() > 0) {
+    task.set_cut_in_further_turn(scores.cut_in_further_turn());
+    set_notes(without_kind(notes_of(task), pb::Note::CUTS), task);
+    add_notes({make_note(pb::Note::CUTS, note_on_cuts(task))}, task);
+  }
   Notes added = notes_of(scores);
   for (const pb::Note& known : task.notes()) {
     std::erase_if(added, [&](const pb::Note& note) { return note.text() == known.text(); });

@@ -89,6 +89,8 @@ void add_group_member(const pb::TaskResult& task, pb::TaskResult& sum) {
   sum.set_cut_prompts(sum.cut_prompts() + task.cut_prompts());
   sum.set_cut_to(std::max(sum.cut_to(), task.cut_to()));
   sum.set_cut_texts(sum.cut_texts() + task.cut_texts());
+  sum.set_cut_in_further_turn(sum.cut_in_further_turn() +
+                              std::clamp<int64_t>(task.cut_in_further_turn(), 0, INT32_MAX));
   sum.set_unfinished_thinking(sum.unfinished_thinking() + task.unfinished_thinking());
   sum.set_repeats(std::max(sum.repeats(), task.repeats()));
   sum.set_reported(sum.reported() || task.reported());

@@ -318,9 +318,10 @@ std::string note_on_cuts(const pb::TaskResult& task) {
            " prompts were cut from the left to fit the model's " + std::to_string(task.cut_to()) +
            " tokens; use shorter prompts or a longer context";
   }
-  if (task.cut_texts() > 0) {
+  if (const int64_t run_on = std::max<int64_t>(task.cut_in_further_turn(), 0);
+      task.cut_texts() > run_on) {
     append_clause(
-        share_of_items(task.cut_texts(), task) +
+        share_of_items(task.cut_texts() - run_on, task) +
             " generated texts reached the token limit; raise it with --gen_kwargs max_gen_toks=N",
         note);
   }
