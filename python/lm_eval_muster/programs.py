@@ -104,6 +104,8 @@ def _notes(task: Any, counts: collections.Counter[str]) -> list[str]:
         source = Path((task.config.metadata or {}).get("config_source", ""))
         has_variant = source.is_file() and source.with_name(f"{variant}.yaml").is_file()
         remedy = f"for a chat model, run {variant}" if has_variant else "the task expects bare code"
+        if task.config.task == "humaneval":
+            remedy = "for a chat model, run muster_humaneval with 'muster run'"
         notes.append(f"a Markdown fence is left in {counts['fenced']} of them ({remedy})")
     if counts["damaged"]:
         notes.append(

@@ -19,10 +19,13 @@ FROZEN = {
     "muster_aime24.yaml": "ad22b73cefbb36c1",
     "muster_aime25.yaml": "f666ffe545b0e783",
     "muster_gpqa_diamond.yaml": "50d2ec9c3ba778a0",
+    "muster_humaneval.yaml": "f7010ff78872d765",
     "muster_ifeval.yaml": "053a6e8636bd1aad",
     "muster_math500.yaml": "389ab7c6a18ba506",
     "muster_mmlu_pro.yaml": "ccaf62b664643d2a",
+    "reply_code.py": "0045644e523bcc06",
 }
+CHAT_SET = [name for name in CHAT_TASKS if name != "muster_humaneval"]
 
 
 def chat(template=stock_tasks.TEMPLATE, **settings):
@@ -40,7 +43,7 @@ def test_the_files_are_frozen():
 
 
 def test_they_read_the_rows_that_lm_evals_own_tasks_read(child):
-    tasks, items = child.build(tasks=[*CHAT_TASKS, "aime24"], **chat())
+    tasks, items = child.build(tasks=[*CHAT_SET, "aime24"], **chat())
     configs = {task["task"]: task["config"] for task in tasks}
     assert {name: (one.get("samples"), one.get("scorer")) for name, one in configs.items()} == {
         "muster_aime24": (16, "math"),
@@ -53,7 +56,7 @@ def test_they_read_the_rows_that_lm_evals_own_tasks_read(child):
     }
     assert [task["task"] for task in tasks if task["gated"]] == ["muster_gpqa_diamond"]
     first = {item["task"]: item for item in reversed(items)}
-    for name in CHAT_TASKS:
+    for name in CHAT_SET:
         (request,) = first[name]["requests"]
         assert "What follows 0?" in request["context"]
         sampling = {"do_sample": True, "seed": 1234, "repeat": 0, "think_end_token": "</think>"}
@@ -96,13 +99,28 @@ def test_a_pattern_selects_none_of_them(child):
 
 
 def test_refusals_say_what_to_run_instead(child, tmp_path):
-    reply = child.step("resolve", tasks=list(CHAT_TASKS), **chat(None))
+    reply = child.step("resolve", tasks=CHAT_SET, **chat(None))
     check_error(reply, "invalid argument", "for a base model run --tasks muster_finetune")
 
     data = shutil.copytree(child.data, tmp_path / "data", ignore=shutil.ignore_patterns("Idavidrein"))
     api = "/api/datasets/Idavidrein/gpqa"
     child.hub.pages |= {api: '{"id": "Idavidrein/gpqa", "gated": "auto"}', f"{api}/auth-check": (403, "GatedRepo")}
-    reply = child.step("resolve", tasks=list(CHAT_TASKS), data_dir=str(data), **chat())
+    reply = child.step("resolve", tasks=CHAT_SET, data_dir=str(data), **chat())
     check_error(reply, "not found", "accept its terms on the Hugging Face Hub and set HF_TOKEN", True)
-    others = [name for name in CHAT_TASKS if "gpqa" not in name]
+    others = [name for name in CHAT_SET if "gpqa" not in name]
     assert reply["error"]["message"].endswith(f"pass --tasks {','.join(others)}")
+
+
+def test_humaneval_runs_the_code_of_a_reply(child):
+    replies = [
+        "Sure:\n```python\nfrom __future__ import annotations\ndef f():\n    return 1\n```\nUse it:\n```\nf(\n```",
+        "Here it is.\nimport math\ndef f():\n    return math.isqrt(4)\n\nIt returns two.",
+        "```python\nreturn 3\n```",
+        "```python\ndef f():\n    return 4\n```\nOr:\n```python\ndef f():\n    return 0\n```",
+        "I cannot.",
+    ]
+    request = chat() | {"tasks": ["muster_humaneval"], "limit": len(replies), "stock_only": False}
+    assert "--confirm_run_unsafe_code" in child.step("resolve", **request)["error"]["message"]
+    request["confirm_run_unsafe_code"] = True
+    reply = child.score(child.build(**request)[1], lambda item: [[{"text": replies[item["doc_id"]]}]], **request)
+    assert [sample["values"] for sample in reply["tasks"][0]["samples"]] == [[1], [1], [1], [0], [0]]

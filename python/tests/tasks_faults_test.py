@@ -58,7 +58,7 @@ def test_a_fence_in_a_completion_names_the_variant_for_chat(child):
     fenced, wrong = task["samples"]
     assert fenced["program"].startswith("def f():") and "compile_error" in fenced
     assert len(wrong["program"].encode()) <= 8 << 10 and "compile_error" not in wrong
-    assert "1 of 2 programs" in task["note"] and "run humaneval_instruct" in task["note"]
+    assert "1 of 2 programs" in task["note"] and "run muster_humaneval" in task["note"]
 
 
 RUNS_CODE = """

@@ -187,6 +187,10 @@ class RunBuilder {
     if (!steers_template(answers_.dialect) && !messages.empty() &&
         get_or_null(messages.back(), "role") == "assistant")
       add_served_note("the task begins each answer, and this server may not continue it", result);
+    if (task.task.starts_with("humaneval"))
+      add_served_note(
+          "the task expects a continuation; muster_humaneval scores the code in a chat reply",
+          result);
   }
 
   pb::JobRow& row_;

@@ -30,6 +30,7 @@ constexpr auto kPublishedSizes = std::to_array<PublishedSize>({
     {"muster_aime24", "Maxwell-Jia/AIME_2024", "", "train", 30},
     {"muster_aime25", "math-ai/aime25", "", "test", 30},
     {"muster_gpqa_diamond", "Idavidrein/gpqa", "gpqa_diamond", "train", 198},
+    {"muster_humaneval", "openai/openai_humaneval", "", "test", 164},
     {"muster_ifeval", "google/IFEval", "", "train", 541},
     {"muster_math500", "HuggingFaceH4/MATH-500", "", "test", 500},
     {"muster_mmlu_pro", "TIGER-Lab/MMLU-Pro", "", "test", 12032},

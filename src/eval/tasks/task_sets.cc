@@ -7,10 +7,17 @@
 
 namespace muster::eval {
 
+namespace {
+
+// It executes generated code, which no set should ask of its user.
+constexpr const char* kCodeTask = "muster_humaneval";
+
+}  // namespace
+
 const std::vector<std::string>& chat_tasks() {
-  static const std::vector<std::string> names{"muster_gpqa_diamond", "muster_aime24",
-                                              "muster_aime25",       "muster_math500",
-                                              "muster_mmlu_pro",     "muster_ifeval"};
+  static const std::vector<std::string> names{
+      "muster_gpqa_diamond", "muster_aime24", "muster_aime25", "muster_math500",
+      "muster_mmlu_pro",     "muster_ifeval", kCodeTask};
   return names;
 }
 
@@ -25,7 +32,7 @@ const std::vector<TaskSet>& task_sets() {
        .subset = kFinetuneQuestions},
       {.name = "muster_chat",
        .summary = "The benchmarks on the cards of chat and reasoning models",
-       .tasks = chat_tasks(),
+       .tasks = {chat_tasks().begin(), std::ranges::find(chat_tasks(), kCodeTask)},
        .is_chat = true}};
   return sets;
 }
@@ -42,6 +49,7 @@ Result<std::vector<TaskSet>> take_task_sets(std::vector<std::string>& words) {
         return !set.is_chat || std::ranges::count(words, task) == 0;
       });
     }
+    if (set.is_chat && std::ranges::count(words, kCodeTask) > 0) set.tasks.emplace_back(kCodeTask);
     if (set.is_chat) std::erase_if(words, is_chat_task);
     for (const std::string& word : words) {
       if (!selects_any(word, set.tasks)) continue;

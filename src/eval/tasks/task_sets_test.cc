@@ -26,8 +26,10 @@ TEST(TaskSets, LeaveOtherWordsAndKeepOnlyTheNamedChatTasks) {
   EXPECT_THAT(sets->back().tasks, testing::ElementsAre("muster_aime24", "muster_ifeval"));
 
   words = {"muster_aime24", "piqa", "muster_chat"};
-  EXPECT_EQ(take_task_sets(words)->at(0).tasks, chat_tasks());
+  EXPECT_EQ(take_task_sets(words)->at(0).tasks.size(), 6U);
   EXPECT_THAT(words, testing::ElementsAre("piqa"));
+  words = {"muster_humaneval", "muster_chat"};
+  EXPECT_EQ(take_task_sets(words)->at(0).tasks, chat_tasks());
 }
 
 TEST(TaskSets, RefuseATaskThatWouldRunTwice) {
