@@ -228,7 +228,7 @@ def test_gated_missing_and_damaged_data(child, tmp_path):
     request, api = {"tasks": ["aime25"], "data_dir": str(tmp_path), "stock_only": True}, "/api/datasets/math-ai/aime25"
     check_error(child.step("build", **request), "not found", "math-ai/aime25 is missing", True)
     child.hub.pages[api] = (503, "")
-    check_error(child.step("resolve", **request), "try later", "--data_dir", True)
+    check_error(child.step("resolve", **request), "try later", "MUSTER_DATA_DIR", True)
     child.hub.pages |= {api: '{"id": "math-ai/aime25", "gated": "auto"}', f"{api}/auth-check": (403, "GatedRepo")}
     check_error(child.step("resolve", **request), "not found", "is gated; accept its terms", True)
     child.hub.pages[f"{api}/auth-check"] = ""

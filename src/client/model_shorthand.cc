@@ -70,11 +70,18 @@ Status expand_adapter(const Path& folder, RunOptions& run) {
     return fail(Code::kNotFound, file.string() + ": the base model " + printable(base) +
                                      " is not on this machine" + advice);
   }
+  std::string source;
+  if (run.revision.empty()) {
+    run.revision = get_string(*config, "revision").value_or("");
+    if (!run.revision.empty())
+      source = ", at the revision '" + printable(run.revision) +
+               "' that its adapter_config.json names (--model_args revision=main overrides that)";
+  }
   // With --share_weights the base model is uploaded too, although the user did not name it.
   thread_local std::set<std::string> announced;  // Each job of a command resolves its model.
   if (announced.insert(run.model).second) {
-    std::fprintf(stderr, "muster: %s is an adapter for %s\n", printable(run.model).c_str(),
-                 printable(base).c_str());
+    std::fprintf(stderr, "muster: %s is an adapter for %s%s\n", printable(run.model).c_str(),
+                 printable(base).c_str(), source.c_str());
   }
   options.mutable_adapter()->set_name(run.model);
   // Training may have added tokens.
@@ -82,7 +89,6 @@ Status expand_adapter(const Path& folder, RunOptions& run) {
                                    is_existing_file(folder / "tokenizer.model"))) {
     options.mutable_tokenizer()->set_name(run.model);
   }
-  if (run.revision.empty()) run.revision = get_string(*config, "revision").value_or("");
   run.model = base;
   return {};
 }

@@ -174,7 +174,7 @@ def _unreadable(path: str, error: Exception, advice: str) -> TaskError:
         code, problem = Code.NOT_FOUND, "is not cached, and offline mode is on;"
     else:
         code, problem = Code.TRY_LATER, "cannot be downloaded, because the Hugging Face Hub does not answer; retry, or"
-    message = f"the data set {path} {problem} put a copy into the folder {path} of --data_dir or MUSTER_DATA_DIR"
+    message = f"the data set {path} {problem} put a copy into the folder {path} of MUSTER_DATA_DIR"
     if path in _ALWAYS_GATED and not isinstance(error, huggingface_hub.errors.GatedRepoError):
         message += ". A download requires that you accept its terms on the Hub and set HF_TOKEN"
     return TaskError(code, f"{message}. {advice}" if advice else message, needs_client=True)

@@ -29,7 +29,7 @@ Error split_unavailable(const DataSettings& settings, const eval::Split& split,
                         const Error& cause) {
   if (cause.code == Code::kInterrupted) return cause;
   const char* copy = settings.data_dir.empty()
-                         ? "give it a copy with --data_dir or MUSTER_DATA_DIR"
+                         ? "give it a copy with MUSTER_DATA_DIR"
                          : "add the data set to its data folder, which lacks it";
   return {.code = Code::kTryLater,
           .message = "benchmark data is unavailable: " + split_title(split) +
@@ -140,9 +140,7 @@ Result<eval::Rows> DataSets::read_hub(const eval::Split& split) {
   if (!snapshot) {
     const Error& error = snapshot.error();
     if (error.code == Code::kUnsupported) {  // Such as a download that the Hub forbids.
-      return fail(
-          error.code,
-          error.message + "; give the coordinator a copy with --data_dir or MUSTER_DATA_DIR");
+      return fail(error.code, error.message + "; give the coordinator a copy with MUSTER_DATA_DIR");
     }
     return fail(error.code == Code::kTryLater ? split_unavailable(settings_, split, error) : error);
   }
@@ -155,7 +153,7 @@ Result<eval::Rows> DataSets::read_hub(const eval::Split& split) {
     return fail(Code::kDataLoss, split.repository + "/" + paths.front() + others + " " +
                                      difference + " at commit " + snapshot->at.commit +
                                      "; the data set has changed, so give the coordinator the "
-                                     "published one with --data_dir or MUSTER_DATA_DIR");
+                                     "published one with MUSTER_DATA_DIR");
   }
   return eval::Rows{.rows = std::move(rows), .commit = snapshot->at.commit};
 }

@@ -144,13 +144,13 @@ class Sources(DataTest):
     def test_a_listed_file_that_the_hub_forbids_names_data_dir(self):
         self.publish(ARC)
         self.hub.data_trouble = "forbidden"
-        self.assert_fails(self.requests(), 78, ARC, "403", "--data_dir or MUSTER_DATA_DIR")
+        self.assert_fails(self.requests(), 78, ARC, "403", "MUSTER_DATA_DIR")
 
     def test_a_damaged_cache_is_not_used(self):
         content = self.publish(ARC)[ARC_TEST]
         self.assert_reads()
         self.cached().write_bytes(content[:100] + bytes([content[100] ^ 1]) + content[101:])
-        self.assert_fails(self.requests(HF_HUB_OFFLINE="1"), 75, "--data_dir or MUSTER_DATA_DIR")
+        self.assert_fails(self.requests(HF_HUB_OFFLINE="1"), 75, "MUSTER_DATA_DIR")
         self.assert_reads()
         self.assertEqual(self.cached().read_bytes(), content)
 
@@ -158,7 +158,7 @@ class Sources(DataTest):
         self.cached().parent.mkdir(parents=True)
         shutil.copy(Path(DATASETS, ARC, ARC_TEST), self.cached())
         self.assert_reads(HF_DATASETS_OFFLINE="1")
-        self.assert_fails(self.requests("piqa", HF_DATASETS_OFFLINE="1"), 75, "baber/piqa", "--data_dir")
+        self.assert_fails(self.requests("piqa", HF_DATASETS_OFFLINE="1"), 75, "baber/piqa", "MUSTER_DATA_DIR")
         self.assertEqual(self.hub.data_requests, [])
 
     def test_bad_files_and_bombs_are_refused_by_name(self):
@@ -194,14 +194,14 @@ class Jobs(DataTest):
         files = self.publish(ARC)
         self.start_small_pool()
         self.hub.data_trouble = "down"
-        self.assert_fails(self.muster("run", *self.flags()), 75, ARC, "--data_dir")
+        self.assert_fails(self.muster("run", *self.flags()), 75, ARC, "MUSTER_DATA_DIR")
         self.assertEqual(self.muster("jobs", "--json").stdout, "")
 
         self.hub.data_trouble = "no files"  # The listing works, so the job is accepted.
         run = self.begin_run(*self.flags(), "--json")
         eventually(lambda: run.printed, "the job was not accepted")
         job = json.loads(run.printed[0])["job"]
-        eventually(lambda: "--data_dir" in self.muster("why", job).stdout, "the reason is not shown")
+        eventually(lambda: "MUSTER_DATA_DIR" in self.muster("why", job).stdout, "the reason is not shown")
         self.hub.data_trouble = None
         self.assertEqual(run.wait(120), 0)
 

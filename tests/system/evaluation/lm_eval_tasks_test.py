@@ -178,9 +178,9 @@ class BuiltInTasks(PoolTest):
         zero_shot = self.run_job(*job, "--num_fewshot", "0", model=NEOX)[0]["job"]
         done = self.muster("run", "--llm_name", NEOX, *job)
         self.assert_fails(
-            done, 0, "warning: running tinyHellaswag with 0", "--data_dir", f"job {zero_shot} has already"
+            done, 0, "warning: running tinyHellaswag with 0", "MUSTER_DATA_DIR", f"job {zero_shot} has already"
         )
-        self.assert_fails(self.muster("run", "--llm_name", NEOX, *job, "--num_fewshot", "10"), 75, "--data_dir")
+        self.assert_fails(self.muster("run", "--llm_name", NEOX, *job, "--num_fewshot", "10"), 75, "MUSTER_DATA_DIR")
 
     def test_what_muster_run_lacks_gets_the_plugin_command(self):
         command = "lm_eval --model muster --model_args pretrained=lab/tiny --tasks "
