@@ -10,6 +10,7 @@
 #include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
 #include "eval/files/known_columns.h"
+#include "eval/files/lettered_choices.h"
 #include "eval/files/limits.h"
 #include "eval/tasks/item_flaws.h"
 #include "host/tasks/parquet_rows.h"
@@ -179,7 +180,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   }
   options.num_fewshot = options.fewshot_of(options.task_fewshot.contains(name) ? name : typed);
   settings.use = use;
-  MUSTER_TRY(const auto file, read_document_file(path, settings, std::nullopt));
+  MUSTER_TRY(auto file, read_document_file(path, settings, std::nullopt));
   settings.use = {};  // It does not apply to the examples.
   // The first line of a text may happen to be a word such as "Context".
   if (file.lacks_targets && !use.needs_no_targets &&
@@ -191,7 +192,12 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   }
   if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, all);
   add_file_notes(path, file.notes, all);
-  MUSTER_TRY(const auto examples, read_example_file(path, file, settings, all));
+  MUSTER_TRY(auto examples, read_example_file(path, file, settings, all));
+  if (use.asks_with_letters) {
+    if (const Status asked = files::ask_with_letters(file); !asked)
+      return fail(asked.error().in(path.string()));
+    if (examples) MUSTER_TRY_STATUS(files::ask_with_letters(*examples));
+  }
   auto task =
       files::build_benchmark(name, file, examples ? &*examples : nullptr, settings, options);
   if (!task) return fail(task.error().in(path.string()));
@@ -210,11 +216,6 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
 bool names_benchmark_file(const std::string& word) {
   return word.find('/') != std::string::npos || has_json_extension(word) ||
          std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
-}
-
-Result<files::Settings> read_file_settings(const std::string& path, const Json& overrides) {
-  MUSTER_TRY(const Path task_file, find_task_file(expanded(path)));
-  return read_benchmark_settings(task_file, overrides);
 }
 
 Result<files::Table> read_file_table(const std::string& path, const files::Settings& settings) {

@@ -16,9 +16,6 @@ namespace muster::client {
 // Whether a word of --tasks names a file: it has a slash, or the extension of a data file.
 bool names_benchmark_file(const std::string& word);
 
-// The settings in a benchmark file's task file, with `overrides` as in read_benchmarks().
-Result<eval::files::Settings> read_file_settings(const std::string& path, const Json& overrides);
-
 // The rows of a file in any format that a benchmark may have, before its columns have a meaning.
 // Errors name the file.
 Result<eval::files::Table> read_file_table(const std::string& path,

@@ -72,6 +72,7 @@ Status read_response_rows(const Table& table, const eval::files::Settings& setti
   }
   set.unrecorded_limit = host::logged_token_limit(Json());
   file.columns = std::move(read.columns);
+  file.left_out = std::move(read.left_out);
   file.notes.insert(file.notes.end(), read.notes.begin(), read.notes.end());
   return {};
 }
@@ -227,9 +228,9 @@ class SampleReader {
       if (!item.messages.is_null()) set.sources.back().messages = item.messages;
     }
     if (const std::string prompt = prompt_in(arguments); !prompt.empty())
-      set.questions.push_back(
-          eval::extended_key(eval::extended_key(0, prompt),
-                             target.dump(-1, ' ', false, Json::error_handler_t::replace)));
+      set.questions.push_back(eval::extended_key(
+          eval::extended_key(0, prompt + host::media_line(logged_argument(arguments, 2))),
+          target.dump(-1, ' ', false, Json::error_handler_t::replace)));
     const Json& grades = get_or_null(muster_[row], "grades");
     const size_t count = std::min(response_count(row), max_texts);
     for (size_t i = 0; i < count; ++i) {

@@ -18,6 +18,7 @@ namespace muster::client {
 struct ResponseFile {
   host::ResponseSet set;           // It has at least one text.
   std::vector<std::string> notes;  // What the reader assumed or left out.
+  std::string left_out;            // The note among them that a run of these answers keeps.
   std::vector<Json> columns;       // As in eval::Item: none, or one per problem.
   // Of a table, by problem: the `system` and `input` of eval::files::ResponseRow.
   std::vector<std::pair<std::string, std::string>> inputs;

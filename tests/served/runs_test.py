@@ -1,6 +1,5 @@
 """A served model's run: what is sent, how replies are read, and what is kept and reused."""
 
-import functools
 import json
 import shlex
 import signal
@@ -105,30 +104,36 @@ class Runs(ServedTest):
         self.assertEqual(results["results"]["sums"][ACCURACY], 1)
         self.assertIn("not counting 5 answers", results["notes"])
 
-    def test_choices_are_refused_with_the_flags_that_ask_for_them(self) -> None:
-        def chooses(reply: str, chat: Chat) -> Reply:
-            return stream(reply if "three" in chat.question else "0")
-
-        lists = '{"question": "Larger?", "choices": ["one", "two"], "answer": 0}\n'
-        lists += '{"question": "Larger?", "choices": ["two", "one", "three"], "answer": 2}\n'
-        labelled = '{"question": "Larger?", "choices": {"text": ["two", "three"], "label": ["A", "B"]}, "answer": "B"}'
-        for name, content, shown, reply in [
-            ("letters.csv", "question,A,B,C,answer\nLarger?,one,two,three,C\n", "B. two\nC. three\n", "C"),
-            ("texts.csv", "question,A,B,answer\nLarger?,two,three,three\n", "- two\n- three\n", "three"),
-            ("lists.jsonl", lists, "0. two\n1. one\n2. three\n", "2"),
-            ("labelled.jsonl", labelled, "A. two\nB. three\n", "B"),
-        ]:
-            with self.subTest(name):
-                server = self.serve(functools.partial(chooses, reply))
-                (self.folder / name).write_text(content)
-                advice = self.run_on(server.url, "--tasks", name, code=78).stderr.split("in text, add ")[1]
-                self.assertEqual(server.paths, [])
-                self.assertIn("1.0000", self.run_on(server.url, "--tasks", name, *shlex.split(advice)).stdout)
-                self.assertIn(shown, server.chats[-1].question)
-        (self.folder / "joined.csv").write_text("question,choices,answer\nLarger?,one|two,B\n")
-        refused = self.run_on(server.url, "--tasks", "joined.csv", "--choice_separator", "|", code=78)
-        self.assertIn("a --prompt that shows each choice", refused.stderr)
+    def test_choices_are_asked_with_letters(self) -> None:
+        files = {
+            "letters.csv": "question,A,B,C,answer\nWhich?,4,0,A and B only,C\n",
+            "texts.csv": "system,question,A,B,C,answer\nBe brief.,Which?,4,0,A and B only,A and B only\n",
+            "lists.jsonl": '{"question": "Which?", "choices": ["4", "0", "A and B only"], "answer": "C"}\n',
+        }
+        for name, content in files.items():
+            (self.folder / name).write_text(content)
+        for reply, score in (("C. A and B only", 1), ("The correct answer is:\n\n**C. A and B only**", 1), ("B. 0", 0)):
+            server = self.serve(lambda _, text=reply: stream(text))
+            results = self.results(server.url, "--tasks", ",".join(files))
+            self.assertEqual([one["muster_acc,letter"] for one in results["results"].values()], [score] * 3)
+            self.assertIn("the choices were generated as letters", results["notes"])
+            asked = {chat.question for chat in server.chats}
+            self.assertEqual(asked, {"Which?\nA. 4\nB. 0\nC. A and B only\nAnswer with the letter."})
         self.assertIn("needs log-likelihoods", self.run_on(server.url, "--tasks", "kl_divergence", code=78).stderr)
+
+    def test_a_stop_string_before_the_answer_is_named(self) -> None:
+        server = self.serve(lambda chat: stream(f"The sum is:\n\n**{sum_of(chat)}**"))
+        notes = self.results(server.url, "--gen_kwargs", '{"until": ["\\n"]}')["notes"]
+        advice = notes.split('the stop string "\\n" ended 6 of 6 texts before any answer; ')[1].split(" removes")[0]
+        self.assertEqual(self.results(server.url, *shlex.split(advice))["results"]["sums"][ACCURACY], 1)
+
+    def test_an_invented_turn_needs_no_higher_limit(self) -> None:
+        turn = "\nuser\nAnd 5 + 6?\nassistant\n11"
+        server = self.serve(lambda chat: stream(sum_of(chat) + turn, finish_reason="length"))
+        results = self.results(server.url)
+        self.assertEqual(results["results"]["sums"][ACCURACY], 1)
+        self.assertIn("does not end its turn: 6 of 6", results["notes"])
+        self.assertNotIn("max_gen_toks=N", json.dumps(results))
 
     def test_python(self) -> None:
         script = (

@@ -225,6 +225,7 @@ def _outermost_groups(groups: dict[str, Any]) -> dict[str, str]:
 def _advice_on_generating(words: list[str], task: str, names: dict[str, list[str]]) -> str:
     """Names a task or group that asks the questions of `task` in text. `words` are the names that may stand for it."""
     known = {name for listed in names.values() for name in listed}
+    whole_reply = """--gen_kwargs '{"until": []}'"""  # These tasks stop at a line break or a full stop.
     family = task.removeprefix("tiny").lower()
     for word in words:
         parts = word.removeprefix("tiny").lower().split("_")
@@ -233,9 +234,9 @@ def _advice_on_generating(words: list[str], task: str, names: dict[str, list[str
                 if not family.startswith(stem) or name not in known:
                     continue
                 if stem == word.lower():
-                    return f"run {name} instead"
+                    return f"pass --tasks {name} {whole_reply} instead"
                 size = f"{name} generates text, but asks the whole benchmark and not the questions of {word}"
-                return f"{size}; for a short run, add --subset N"
+                return f"{size}; run it with {whole_reply}, and for a short run add --subset N"
     return "run a task that generates text, such as gsm8k"
 
 

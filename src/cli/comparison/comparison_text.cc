@@ -50,7 +50,7 @@ std::string difference_line(const results::TaskComparison& one, bool are_many) {
     line += ", 95% confidence interval " + compared_number(result.interval->low, true) + " to " +
             compared_number(result.interval->high, true);
   }
-  if (const auto& counts = result.counts) {
+  if (const auto& counts = result.counts; counts && !one.lower_is_better) {
     line += "; both right " + std::to_string(counts->both_right) + ", only A " +
             std::to_string(counts->only_a) + ", only B " + std::to_string(counts->only_b) +
             ", both wrong " + std::to_string(counts->both_wrong);

@@ -9,7 +9,6 @@
 #include "cli/flags/served_args.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
-#include "cli/jobs/served_advice.h"
 #include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
@@ -169,12 +168,13 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   if (read.prompts.size() == 1) plan.prompt = *read.prompts.begin();
   MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
   MUSTER_TRY_STATUS(client::check_targets_fit(plan.scorer.grading, plan.files));
-  for (size_t i = 0; i < plan.files.size(); ++i) {
-    const eval::TaskData& file = plan.files[i];
+  for (const eval::TaskData& file : plan.files) {
     if (file.scoring.lacks_targets())
       MUSTER_TRY_STATUS(plan.scorer.check_needs_no_targets(file.task));
     if (plan.served && file.scoring.output != eval::Output::kGenerate)
-      return fail(needs_likelihoods(file, files[i], flags.benchmark.settings));
+      return fail(Code::kUnsupported, file.task +
+                                          " needs log-likelihoods, which a chat API lacks; run the "
+                                          "model's checkpoint or GGUF file instead");
   }
   if (options.chat.apply_chat_template && !plan.served) {
     MUSTER_TRY_STATUS(
@@ -293,6 +293,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
+  flags.benchmark.use.asks_with_letters = static_cast<bool>(plan.served);
   plan.scorer.add_column_use(flags.benchmark.use);
   MUSTER_TRY(TaskWords words, split_task_words(named, flags.benchmark));
   const std::vector<std::string> others =

@@ -146,6 +146,7 @@ Result<ImportedRun> read_imported_run(const std::string& path, ResponseFormat fo
   std::map<std::string, Json> results;  // By date.
   std::vector<host::ImportedTask> tasks;
   bool is_table = false;
+  std::string left_out;
   for (const SamplesPath& file : files) {
     const auto text = read_decoded_file(file.path);
     is_table = !is_samples_name(file.path) && !(text && host::is_samples_text(*text));
@@ -161,6 +162,7 @@ Result<ImportedRun> read_imported_run(const std::string& path, ResponseFormat fo
       format.use.keeps_all = true;
       MUSTER_TRY(ResponseFile table, read_response_file(path, format));
       for (const std::string& note : table.notes) on_note(path + ": " + note);
+      left_out = table.left_out;
       samples = task_of_response_table(std::move(table));
     } else {
       samples = host::read_sampled_task(
@@ -186,6 +188,7 @@ Result<ImportedRun> read_imported_run(const std::string& path, ResponseFormat fo
       ImportedRun run,
       host::import_run(std::move(tasks), (error ? place : named).filename().string(), scorer));
   if (is_table) note_models_of_table(run);
+  wire::add_notes({wire::make_note(pb::Note::OTHER, left_out)}, *run.row.mutable_result());
   return run;
 }
 

@@ -36,7 +36,7 @@ inline constexpr std::string_view kResponseNames[] = {
     "response",     "responses",     "modelresponse",   "prediction",  "predictions",
     "pred",         "predicted",     "predictedanswer", "generation",  "generations",
     "generated",    "generatedtext", "generatedanswer", "modeloutput", "modelanswer",
-    "actualoutput", "reply"};
+    "actualoutput", "reply",         "predict"};
 
 // with_known_columns() finds a prompt or an answer in these.
 inline constexpr std::string_view kPromptSourceNames[] = {"userinput", "turns", "body", "params",

@@ -15,6 +15,7 @@ struct ColumnUse {
   std::vector<std::string> optional{};  // Like `named`, if the file has them.
   bool has_rubric = false;
   bool has_judge = false;
+  bool asks_with_letters = false;  // See lettered_choices.h.
 };
 
 }  // namespace muster::eval::files

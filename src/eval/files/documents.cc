@@ -240,14 +240,36 @@ void report_lost_backslashes(const Table& table, const std::vector<const Row*>& 
       file.notes);
 }
 
+// SQuAD has an object with an empty list under `text`.
+bool is_empty_answer(const Json& cell) {
+  if (cell.is_array()) return std::ranges::all_of(cell, is_empty_answer);
+  if (cell.is_object()) return cell.contains("text") && is_empty_answer(cell["text"]);
+  return cell.is_null() || (cell.is_string() && is_blank(cell.get_ref<const std::string&>()));
+}
+
 }  // namespace
+
+std::string drop_rows_without_target(const Table& table, const Layout& layout,
+                                     std::vector<const Row*>& rows) {
+  if (!layout.has_answer || layout.type == Output::kRolling) return "";
+  const auto lacks_target = [&](const Row* row) {
+    if (layout.answer != layout.messages) return is_empty_answer(row->at(layout.answer));
+    const auto chat = read_conversation(row->at(layout.answer));
+    return chat && is_empty_answer(chat->reply);
+  };
+  const auto first = std::ranges::find_if(rows, lacks_target);
+  if (first == rows.end() || std::ranges::all_of(rows, lacks_target)) return "";
+  const std::string place = table.place((*first)->number), all = std::to_string(rows.size());
+  return "the score leaves out " + std::to_string(std::erase_if(rows, lacks_target)) + " of " +
+         all + " rows without a target, first " + place;
+}
 
 Result<FileDocuments> read_documents(const Table& table, const Settings& settings,
                                      std::optional<GoldFormat> preferred) {
   MUSTER_TRY(const Layout layout, find_layout(table, settings));
   MUSTER_TRY_STATUS(check_keys_apply(settings, layout.type));
   RowCount skipped;
-  const std::vector<const Row*> rows = item_rows(layout, table, skipped);
+  std::vector<const Row*> rows = item_rows(layout, table, skipped);
   if (rows.empty()) return bad_file("the file has a header but no rows with text");
   // On a pool, a result's note has more readers than the file's texts.
   const bool is_local = settings.use.keeps_all;
@@ -262,6 +284,10 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",
                file.notes);
+  if (const std::string note = drop_rows_without_target(table, layout, rows); !note.empty()) {
+    for (std::string* text : {&file.dropped, &file.warning})
+      text->insert(0, text->empty() ? note : note + "; ");
+  }
   RowFindings findings;
   MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, findings));
   const std::vector<Question>& questions = findings.questions;

@@ -63,13 +63,22 @@ TEST(NoTargets, RunIfNoColumnCouldBeAMisnamedTarget) {
   EXPECT_TRUE(scoring_from_json(to_json(scoring)).value().lacks_targets());
 }
 
+TEST(NoTargets, LeaveTheirRowsOutOfAScore) {
+  for (const char* file :
+       {"question,answer\nq,a\nr,\ns,b\n", "question,A,B,answer\nq,x,y,A\nr,x,y, \ns,x,y,B\n"}) {
+    const auto task = task_with_columns(file, {}, {});
+    ASSERT_TRUE(task) << file;
+    EXPECT_EQ(task->items.size(), 2U);
+    EXPECT_EQ(task->note, "the score leaves out 1 of 3 rows without a target, first line 3");
+  }
+}
+
 TEST(NoTargets, AreOtherwiseRefused) {
   using testing::HasSubstr;
   EXPECT_THAT(last_item_of("question,answr\nq,a\n", {.keeps_all = true}),
               HasSubstr("--predict_only"));
-  EXPECT_THAT(last_item_of("question,answer\nq,\n"), HasSubstr("the answer is empty"));
-  EXPECT_THAT(last_item_of("question,answer\nq,a\nr,\n"),
-              testing::AllOf(HasSubstr("line 3"), HasSubstr("--predict_only")));
+  EXPECT_THAT(last_item_of("question,answer\nq,\n"),
+              testing::AllOf(HasSubstr("the answer is empty"), HasSubstr("--predict_only")));
   EXPECT_THAT(last_item_of("prompt\nq\nr\n", {}, {.num_fewshot = 1}), HasSubstr("need targets"));
 }
 

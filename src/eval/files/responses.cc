@@ -81,6 +81,8 @@ class ResponseTableReader {
     MUSTER_TRY(shown_, ShownInput::find(table_, settings_, layout_));
     RowCount skipped;
     rows_ = item_rows(layout_, table_, skipped);
+    out_.left_out = drop_rows_without_target(table_, layout_, rows_);
+    if (!out_.left_out.empty()) out_.notes.push_back("warning: " + out_.left_out);
     for (const Row* row : rows_) MUSTER_TRY_STATUS(add_row(*row));
     MUSTER_TRY_STATUS(add_choices());
     table_.report(skipped, "skipped a row that has only an index", out_.notes);

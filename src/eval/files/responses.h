@@ -30,6 +30,7 @@ struct ResponseTable {
   std::vector<ResponseRow> rows;
   std::vector<Json> columns;       // As read_own_columns() gives them.
   std::vector<std::string> notes;  // How the table was read, beyond Table::notes.
+  std::string left_out;            // The warning of drop_rows_without_target().
 };
 
 // The prompt is optional, and so are each row's choices.

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/digest.h"
 #include "eval/files/column_names.h"
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
@@ -42,7 +43,24 @@ std::string join_distinct_inputs(const std::vector<std::string>& texts) {
   return joined;
 }
 
+// As in "image", "image_2" or "audio_path".
+bool names_media(std::string_view key) {
+  constexpr std::string_view kMedia[] = {"image", "img", "picture", "photo", "audio", "video"};
+  constexpr std::string_view kSuffixes[] = {"",     "s",    "id",   "path",     "paths", "url",
+                                            "urls", "file", "name", "filename", "hash"};
+  key = key.substr(0, key.find_first_of("0123456789"));
+  return std::ranges::any_of(kMedia, [&](std::string_view name) {
+    return key.starts_with(name) && is_among(kSuffixes, key.substr(name.size()));
+  });
+}
+
 }  // namespace
+
+std::string media_label(const std::string& content) {
+  constexpr size_t kMaxShownBytes = 200;
+  if (is_blank(content)) return "";
+  return "[media: " + (content.size() > kMaxShownBytes ? sha256(content).hex() : content) + "]";
+}
 
 std::optional<bool> verdict_in_cell(const Json& cell) {
   constexpr std::string_view kYes[] = {"true", "yes", "1", "1.0", "correct", "right", "pass"};
@@ -90,6 +108,11 @@ Result<ShownInput> ShownInput::find(const Table& table, const Settings& settings
                       quote_all(table.columns()));
   }
   std::erase(spare, shown.system_);
+  for (size_t column = 0; column < table.columns().size(); ++column) {
+    if (names_media(table.meaning(column)) && column != layout.response &&
+        !(layout.has_answer && column == layout.answer))
+      shown.media_.push_back(column);
+  }
   if (!layout.prompt.empty()) shown.question_ = layout.prompt.front().column;
   if (shown.question_ && has_turns(*shown.question_)) shown.conversation_ = shown.question_;
   for (const size_t column : settings.prompt ? std::vector<size_t>() : spare) {
@@ -142,11 +165,13 @@ Json ShownInput::messages_of(const Row& row, const std::string& question) const 
 
 std::pair<std::string, std::string> ShownInput::whole_input(const Row& row,
                                                             const std::string& question) const {
-  if (!system_ && !conversation_ && inputs_.empty() && short_inputs_.empty()) return {};
+  if (!system_ && !conversation_ && inputs_.empty() && short_inputs_.empty() && media_.empty())
+    return {};
   std::string system, input;
   const auto add = [](const std::string& text, std::string& joined) {
     if (!is_blank(text)) joined.append(joined.empty() ? "" : "\n\n").append(text);
   };
+  for (const size_t column : media_) add(media_label(input_in_cell(row.at(column))), input);
   for (const size_t column : short_inputs_) add(input_in_cell(row.at(column)), input);
   for (const Json& message : messages_of(row, question)) {
     add(get_string(message, "content").value_or(""),

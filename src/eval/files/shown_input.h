@@ -15,6 +15,9 @@
 // What a judge is shown of a table of responses: the model's input, and no person's verdict.
 namespace muster::eval::files {
 
+// Stands for an image, a sound or a video in a text. `content` is its name, its hash or its data.
+std::string media_label(const std::string& content);
+
 // True for true, yes, 1, correct, right and pass, and false for their opposites, in any case.
 std::optional<bool> verdict_in_cell(const Json& cell);
 
@@ -49,6 +52,7 @@ class ShownInput {
   const Table* table_;
   std::optional<size_t> question_, system_, conversation_;
   std::vector<size_t> inputs_, short_inputs_, unseen_;
+  std::vector<size_t> media_;
 };
 
 }  // namespace muster::eval::files

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "eval/files/shown_input.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
 #include "eval/text.h"
@@ -39,6 +40,12 @@ Json messages_in_prompt(const Json& prompt) {
     messages.push_back({{"role", role}, {"content", content}});
   }
   return messages;
+}
+
+std::string media_line(const Json& media) {
+  if (media.empty()) return "";
+  return "\n" +
+         eval::files::media_label(media.dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
 uint32_t logged_token_limit(const Json& settings) {

@@ -27,6 +27,10 @@ std::string note_on_padding(size_t padded_documents);
 // `prompt` is a request's first argument, where lm-eval has the list as a JSON text.
 Json messages_in_prompt(const Json& prompt);
 
+// A line that tells prompts with different images or sounds apart. `media` is a request's third
+// argument, where lm-eval has their hashes. Empty if there are none.
+std::string media_line(const Json& media);
+
 // The limit in a request's second argument, or else lm-eval's default.
 uint32_t logged_token_limit(const Json& settings);
 

@@ -61,6 +61,7 @@ Result<eval::Request> sampled_request(const Json& arguments) {
     request.continuation = std::exchange(request.context, "");
     return request;
   }
+  if (arguments.size() > 2) request.context += media_line(numbered_entry(arguments, "arg_", 2));
   const Json& second = numbered_entry(arguments, "arg_", 1);
   if (second.is_string()) {
     request.continuation = second.get<std::string>();

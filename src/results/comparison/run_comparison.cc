@@ -87,6 +87,16 @@ std::string extent_difference(const pb::TaskResult& a, const pb::TaskResult& b) 
   return std::string("A has ") + extent(a) + ", and B has " + extent(b) + ".";
 }
 
+// Empty unless one run generated its answers, and the other chose them.
+std::string choosing_difference(const pb::TaskResult& a, const pb::TaskResult& b) {
+  const bool a_chooses = has_choices(a);
+  if (a_chooses == has_choices(b) ||
+      (a_chooses ? b : a).output_type() != eval::to_string(eval::Output::kGenerate))
+    return "";
+  return std::string(a_chooses ? "A" : "B") + " chose by log-likelihood and " +
+         (a_chooses ? "B" : "A") + " generated its choices, so their scores are not comparable";
+}
+
 void note_repeated_rows(TaskComparison& out) {
   const int64_t rows_a = out.common + out.further_a, rows_b = out.common + out.further_b;
   const auto questions = static_cast<int64_t>(out.questions.count);
@@ -120,6 +130,9 @@ class RunComparer {
     if (const std::string extents = extent_difference(a.result, b.result); !extents.empty())
       add_sentence(extents, out.settings_difference);
     pair_documents(a, b, out);
+    if (const std::string ways = choosing_difference(a.result, b.result);
+        !ways.empty() && out.obstacle.empty())
+      add_sentence(ways, out.common == 0 ? out.obstacle : out.settings_difference);
     if (out.common == 0) return out;
     if (out.task != out.task_of_b)
       add_sentence("In B, the task is named " + printable(out.task_of_b) + ".",

@@ -124,7 +124,10 @@ class ScoreCommand(unittest.TestCase):
         good = {"response": "Paris", "target": "Paris"}
         self.assert_refused(self.score("absent.csv"), "absent.csv")
         self.assert_refused(self.score(self.write([{"said": "7", "target": "7"}])), "--response_column", "said")
-        self.assert_refused(self.score(self.write([good, good | {"target": " "}])), "line 2", "target is empty")
+        self.assert_refused(self.score(self.write([good | {"target": " "}])), "line 1", "target is empty")
+        partial = self.score(self.write([good, good | {"target": " "}]))
+        self.assertEqual(partial.returncode, 0)
+        self.assertIn("leaves out 1 of 2 rows without a target, first line 2", partial.stderr)
         self.assert_refused(self.score(self.write([good | {"response": ["a", "b"]}])), "line 1", "response")
         name = self.write([good])
         self.assert_refused(self.score(name, "--scorer", "number"), "cannot use", "line 1")
