@@ -133,8 +133,8 @@ TEST(SummaryRows, HaveEachWarningOnceAndASubsetAsASetting) {
     }
   }
   EXPECT_THAT(summary_of(models).warnings, IsEmpty());
-  EXPECT_THAT(summary_settings(models, summary_of(models)),
-              ElementsAre("100 random questions each"));
+  EXPECT_THAT(summary_caption(models, summary_of(models), false),
+              testing::HasSubstr("; 100 random questions each."));
   models[1].parts[0].row.mutable_result()->mutable_tasks(0)->set_cut_prompts(3);
   EXPECT_THAT(summary_of(models).warnings, ElementsAre(StartsWith("./new: t0: 3 of 100 prompts")));
   models[0].parts[0].row.mutable_result()->mutable_tasks(0)->set_cut_prompts(3);
@@ -171,6 +171,8 @@ double share_of_findings(size_t models, unsigned lost, unsigned gained, int expe
                            : model.trend.value_or(Trend::kUnclear) != Trend::kUnclear;
     });
   }
+  testing::Test::RecordProperty("found_" + std::to_string(models) + "_" + std::to_string(lost),
+                                static_cast<int>(found));
   return 1.0 * found / experiments;
 }
 

@@ -201,6 +201,11 @@ std::string summary_caption(std::span<const ModelResult> models, const Experimen
                    short_names(std::vector{ModelResult{models[0].name, {}}}).front());
   for (std::string& phrase : summary_settings(models, summary))
     phrases.push_back(std::move(phrase));
+  for (size_t i = 0; i < models.size(); ++i) {
+    const auto is_served = [](const RunItems& part) { return part.row.model().has_served(); };
+    if (std::ranges::any_of(models[i].parts, is_served))
+      phrases.push_back(models.size() == 1 ? "served" : summary.models[i].name + " is served");
+  }
   if (shows_checks) phrases.push_back(cross_check_words(models));
   if (shows_checks && has_setting(models, wire::NoteKind::kReported))
     phrases.emplace_back("with scores that their submitter computed");

@@ -294,6 +294,8 @@ class NoteCollector {
   [[nodiscard]] NoteLevel level_of(const pb::Note& note) const {
     if (note.is_detail()) return kExplanation;
     if (note.kind() == pb::Note::ESTIMATE) return kDetail;
+    // Stored runs have no kind for this note.
+    if (result_.model().has_served() && note.text().starts_with("served by ")) return kSetting;
     // Plain prompts are usual for log-likelihoods.
     return note.kind() == pb::Note::CHAT_TEMPLATE && !generates_ ? kSetting : kWarning;
   }
