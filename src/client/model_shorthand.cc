@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <set>
 
-#include <set>
 #include "base/disk/gguf_magic.h"
 #include "base/model_file.h"
 #include "base/printable.h"

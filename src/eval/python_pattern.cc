@@ -2,9 +2,9 @@
 
 #include <oniguruma.h>
 
+#include <array>
 #include <map>
 
-#include <array>
 #include "base/printable.h"
 #include "base/unicode/characters.h"
 

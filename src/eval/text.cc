@@ -3,6 +3,7 @@
 #include <utf8proc.h>
 
 #include <algorithm>
+
 #include "base/unicode/characters.h"
 
 namespace muster::eval {

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <iostream>
 #include <vector>
 
-#include <cstdlib>
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/pasted.h"

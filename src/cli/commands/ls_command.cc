@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <cstdio>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <set>
 #include "base/printable.h"
 #include "cli/commands/command.h"
 #include "cli/jobs/run_plan.h"

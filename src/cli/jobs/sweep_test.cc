@@ -2,12 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <functional>
 #include <string>
 #include <tuple>
 #include <vector>
 
-#include <filesystem>
 #include "cli/comparison/ranking_labels.h"
 #include "cli/flags/model_list.h"
 #include "cli/jobs/run_lookup.h"

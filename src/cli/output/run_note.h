@@ -3,8 +3,8 @@
 #include <cstdio>
 #include <set>
 #include <string>
-
 #include <vector>
+
 #include "base/printable.h"
 #include "cli/output/terminal.h"
 

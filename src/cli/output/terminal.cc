@@ -2,12 +2,13 @@
 
 #include <sys/ioctl.h>
 #include <unistd.h>
-
 #include <utf8proc.h>
+
 #include <cstdlib>
 #include <sstream>
 #include <string_view>
 #include <utility>
+
 #include "cli/output/invocation.h"
 
 namespace muster::cli {

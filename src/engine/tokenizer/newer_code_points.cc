@@ -8,6 +8,7 @@
 #include <iterator>
 #include <map>
 #include <utility>
+
 #include "base/unicode/characters.h"
 
 namespace muster::engine {

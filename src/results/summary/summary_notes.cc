@@ -1,8 +1,8 @@
 #include "results/summary/summary_notes.h"
 
 #include <fmt/format.h>
-
 #include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
