@@ -16,6 +16,7 @@
 #include "cli/output/help.h"
 #include "cli/output/invocation.h"
 #include "cli/output/shell_word.h"
+#include "cli/output/terminal.h"
 #include "cli/output/usage_error.h"
 #include "results/ranking/ranking.h"
 
@@ -38,8 +39,7 @@ int told(const Status& status) {
   if (status) return 0;
   if (!status.error().message.empty()) {
     // It may quote a peer or a file.
-    std::fprintf(stderr, "muster: %s\n",
-                 printable(without_tokens(status.error().message), 4000).c_str());
+    print_message("muster: " + printable(without_tokens(status.error().message), 4000));
   }
   return exit_code(status.error().code);
 }

@@ -17,6 +17,7 @@
 #include "cli/jobs/pool_comparison.h"
 #include "cli/local/kept_runs.h"
 #include "cli/output/invocation.h"
+#include "cli/output/run_note.h"
 #include "cli/output/terminal.h"
 #include "cli/summary/summary_text.h"
 #include "results/comparison/answer_pairs.h"
@@ -58,10 +59,6 @@ struct CompareOptions {
     return show == "all" ? PairFilter::kAll : PairFilter::kChanged;
   }
 };
-
-void print_compare_note(const std::string& note) {
-  std::fprintf(stderr, "muster: %s\n", printable(note, 2000).c_str());
-}
 
 std::vector<const pb::TaskResult*> scored_tasks_of(const ComparedRun& run) {
   std::vector<const pb::TaskResult*> tasks;
@@ -288,10 +285,10 @@ class ComparisonReport {
     for (const TaskComparison& one : leading_.tasks) {
       const auto other = std::ranges::find(other_.tasks, one.task, &TaskComparison::task);
       if (other == other_.tasks.end() || one.metric.empty()) continue;
-      print_compare_note("warning: in this JSON, 'tasks' follows " + one.metric +
-                         ", but the leading score of " + one.task +
-                         " is muster_acc; pass --grading with the run's scorer or 'default', or "
-                         "--max_drop for a gate");
+      print_run_note("warning: in this JSON, 'tasks' follows " + one.metric +
+                     ", but the leading score of " + one.task +
+                     " is muster_acc; pass --grading with the run's scorer or 'default', or "
+                     "--max_drop for a gate");
       return;
     }
   }
@@ -317,7 +314,7 @@ class ComparisonReport {
     out["warnings"] = results::compared_warnings(a_, b_, leading_.tasks);
     out["summary"] = results::summary_json(models_, summary());
     for (const std::string& warning : gate_ ? gate_->warnings : std::vector<std::string>())
-      print_compare_note("warning: " + warning);
+      print_run_note("warning: " + warning);
     std::printf("%s\n", out.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
     return {};
   }
@@ -404,7 +401,7 @@ Status compare(CompareOptions options) {
     Status complete = check_is_complete(model.parts);
     if (complete) continue;
     if (!compared && !scored_tasks_of(model.parts).empty())
-      print_compare_note(compared.error().message);
+      print_run_note(compared.error().message);
     return complete;
   }
   return compared;

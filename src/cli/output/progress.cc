@@ -186,7 +186,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
 
 void ProgressView::say(const std::string& text) {
   clear();
-  std::fprintf(stderr, "%s\n", printable(text, kMostWords).c_str());
+  print_message(printable(text, kMostWords));
 }
 
 void ProgressView::mention(const std::string& text) {

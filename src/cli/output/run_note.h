@@ -3,7 +3,6 @@
 #include <cstdio>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "base/printable.h"
 #include "cli/output/terminal.h"
@@ -15,10 +14,8 @@ namespace muster::cli {
 inline void print_run_note(const std::string& note) {
   static std::set<std::string> printed;
   if (!printed.insert(note).second) return;
-  const std::string text = "muster: " + printable(note, 2000);
-  const size_t columns = shows_summary() ? terminal_columns() : 0;
-  for (const std::string& line : columns > 0 ? lines_of_words(text, columns) : std::vector{text})
-    std::fprintf(stderr, "%s%s\n", erase_progress(), line.c_str());
+  std::fputs(erase_progress(), stderr);
+  print_message("muster: " + printable(note, 2000));
 }
 
 }  // namespace muster::cli

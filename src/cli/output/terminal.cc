@@ -4,8 +4,9 @@
 #include <unistd.h>
 #include <utf8proc.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <cstdlib>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -27,6 +28,15 @@ std::pair<size_t, size_t> fitting_start(const std::string& text, size_t columns)
     at += size > 0 ? static_cast<size_t>(size) : 1;
   }
   return {at, used};
+}
+
+// A command counts as one word, because it could not be pasted with a line break in it.
+size_t end_of_word(const std::string& text, size_t at) {
+  const std::string_view head(text.data(), at), rest = std::string_view(text).substr(at);
+  if (head.ends_with(": ") && rest.starts_with("muster run ")) return text.size();
+  if (rest.starts_with("'muster ") || rest.starts_with("'./dev "))
+    at = std::min(text.find('\'', at + 1), text.size());
+  return std::min(text.find(' ', at), text.size());
 }
 
 std::string_view variable(const char* name) {
@@ -66,14 +76,25 @@ size_t stdout_columns() {
 size_t display_columns(const std::string& text) { return fitting_start(text, SIZE_MAX).second; }
 
 std::vector<std::string> lines_of_words(const std::string& text, size_t columns) {
-  std::istringstream words(text);
   std::vector<std::string> lines(1);
-  for (std::string word; words >> word;) {
+  for (size_t at = text.find_first_not_of(' '); at != std::string::npos;) {
+    const std::string word = text.substr(at, end_of_word(text, at) - at);
+    at = text.find_first_not_of(' ', at + word.size());
     if (!lines.back().empty() && display_columns(lines.back() + word) >= columns)
       lines.emplace_back();
     lines.back().append(lines.back().empty() ? "" : " ").append(word);
   }
   return lines;
+}
+
+void print_message(const std::string& text) {
+  const size_t columns = shows_summary() ? terminal_columns() : 0;
+  if (columns == 0) {
+    std::fprintf(stderr, "%s\n", text.c_str());
+    return;
+  }
+  for (const std::string& line : lines_of_words(text, columns))
+    std::fprintf(stderr, "%s%s\n", erase_progress(), line.c_str());
 }
 
 std::string cut_to_columns(const std::string& text, size_t columns) {

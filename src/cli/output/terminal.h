@@ -30,9 +30,13 @@ size_t stdout_columns();
 // The columns that a printable text takes.
 size_t display_columns(const std::string& text);
 
-// Breaks a printable text between words. A wider word, such as a link, stays whole. There is at
-// least one line.
+// Breaks a printable text between words. A link or a command stays whole, even if it is wider.
+// There is at least one line.
 std::vector<std::string> lines_of_words(const std::string& text, size_t columns);
+
+// Prints a printable text on stderr. If shows_summary(), it replaces the progress and breaks
+// between words. Otherwise it is one line.
+void print_message(const std::string& text);
 
 // As much of one line of text as has room in so many columns, cut between characters; East Asian
 // characters are taken for two columns wide.

@@ -32,6 +32,14 @@ TEST(ScreenText, AlignsByColumnsAndOmitsEmptyOnes) {
   EXPECT_EQ(screen.text(), "東京   \033[1;31m1.0\033[0m  worse\na     10.0\n");
 }
 
+TEST(ScreenText, NeverBreaksACommand) {
+  EXPECT_THAT(
+      lines_of_words("it's missing; try './dev install --extras vllm', or not", 24),
+      testing::ElementsAre("it's missing; try", "'./dev install --extras vllm',", "or not"));
+  EXPECT_THAT(lines_of_words("use its files: muster run --local ./m", 24),
+              testing::ElementsAre("use its files:", "muster run --local ./m"));
+}
+
 TEST(ScreenText, BreaksBetweenWordsAndColumns) {
   const std::string word(20, 'w');
   ScreenText screen(40, false);
