@@ -337,12 +337,10 @@ void add_pool_commands(CLI::App& app, Commands& commands) {
                "Show the pool's machines and running jobs, and on a lent machine what it does",
                show_status, std::make_shared<QuestionOptions>());
   auto listing = std::make_shared<QuestionOptions>();
-  auto* jobs =
-      add_question(app, commands, "jobs", "List the jobs with their names, states and main scores",
-                   show_jobs, listing);
-  jobs->add_flag(
-      "--all", listing->all,
-      "List every run (default on a terminal: the latest 20, and older ones in progress)");
+  auto* jobs = add_question(app, commands, "jobs",
+                            "List the experiments with their results, or in a pipe the jobs",
+                            show_jobs, listing);
+  jobs->add_flag("--all", listing->all, "List every job with its id, also on a terminal");
   jobs->add_option(
           "--grading", listing->grading,
           "Show this kept grading for the runs that have it (default: that of the run command)")

@@ -725,6 +725,8 @@ Status Sweep::exit_status() const {
   if (all_run && code == Code::kTryLater)
     return fail(code, count + (failed.size() == 1 ? " is" : " are") +
                           " still running; add --wait to wait for the results");
+  // The reasons are still on the screen, above the short summary.
+  if (shows_summary()) return fail(code, count + " did not complete");
   return fail(code, count + " did not complete, the first being " + failed.front()->label() + ": " +
                         first.message);
 }

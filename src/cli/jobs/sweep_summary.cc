@@ -1,6 +1,7 @@
 #include "cli/jobs/sweep_summary.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdio>
 #include <optional>
 #include <vector>
@@ -29,10 +30,16 @@ std::vector<std::string> summary_hints(std::span<const SweepJob> jobs, const Job
   std::vector<std::string> hints;
   if (runs.size() == jobs.size()) {
     const pb::JobRow joined = joined_run(runs);
-    const std::string time = wire::full_run_words(joined.result());
-    if (!time.empty() && wire::covers_only_part(joined.result()))
-      hints.push_back("For all questions, " + time + ".");
+    std::string time = wire::full_run_words(joined.result());
+    if (!time.empty() && wire::covers_only_part(joined.result())) {
+      time[0] = static_cast<char>(std::toupper(time[0]));
+      hints.push_back(time + ".");
+    }
   }
+  // Other commands select a variant only by such a name.
+  if (const SweepJob& first = jobs.front(), &last = jobs.back();
+      !last.variant.is_null() && last.part == 0 && !first.run_name.empty())
+    hints.push_back("The variants are named " + first.run_name + " to " + last.run_name + ".");
   if (std::ranges::all_of(jobs, &SweepJob::was_finished))
     hints.emplace_back("These results were stored; --force computes them again.");
   if (output.is_local && runs_are_kept()) hints.emplace_back("Read the answers: muster view");

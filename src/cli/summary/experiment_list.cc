@@ -127,6 +127,7 @@ ScreenText::Cell listed_result(const ListedExperiment& listed) {
 
 std::string listed_age(int64_t age_ms) {
   const int64_t minutes = std::max<int64_t>(age_ms, 0) / 60'000, hours = minutes / 60;
+  if (minutes == 0) return "just now";
   if (hours >= 48) return fmt::format("{} days ago", hours / 24);
   return hours > 0 ? fmt::format("{} h ago", hours) : fmt::format("{} min ago", minutes);
 }

@@ -18,7 +18,7 @@ TEST(ExperimentList, HasTheLatestAndThoseInProgress) {
   }
   ScreenText screen(80, false);
   EXPECT_EQ(add_experiment_list({}, list, 0, screen), 9U);
-  EXPECT_THAT(screen.text(), testing::ContainsRegex("\n19 +done +0 min ago\n27 +running"));
+  EXPECT_THAT(screen.text(), testing::ContainsRegex("\n19 +done +just now\n27 +running"));
 }
 
 }  // namespace

@@ -72,7 +72,9 @@ class Summary(PoolTest):
         varied = self.screen("run", "--local", "./base", "-t", "own.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", columns=80)
         self.assertRegex(varied.text, r"\n\nnum_fewshot=.?1.? (is|shows) ")
         listed = self.screen("jobs", "--local", columns=80).rows
-        self.assertRegex("\n".join(listed[1:-1]), r"^- +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*ago$")
+        self.assertRegex("\n".join(listed[1:-1]), r"^- +2 variants +own .*\nft +\./base, \./tuned .*%, .*% +(just now|\d+ min ago)$")
+        named = self.screen("run", "--local", "./base", "-t", "own.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", "--name", "shots")
+        self.assertIn("The variants are named shots/v1 to shots/v2.", named.rows)
 
     def test_a_gate_on_two_models_checks_all_common_tasks_of_their_commands(self):
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2)
@@ -107,8 +109,9 @@ class Summary(PoolTest):
         self.assertIn("name two", self.succeed("compare", "--local", "--max_drop", "0", code=2).stderr)
 
         self.write("tuned/model.safetensors", "damaged")
-        shown = self.screen("run", "--local", *BOTH, "--tasks", "own.jsonl", code=1, fits=False)
-        self.assertIn("No verdict on ./tuned", shown.text)
+        shown = self.screen("run", "--local", *BOTH, "--tasks", "own.jsonl", code=1, columns=80)
+        self.assertRegex(shown.text, r"\nown +100\.0 +failed\n")
+        self.assertEqual(shown.rows[-2:], ["No verdict on ./tuned: it has no final result (failed).", "muster: 1 of 2 models did not complete"])
 
 
 if __name__ == "__main__":
