@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "cli/summary/screen_text.h"
+#include "cli/output/screen_text.h"
 #include "results/ranking/ranking.h"
 
 // Shows the ranking of variants or quantized models (docs/reference/jobs.md).

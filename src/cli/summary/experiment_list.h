@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <span>
 
-#include "cli/summary/screen_text.h"
+#include "cli/output/screen_text.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/summary/screen_text.h"
+#include "cli/output/screen_text.h"
 #include "results/comparison/gate.h"
 #include "results/summary/experiment_summary.h"
 

@@ -1,4 +1,4 @@
-#include "cli/summary/screen_text.h"
+#include "cli/output/screen_text.h"
 
 #include <fmt/format.h>
 
