@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+CHORES = sorted(path.stem for path in ROOT.glob("tools/dev/*.sh"))
 
 
 def run(*command, cwd=ROOT):
@@ -17,10 +18,19 @@ def run(*command, cwd=ROOT):
 
 
 class Dev(unittest.TestCase):
+    def test_the_help_names_every_command_on_one_screen(self):
+        screen = run("./dev", "help").stdout
+        self.assertEqual(screen, run("./dev").stdout)
+        self.assertCountEqual(re.findall(r"(?m)^  ([a-z]+) ", screen), CHORES)
+        self.assertLess(len(screen.splitlines()), 24)  # The prompt takes a line too.
+        self.assertLessEqual(max(map(len, screen.splitlines())), 100)
+
     def test_every_command_in_the_help_runs_files_that_exist(self):
-        commands = re.findall(r"(?m)^  ([a-z]+(?: \w+)?)", run("./dev").stdout)
-        files = {path.stem for path in ROOT.glob("tools/dev/*.sh")}
-        self.assertEqual({command.split()[0] for command in commands}, files)
+        commands = []
+        for chore in CHORES:
+            forms = re.findall(r"(?m)^  ([a-z]+(?: \w+)?)", run("./dev", "help", chore).stdout)
+            self.assertEqual({form.split()[0] for form in forms}, {chore})
+            commands += forms
         for command in commands:
             if command.endswith(" arm") and platform.machine() != "x86_64":
                 continue
@@ -50,9 +60,14 @@ class Dev(unittest.TestCase):
             self.assertEqual("the step bad failed" in done.stderr, code == 1)
 
     def test_an_unknown_command_prints_the_help(self):
-        for command in ("nothing", "lib/packages", "bench", "bench flight", "system", "setup nothing"):
+        for command in ("nothing", "lib/packages", "help nothing", "help lib/packages"):
             done = run("./dev", "-n", *command.split())
             self.assertEqual((done.returncode, done.stdout, done.stderr), (2, "", run("./dev").stdout), command)
+
+    def test_a_wrong_argument_prints_the_help_of_its_command(self):
+        for command in ("bench", "bench flight", "system", "setup nothing"):
+            done, own = run("./dev", "-n", *command.split()), run("./dev", "help", command.split()[0])
+            self.assertEqual((done.returncode, done.stdout, done.stderr), (2, "", own.stdout), command)
 
 
 class Imports(unittest.TestCase):
