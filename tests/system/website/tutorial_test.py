@@ -35,7 +35,7 @@ MISTAKES = {
 class Tutorial(ChatPoolTest):
     def run_scripted(self, words: list[str]) -> str:
         """Publishes a stand-in for the model of a `muster run`, and returns the command's output."""
-        model, name = (words[words.index(flag) + 1] for flag in ("--llm_name", "--name"))
+        model, name = (words[words.index(flag) + 1] for flag in ("--local", "--name"))
         shutil.rmtree(self.path("model"), ignore_errors=True)
         self.publish_model(model)
         # The native engine lacks this family, so the scripted engine answers.
@@ -91,8 +91,9 @@ class Tutorial(ChatPoolTest):
             "MUSTER_STAND_IN": self.folder,
         }
         shutil.copytree(ROOT / "examples", self.path("examples"))
-        self.assertEqual([words[0] for words in COMMANDS], ["run", "run", "jobs", "compare", "view", "rm"])
-        first, second, jobs, compare, view, remove = COMMANDS
+        self.assertEqual([words[0] for words in COMMANDS], ["run", "run", "compare", "view", "rm"])
+        first, second, compare, view, remove = COMMANDS
+        jobs = ["jobs", "--local"]
         self.assertRegex(self.run_scripted(first), r"muster_acc.*0\.75")
         self.assertRegex(self.run_scripted(second), r"muster_acc.*0\.8333")
         for name in MISTAKES:
