@@ -39,7 +39,7 @@ VARIABLE_READS = (
     re.compile(r"\bfirst_of\(\{([^}]*)\}"),
     re.compile(r"(\"(?:MUSTER|HF)_[A-Z_]+\")"),  # A name that is read through a constant.
 )
-NOT_PRODUCT = re.compile(r"^(bench|packaging|tools|site)/|(^|/)tests?/|_test\.\w+$")
+NOT_PRODUCT = re.compile(r"^(bench|examples|packaging|tools|site)/|(^|/)tests?/|_test\.\w+$")
 
 
 @dataclass(frozen=True)
