@@ -10,6 +10,7 @@
 #include "eval/metric.h"
 #include "eval/tasks/evaluate.h"
 #include "wire/pages/item_requests.h"
+#include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
 
 namespace muster::results {
@@ -124,9 +125,13 @@ Result<std::vector<double>> read_document_values(const wire::ChunkReader& read,
     MUSTER_TRY(const pb::ItemChunk chunk, read(next));
     if (chunk.first() != next || chunk.results().empty()) return fail(missing);
     for (const pb::ItemResult& item : chunk.results()) {
-      if (index >= static_cast<uint32_t>(item.values_size())) return fail(missing);
-      if (documents.empty() || !item.continues_document()) documents.emplace_back();
-      documents.back().push_back(item.values(static_cast<int>(index)));
+      const bool has_value = index < static_cast<uint32_t>(item.values_size());
+      if (!has_value && !task.has_incomplete()) return fail(missing);
+      // A failed item need not say which document it belongs to.
+      const int64_t samples = task.has_incomplete() ? wire::items_per_document(task) : 0;
+      if (documents.empty() || (samples > 0 ? next % samples == 0 : !item.continues_document()))
+        documents.emplace_back();
+      documents.back().push_back(has_value ? item.values(static_cast<int>(index)) : std::nan(""));
       ++next;
     }
   }

@@ -83,7 +83,7 @@ Status check_is_complete(const ComparedRun& run) {
     return fail(Code::kFailed,
                 "run " + row.job() + "." + std::to_string(row.run()) +
                     (row.result().tasks().empty() ? " has no finished task to compare"
-                                                  : " can be compared only on its finished tasks") +
+                                                  : " can be compared only in part") +
                     "; its state is " + std::string(wire::state_word(row)) +
                     (row.reason().empty() ? "" : ": " + row.reason()));
   }

@@ -85,16 +85,22 @@ std::string compared_side_line(const char* letter, std::span<const results::RunI
   std::string line = std::string(letter) + ": " + (name.empty() ? "" : name + ", ") +
                      wire::model_label(parts.front().row.model());
   int finished = 0, all = 0;
+  int64_t failed = 0;
   bool is_done = true;
   for (const results::RunItems& part : parts) {
     const pb::JobRow& row = part.row;
     if (row.run() > 0) line += ", job " + row.job() + " run " + std::to_string(row.run());
     if (row.is_imported()) line += " (imported)";
     finished += row.result().tasks_size();
+    for (const pb::TaskResult& task : row.result().tasks())
+      failed += task.incomplete().failed_items();
     all += wire::count_asked_tasks(row);
     is_done = is_done && row.state() == pb::JOB_STATE_DONE;
   }
-  if (!is_done) {
+  if (failed > 0 && finished == all) {
+    line +=
+        " (incomplete: " + std::to_string(failed) + (failed == 1 ? " item" : " items") + " failed)";
+  } else if (!is_done) {
     line += " (incomplete: " + std::to_string(finished) + " of " + std::to_string(all) +
             " tasks finished)";
   }

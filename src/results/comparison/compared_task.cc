@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <string_view>
 #include <utility>
 
 #include "eval/metric.h"
@@ -28,11 +29,23 @@ bool ComparedTask::is_uploaded() const {
   return wire::route_of(run.row.request(), result).is_upload();
 }
 
+bool ComparedTask::has_failed(size_t document) const {
+  if (!result.has_incomplete()) return false;
+  const auto samples = static_cast<size_t>(wire::items_per_document(result));
+  const std::string_view all = marks.marks();
+  return std::ranges::any_of(all.substr(std::min(document * samples, all.size()), samples),
+                             [](char mark) { return wire::is_failed(wire::marks_of(mark)); });
+}
+
 const Result<TaskQuestions>& ComparedTask::questions(const CompareSources& sources) const {
   if (known_questions) return *known_questions;
   if (!sources.questions)
     return known_questions.emplace(fail(Code::kUnsupported, "the questions were not read"));
-  const Result<TaskQuestions>& read = known_questions.emplace(sources.questions(run, result));
+  Result<TaskQuestions>& read = known_questions.emplace(sources.questions(run, result));
+  // A failed row must not count as a sample of its question, so it gets a key of its own.
+  for (size_t i = 0; read && i < read->documents.size(); ++i) {
+    if (has_failed(i)) read->documents[i].in_run = i;
+  }
   if (!read || read->documents.size() == documents()) return read;
   return known_questions.emplace(fail(Code::kDataLoss, "the job's pages lack some of its items"));
 }

@@ -25,6 +25,8 @@ struct ComparedTask {
   }
   [[nodiscard]] bool has_samples() const { return documents() < marks.marks().size(); }
   [[nodiscard]] bool is_uploaded() const;
+  // Whether one of the document's items has failed, so that it has no score.
+  [[nodiscard]] bool has_failed(size_t document) const;
   // It reads them at most once. They have an entry for each document.
   [[nodiscard]] const Result<TaskQuestions>& questions(const CompareSources& sources) const;
   // The first `count` documents' values of a metric. The error says why there are none.

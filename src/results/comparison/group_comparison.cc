@@ -35,7 +35,9 @@ bool has_group_weights(const pb::JobResult& result, const TaskComparison& group,
     const double whole = score_of(wire::entry_as_task(entry));
     double excess = 0;
     for (const pb::TaskResult* task : entry.tasks) {
-      const int64_t weight = weights == GroupWeights::kByTasks ? 1 : wire::document_count(*task);
+      const int64_t scored =
+          task->has_incomplete() ? task->incomplete().documents() : wire::document_count(*task);
+      const int64_t weight = weights == GroupWeights::kByTasks ? 1 : scored;
       excess += (score_of(*task) - whole) * static_cast<double>(weight);
     }
     return std::abs(excess) <= 1e-6;

@@ -108,6 +108,20 @@ void note_repeated_rows(TaskComparison& out) {
                            : ""));
 }
 
+void leave_out_failed_pairs(const ComparedTask& a, const ComparedTask& b, TaskComparison& out) {
+  if (!a.result.has_incomplete() && !b.result.has_incomplete()) return;
+  std::vector<DocumentPair> answered;
+  for (size_t i = 0; i < out.pair_count(); ++i) {
+    const DocumentPair pair = out.pair(i);
+    if (!a.has_failed(pair.a) && !b.has_failed(pair.b)) answered.push_back(pair);
+  }
+  if (answered.size() == out.pair_count()) return;
+  out.same_items = false;
+  out.common = std::ssize(answered);
+  out.pairs = std::move(answered);
+  if (out.common == 0) out.obstacle = "each has failed in one of the runs";
+}
+
 class RunComparer {
  public:
   explicit RunComparer(const CompareSources& sources) : sources_(sources) {}
@@ -130,6 +144,7 @@ class RunComparer {
     if (const std::string extents = extent_difference(a.result, b.result); !extents.empty())
       add_sentence(extents, out.settings_difference);
     pair_documents(a, b, out);
+    leave_out_failed_pairs(a, b, out);
     if (const std::string ways = choosing_difference(a.result, b.result);
         !ways.empty() && out.obstacle.empty())
       add_sentence(ways, out.common == 0 ? out.obstacle : out.settings_difference);
@@ -231,7 +246,9 @@ class RunComparer {
     // prompts.
     const bool has_import = !wire::route_of(a.run.row).records_settings() ||
                             !wire::route_of(b.run.row).records_settings();
-    if ((is_paired && !has_import) || !sources_.questions) return;
+    // An incomplete task has no digest of its targets.
+    const bool is_incomplete = a.result.has_incomplete() || b.result.has_incomplete();
+    if ((is_paired && !has_import && !is_incomplete) || !sources_.questions) return;
     if (const Status paired = pair_by_question(a, b, out); !paired && !is_paired)
       out.obstacle = paired.error().message;
   }

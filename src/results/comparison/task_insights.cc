@@ -37,7 +37,7 @@ Result<std::vector<double>> bits_of_documents(const ComparedTask& side,
   std::vector<double> bits(count, std::numeric_limits<double>::quiet_NaN());
   for (size_t i = 0; i < count; ++i) {
     const std::optional<RightChoice>& right = questions->documents[i].right;
-    if (!right || right->bytes == 0) continue;
+    if (!right || right->bytes == 0 || side.has_failed(i)) continue;
     MUSTER_TRY(const pb::ItemResult* answer, answers.at(i, right->choices));
     bits[i] = -answer->responses(static_cast<int>(right->index)).loglikelihood() /
               std::numbers::ln2 / right->bytes;
