@@ -15,6 +15,20 @@ from muster.option_tables import (
 )
 
 _DEFAULT_MAX_TOKENS = 256
+VLLM_DEFAULTS = {"top_k": 0, "top_p": 1, "repetition_penalty": 1, "min_p": 0}
+
+
+def with_defaults_applied(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
+    """As in src/eval/generation_defaults.h. Sampling without a temperature asks for the model's own settings."""
+    if not isinstance(defaults := gen_kwargs.get("defaults"), dict):
+        return gen_kwargs
+    own = {name: value for name, value in gen_kwargs.items() if name != "defaults"}
+    skipped = {name for name, value in own.items() if value is not None}
+    if sets_token_limit(own):
+        skipped.update(TOKEN_LIMITS)
+    if own.get("do_sample") and own.get("temperature") is None:
+        skipped.update(APPLIED_SETTINGS)
+    return own | {name: value for name, value in defaults.items() if name not in skipped}
 
 
 def sets_token_limit(gen_kwargs: dict[str, Any]) -> bool:
@@ -27,6 +41,7 @@ def pool_settings(gen_kwargs: dict[str, Any], task: str | None) -> dict[str, Any
 
     Raises a MusterError for a setting that would change the text and that the pool does not have.
     """
+    gen_kwargs = with_defaults_applied(gen_kwargs)
     try:
         given = {k: v for k, v in normalize_gen_kwargs(gen_kwargs, _DEFAULT_MAX_TOKENS).items() if v is not None}
     except (TypeError, ValueError) as error:

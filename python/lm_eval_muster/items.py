@@ -65,6 +65,7 @@ class ItemBuilder:
     think_end_token: str | int | None = None
     may_think: bool = True
     turn_end: TurnEnd | None = None
+    defaults: dict[str, Any] | None = None  # For the generation settings that a request lacks.
 
     def loglikelihood(self, instances: list[Instance]) -> list[Item]:
         """The items' requests, one item after the other, correspond to `instances`."""
@@ -91,7 +92,8 @@ class ItemBuilder:
         indices = []
         repeats: collections.Counter[str] = collections.Counter()
         for position, instance in enumerate(instances):
-            settings = pool_settings(instance.args[1], instance.task_name)
+            given = {"defaults": self.defaults} | instance.args[1] if self.defaults else instance.args[1]
+            settings = pool_settings(given, instance.task_name)
             if settings["do_sample"] or position == 0 or instance is not instances[position - 1]:
                 if self.turn_end:
                     self.turn_end.add_to(settings)

@@ -15,7 +15,7 @@ from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
-from lm_eval_muster.generation import pool_settings, sets_token_limit
+from lm_eval_muster.generation import VLLM_DEFAULTS, pool_settings, sets_token_limit
 from lm_eval_muster.items import Instance, Item
 from lm_eval_muster.report import job_report, reported_settings
 from lm_eval_muster.scores import Results
@@ -64,6 +64,7 @@ class MusterLM(LM):  # type: ignore[misc]
         enable_thinking: bool | None = None,
         chat_template_args: dict[str, Any] | None = None,
         local: bool | None = False,
+        max_gen_toks: int | None = None,
         **arguments: Any,
     ) -> None:
         super().__init__()
@@ -103,9 +104,13 @@ class MusterLM(LM):  # type: ignore[misc]
         self._client = Client(_take_flags(arguments, _SERVER_FLAGS), environment)
         for name in _IGNORED:
             arguments.pop(name, None)
+        defaults = {} if max_gen_toks is None else {"max_gen_toks": max_gen_toks}
+        if arguments.get("backend") == "vllm":
+            del arguments["backend"]
+            defaults |= VLLM_DEFAULTS
         self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
         may_think = self._chat_template_args.get("enable_thinking") is not False
-        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token, may_think)
+        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token, may_think, defaults=defaults)
         self._template = PluginTemplate(self._source, self._chat_template_args, self._think_end_token)
         self._template_notes: list[str] = []  # Of the current evaluation.
         self._jobs: list[Job] = []
@@ -145,7 +150,7 @@ class MusterLM(LM):  # type: ignore[misc]
             builder = dataclasses.replace(builder, turn_end=self._template.turn_end)
             self._template_notes += self._template.generation_notes(requests[0].args[0])
         # The model's max_new_tokens replaces only lm-eval's default limit, and that is a setting of the whole job.
-        limited = [sets_token_limit(request.args[1]) for request in requests]
+        limited = [bool(builder.defaults) or sets_token_limit(request.args[1]) for request in requests]
         parts = {}
         for has_limit in dict.fromkeys(limited):
             own = [request for request, flag in zip(requests, limited, strict=True) if flag == has_limit]

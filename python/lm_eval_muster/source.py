@@ -13,17 +13,21 @@ from muster.chat.gguf_metadata import GgufMetadata, GgufSource, is_gguf_file, re
 from muster.chat.gguf_tokenizer import build_gguf_tokenizer
 
 _DIGEST_DIGITS = 64
+_RENAMED = {"max_model_len": "max_length", "lora_local_path": "peft"}  # vLLM's names of arguments that are read here.
 _TAGGED = re.compile(r"(?:hf\.co/)?(?P<name>\w[^:]*):(?P<tag>\w[^:@]*)(?P<revision>@.*|)")  # ORG/NAME:Q4_K_M
 
 
 class ModelSource:
     """Keeps one commit of a Hub model for the tokenizer and for all jobs of a run.
 
-    `arguments` are lm-eval's arguments of the `hf` backend. muster checks them.
+    `arguments` are lm-eval's arguments of the backend `hf` or `vllm`. muster checks them.
     """
 
     def __init__(self, arguments: dict[str, Any], token: str | None) -> None:
         self._arguments = {name: _plain(value) for name, value in arguments.items() if value is not None}
+        for other, own in _RENAMED.items():
+            if other in self._arguments and own not in self._arguments:  # muster refuses two that disagree.
+                self._arguments[own] = self._arguments.pop(other)
         if "revision" in self._arguments:  # lm-eval parses a revision of digits as a number.
             self._arguments["revision"] = str(self._arguments["revision"])
         for name in ("pretrained", "tokenizer", "peft"):

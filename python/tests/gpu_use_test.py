@@ -21,7 +21,7 @@ from muster.engine.base.options import Options
 from muster.engine.model import cards, devices
 from muster.engine.model.description import describe
 from muster.vllm_engine import cli as vllm_cli
-from muster.vllm_engine import compile_cache, environment, installation, placement, preflight
+from muster.vllm_engine import compile_cache, environment, installation, memory_share, placement, preflight
 
 GB = 10**9
 
@@ -103,6 +103,18 @@ def test_unified_memory_is_the_available_ram_less_a_margin(monkeypatch: pytest.M
     assert placement.for_cards(None, GB, cards.list_cards())[1].claim(112 * GB) == 98.5 * GB
     monkeypatch.setattr(platform, "release", lambda: "6.6.87-microsoft-standard-WSL2")
     assert cards.list_cards()["cards"][0]["free_bytes"] == 2 * GB
+
+
+def test_gpu_memory_utilization_bounds_what_vllm_claims(monkeypatch: pytest.MonkeyPatch) -> None:
+    def claim(share: str) -> int:
+        card = {"name": "A100", "total_bytes": 80 * GB, "free_bytes": 60 * GB, "problem": ""}
+        monkeypatch.setattr(cards, "list_cards", lambda opens: {"problem": "", "cards": [card]})
+        monkeypatch.setenv("MUSTER_GPU_MEMORY_UTILIZATION", share)
+        return placement.for_cards(None, GB, memory_share.list_cards(opens=False))[1].claim(60 * GB)
+
+    assert [claim(share) for share in ("0.5", "0.9", "")] == [38.5 * GB, 58.5 * GB, 58.5 * GB]
+    with pytest.raises(EngineError, match="at most 1"):
+        claim("50")
 
 
 def test_vllms_check_names_what_to_install(

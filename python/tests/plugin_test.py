@@ -120,6 +120,8 @@ def test_a_huge_context_is_cut_only_where_the_model_would_not_see_it(muster, lla
         ({"do_sample": True, "temperature": 0, "repetition_penalty": 1.2}, {"repetition_penalty": 1.2}),
         ({"temperature": 0.7, "top_k": 5, "top_p": None}, {"do_sample": True, "temperature": 0.7, "top_k": 5}),
         ({"temperature": 1, "top_k": -1, "min_length": 1}, {"do_sample": True, "temperature": 1, "top_k": 0}),
+        ({"max_tokens": 5, "defaults": {"max_gen_toks": 9}}, {"max_tokens": 5}),
+        ({"do_sample": True, "defaults": {"top_k": 0, "max_gen_toks": 9}}, {"do_sample": True, "max_tokens": 9}),
         ({"num_beams": 10}, "'num_beams' is not supported"),
         ({"temperature": 1, "min_p": 0.1}, {"do_sample": True, "temperature": 1, "min_p": 0.1}),
         ({"presence_penalty": 1.5, "suppress_tokens": [3]}, {"presence_penalty": 1.5, "suppress_tokens": [3]}),
@@ -197,6 +199,17 @@ def test_the_models_limit_replaces_only_the_default(muster):
     default, limited = instance("Q", {"until": [" "]}), instance("Q", {"max_new_tokens": 3})
     assert MusterLM("lab/tiny").generate_until([default, limited, default]) == ["one", "one two", "one"]
     assert ["--prefer_model_limit" in call["arguments"] for call in muster.calls] == [True, False]
+
+
+def test_vllms_arguments_and_defaults_yield_to_the_task(muster):
+    arguments = "pretrained=lab/tiny,backend=vllm,max_model_len=64,lora_local_path=lab/a,max_gen_toks=3,swap_space=1"
+    lm = MusterLM.create_from_arg_string(arguments)
+    lm.generate_until([instance("Q", {"temperature": 1, "top_p": 0.5}), instance("R", {"max_gen_toks": 2})])
+    (sampled,), (greedy,) = muster.requests
+    assert [sampled[key] for key in ("top_k", "top_p", "repetition_penalty", "max_tokens")] == [0, 0.5, 1, 3]
+    assert (greedy["repetition_penalty"], greedy["max_tokens"], lm.max_length) == (1, 2, 64)
+    assert muster.model_args == [{"pretrained": "lab/tiny", "max_length": 64, "peft": "lab/a", "swap_space": 1}]
+    assert "--prefer_model_limit" not in muster.calls[0]["arguments"]
 
 
 def test_thinking_is_refused_for_loglikelihoods(muster):

@@ -12,6 +12,7 @@
 #include "eval/files/known_columns.h"
 #include "eval/files/lettered_choices.h"
 #include "eval/files/limits.h"
+#include "eval/generation_defaults.h"
 #include "eval/tasks/item_flaws.h"
 #include "host/tasks/parquet_rows.h"
 #include "wire/job_limits.h"
@@ -231,7 +232,7 @@ Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const 
   const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
     return task.scoring.output == eval::Output::kGenerate;
   });
-  if (!paths.empty() && !generates && !options.gen_kwargs.empty()) {
+  if (!paths.empty() && !generates && !eval::without_defaults(options.gen_kwargs).empty()) {
     all.notes.emplace_back("--gen_kwargs has no effect on these files: none generates text");
   }
   return all;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 #include "base/generation/foreign_settings.h"
+#include "eval/generation_defaults.h"
 #include "eval/generation_settings.h"
 
 namespace muster::eval {
@@ -107,6 +108,8 @@ std::vector<std::string> token_limit_keys(const Json& kwargs) {
 
 Result<Generation> to_generation(const Json& kwargs) {
   if (!kwargs.is_object()) return bad_setting("the settings", "a JSON object");
+  if (get_or_null(kwargs, kDefaultsKey).is_object())
+    return to_generation(with_defaults_applied(kwargs));
   Generation generation;
   MUSTER_TRY(generation.until, stop_strings(get_or_null(kwargs, "until")));
   MUSTER_TRY(generation.max_tokens, token_budget(kwargs));

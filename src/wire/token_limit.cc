@@ -1,12 +1,14 @@
 #include "wire/token_limit.h"
 
+#include "eval/generation_defaults.h"
 #include "eval/generation_kwargs.h"
 
 namespace muster::wire {
 
 bool has_own_token_limit(const pb::JobRequest& request) {
   const auto kwargs = eval::parse_gen_kwargs(request.gen_kwargs());
-  return request.keeps_token_limit() || (kwargs && !eval::token_limit_keys(*kwargs).empty());
+  return request.keeps_token_limit() || (kwargs && (kwargs->contains(eval::kDefaultsKey) ||
+                                                    !eval::token_limit_keys(*kwargs).empty()));
 }
 
 void record_token_limit(const pb::ModelPin& model, Json& config) {

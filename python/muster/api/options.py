@@ -106,7 +106,8 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
 class RunOptions(SubmitOptions, OutputOptions, total=False):
     """The options of `run`. `sbatch_args` are the words after `--`."""
 
-    backend: Literal["hf", "local-chat-completions", "openai-chat-completions"] | None  # The flag --model.
+    # The flag --model.
+    backend: Literal["hf", "vllm", "local-completions", "local-chat-completions", "openai-chat-completions"] | None
     local: bool
     no_keep: bool
     device: str | None

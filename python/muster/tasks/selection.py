@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from lm_eval.evaluator_utils import get_sample_size
 
-from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.generation import pool_settings, with_defaults_applied
 from lm_eval_muster.items import pool_task_name
 from lm_eval_muster.own_examples import noting_own_examples
 from muster import lm_eval_adapter
@@ -149,7 +149,7 @@ class Selection:
             if merged.pop(stronger, None) is not None:
                 note = f"{key} replaces the task's {stronger}, which lm-eval would keep"
                 self.notes[pool_task_name(task.config.task)].append(note)
-        task.set_config("generation_kwargs", merged)
+        task.set_config("generation_kwargs", with_defaults_applied(merged))
 
     def _admit(self, name: str, task: PlannedTask, code: TaskCode) -> None:
         request, settings = self._request, task.settings

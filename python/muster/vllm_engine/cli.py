@@ -31,7 +31,7 @@ def _dispatch(argv: list[str]) -> None:
     if arguments.command == "installed":
         cli.print_installed(arguments.packages)
     elif arguments.command == "cards":
-        from muster.engine.model.cards import list_cards
+        from muster.vllm_engine.memory_share import list_cards
 
         print(json.dumps(list_cards(opens=False)))
     elif arguments.command == "serve":

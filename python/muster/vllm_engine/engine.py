@@ -11,13 +11,14 @@ from muster.engine import self_check
 from muster.engine.backend import Backend, Outcomes, Task
 from muster.engine.base.errors import CacheTooSmall, Code, EngineError, GpuFault, as_engine_error, log
 from muster.engine.base.options import Options
-from muster.engine.model import cards, devices
+from muster.engine.model import devices
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.probe import PROBE_TEXT, probe_tokens
 from muster.engine.scoring.sequences import Branch, Sequence, Tokens, distribute, to_branches
 from muster.vllm_engine import arguments, cache_size, compile_cache, installation, placement, preflight, reference
 from muster.vllm_engine.driver import Driver, configure
 from muster.vllm_engine.hooks.budget import Budget
+from muster.vllm_engine.memory_share import list_cards
 
 _PROBE_TOKENS = 320
 _NO_REFERENCE = "vLLM was not compared with transformers, which could not load these quantized weights"
@@ -139,7 +140,7 @@ class VllmEngine(Backend):
     def _placement(self) -> tuple[dict[str, Any], Budget]:
         if self.device == "cpu":
             return placement.for_cpu()
-        model, found = self.description, cards.list_cards(opens=not self._is_spread)
+        model, found = self.description, list_cards(opens=not self._is_spread)
         return placement.for_cards(model.config.get_text_config(), arguments.weight_bytes(model), found)
 
     def _plain_logits(self, tokens: Tokens) -> torch.Tensor:

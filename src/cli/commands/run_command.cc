@@ -129,8 +129,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
                                 options->share_weights, true};
     // A key among the arguments must be refused before a local pool records the command.
     LmEvalFlags checked = options->lm_eval;
-    client::RunOptions unused;
-    const auto served = take_served_flags(checked, unused, options->scorer.judge_args);
+    const auto served = take_served_flags(checked, options->scorer.judge_args);
     if (!served) return Status(fail(served.error()));
     if (*served) return run_served_model(*command, *options, target);
     const auto submit = [&] { return run_job(*options); };

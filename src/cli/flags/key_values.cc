@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <string_view>
 
 #include "base/json.h"
@@ -87,6 +88,19 @@ std::optional<bool> KeyValue::as_bool() const {
   return std::nullopt;
 }
 
+std::optional<uint32_t> KeyValue::as_whole_number() const {
+  uint32_t number = 0;
+  const char* end = value.data() + value.size();
+  const auto [rest, error] = std::from_chars(value.data(), end, number);
+  if (error != std::errc() || rest != end) return std::nullopt;
+  return number;
+}
+
+std::string KeyValue::word() const {
+  if (!is_quoted) return key + "=" + value;
+  return Json{{key, value}}.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 Result<std::vector<KeyValue>> parse_key_values(const std::vector<std::string>& words) {
   std::vector<KeyValue> merged;
   for (const std::string& word : words) {
@@ -106,6 +120,17 @@ Result<std::vector<KeyValue>> parse_key_values(const std::vector<std::string>& w
     }
   }
   return merged;
+}
+
+std::optional<KeyValue> take_key_value(std::string_view key, std::vector<std::string>& words) {
+  const auto pairs = parse_key_values(words).value_or(std::vector<KeyValue>());
+  const auto found = std::ranges::find(pairs, key, &KeyValue::key);
+  if (found == pairs.end()) return std::nullopt;
+  words.clear();
+  for (const KeyValue& pair : pairs) {
+    if (pair.key != key) words.push_back(pair.word());
+  }
+  return *found;
 }
 
 }  // namespace muster::cli

@@ -19,6 +19,8 @@ namespace {
 
 constexpr const char *kModelGroup = "Model and tasks", *kOutputGroup = "Output",
                      *kOtherGroup = "Other lm-eval flags";
+constexpr const char* kServedBackendNames =
+    "local-completions, local-chat-completions or openai-chat-completions";
 
 enum class Takes : uint8_t { kNothing, kOneValue, kOptionalValue, kManyValues };
 enum class Verdict : uint8_t { kNote, kRefuse };
@@ -214,9 +216,7 @@ Status check_backend(const LmEvalFlags& flags) {
   }
   if (is_api) {
     return fail(Code::kUnsupported,
-                what +
-                    "only 'muster run' asks a server, with --model local-chat-completions or "
-                    "openai-chat-completions");
+                what + "a server needs 'muster run' with --model " + kServedBackendNames);
   }
   return fail(Code::kUnsupported,
               what + "that flag names a backend of lm-eval; did you mean --llm_name " +
@@ -230,7 +230,7 @@ Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
     return fail(Code::kUnsupported,
                 "--model_args: base_url is for 'muster run --model local-chat-completions'");
   }
-  MUSTER_TRY(ModelArgs args, parse_model_args(flags.model_args));
+  MUSTER_TRY(ModelArgs args, parse_model_args(flags.model_args, flags.has_own_worker));
   if (!flags.llm_name.empty() && !(args.pretrained.empty() && args.revision.empty())) {
     return fail(Code::kInvalidArgument,
                 "name the model once: either --llm_name ORG/NAME@REVISION or --model_args "
@@ -249,8 +249,8 @@ Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
 void add_backend_flags(CLI::App& command, LmEvalFlags& flags) {
   command
       .add_option("-M,--model", flags.model,
-                  "lm-eval's backend: hf, or for 'muster run' of a served model "
-                  "local-chat-completions or openai-chat-completions")
+                  std::string("lm-eval's backend: hf, or for 'muster run' also vllm, ") +
+                      kServedBackendNames)
       ->type_name("BACKEND")
       ->take_last()
       ->group(kModelGroup);
@@ -317,10 +317,12 @@ Result<std::vector<std::string>> apply_lm_eval_flags(const LmEvalFlags& flags,
     notes.insert(notes.end(), more.begin(), more.end());
   };
   MUSTER_TRY_STATUS(apply_model_flags(flags, run).map(add_notes));
-  if (!flags.gen_kwargs.empty()) {
-    MUSTER_TRY_STATUS(apply_gen_kwargs(flags.gen_kwargs, run).map(add_notes));
+  if (!flags.gen_kwargs.empty() || !flags.generation_defaults.is_null()) {
+    MUSTER_TRY_STATUS(
+        apply_gen_kwargs(flags.gen_kwargs, run, flags.generation_defaults).map(add_notes));
   }
   if (!flags.seed.empty()) MUSTER_TRY_STATUS(apply_seed(flags.seed, run).map(add_notes));
+  if (flags.sampling_seed) MUSTER_TRY_STATUS(apply_sampling_seed(*flags.sampling_seed, run));
   return notes;
 }
 

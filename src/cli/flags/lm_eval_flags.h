@@ -1,10 +1,13 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
 #include "cli/flags/chat_flags.h"
 #include "client/job_request.h"
@@ -27,6 +30,10 @@ struct LmEvalFlags {
   std::map<std::string, std::string> others;
   ChatFlags chat;
   std::vector<std::string> given;  // The long names of all flags on the command line.
+  // backend_args.h moves these out of the words above.
+  std::optional<uint32_t> sampling_seed;
+  Json generation_defaults;     // An object, or null.
+  bool has_own_worker = false;  // The command has started its only worker on this machine.
 };
 
 // Declares --llm_name, --model and --model_args alone. `flags` must outlive `command`.

@@ -257,7 +257,7 @@ TEST(LmEvalFlags, AnotherBackendGetsTheRightSpelling) {
       {"run --model lab/m-chat -a dtype=half", "did you mean --llm_name lab/m-chat?"},
       {"run --model vllm -a pretrained=gpt2", "remove it, because each worker chooses"},
       {"run --model vllm", "and name the model with --llm_name"},
-      {"run --model local-completions -a model=m", "--model local-chat-completions"}};
+      {"run --model local-completions -a model=m", "a server needs 'muster run'"}};
   for (const auto& [line, advice] : cases) {
     EXPECT_THAT(parse(CLI::detail::split(line, ' ')).notes.error().message, HasSubstr(advice));
   }

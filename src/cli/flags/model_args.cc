@@ -1,9 +1,12 @@
 #include "cli/flags/model_args.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <string_view>
+#include <utility>
 
 #include "base/engines.h"
 #include "base/printable.h"
@@ -13,6 +16,39 @@
 
 namespace muster::cli {
 namespace {
+
+// vLLM's name of an argument, and that of the backend `hf`.
+constexpr std::pair<std::string_view, std::string_view> kRenamedModelArgs[] = {
+    {"max_model_len", "max_length"}, {"lora_local_path", "peft"}};
+
+// vLLM's arguments for memory and scheduling. They cannot change a score, and share one note.
+constexpr std::string_view kSchedulingArgs[] = {"async_scheduling",
+                                                "attention_backend",
+                                                "block_size",
+                                                "compilation_config",
+                                                "cpu_offload_gb",
+                                                "data_parallel_size",
+                                                "disable_custom_all_reduce",
+                                                "disable_log_stats",
+                                                "distributed_executor_backend",
+                                                "enable_chunked_prefill",
+                                                "enable_expert_parallel",
+                                                "enable_lora",
+                                                "enable_prefix_caching",
+                                                "enforce_eager",
+                                                "gpu_memory_utilization",
+                                                "kv_cache_memory_bytes",
+                                                "language_model_only",
+                                                "limit_mm_per_prompt",
+                                                "max_logprobs",
+                                                "max_lora_rank",
+                                                "max_loras",
+                                                "max_num_batched_tokens",
+                                                "max_num_seqs",
+                                                "max_seq_len_to_capture",
+                                                "num_scheduler_steps",
+                                                "pipeline_parallel_size",
+                                                "swap_space"};
 
 // Arguments that cannot change a score, whatever their value, and the reason. For a job that
 // generates text, check_generation_args() makes one exception.
@@ -36,9 +72,11 @@ const std::map<std::string_view, std::string_view>& harmless_model_args() {
       {"logits_cache", "each worker decides which computations it shares"},
       {"attn_implementation", "each worker chooses its own attention implementation"},
       {"cache_dir", kCache},
+      {"download_dir", kCache},
       {"local_files_only", kCache},
       {"force_download", kCache},
       {"token", kToken},
+      {"hf_token", kToken},
       {"use_auth_token", kToken},
       {"trust_remote_code", "muster never runs code that comes with a model"},
       {"truncation", kGeneration},
@@ -51,6 +89,7 @@ const std::map<std::string_view, std::string_view>& harmless_model_args() {
 struct FixedModelArg {
   std::vector<std::string_view> values;
   std::string_view advice;
+  std::string_view reason = {};  // For the note. Empty: the value is what muster uses.
 };
 
 const std::map<std::string_view, FixedModelArg>& fixed_model_args() {
@@ -69,6 +108,19 @@ const std::map<std::string_view, FixedModelArg>& fixed_model_args() {
       {"gptqmodel", {{"false"}, kQuantized}},
       {"load_in_8bit", {{"false"}, kQuantized}},
       {"load_in_4bit", {{"false"}, kQuantized}},
+      // vLLM takes these methods only for a checkpoint that has them. With others, such as fp8, it
+      // quantizes the weights itself.
+      {"quantization",
+       {{"awq", "awq_marlin", "gptq", "gptq_marlin", "compressed-tensors", "modelopt",
+         "modelopt_fp4"},
+        "muster does not quantize models; remove it, and name a quantized checkpoint",
+        "muster reads the method from the checkpoint's config.json"}},
+      {"kv_cache_dtype", {{"auto"}, "muster does not quantize the cache; remove it"}},
+      {"tokenizer_mode", {{"auto", "hf"}, "muster uses the model's default tokenizer; remove it"}},
+      {"tokenizer_revision", {{}, "write tokenizer=NAME@REVISION instead"}},
+      {"config_format", {{"auto", "hf"}, "muster reads config.json; remove it"}},
+      {"load_format", {{"auto", "safetensors"}, "muster finds the weights itself; remove it"}},
+      {"truncation_side", {{"left"}, "muster cuts a long prompt from the left; remove it"}},
   };
   return args;
 }
@@ -103,14 +155,6 @@ Status apply_dtype(const KeyValue& arg, ModelArgs& out) {
   return {};
 }
 
-std::optional<uint32_t> whole_number(const KeyValue& arg) {
-  int32_t number = 0;
-  const char* end = arg.value.data() + arg.value.size();
-  const auto [rest, error] = std::from_chars(arg.value.data(), end, number);
-  if (error != std::errc() || rest != end || number < 0) return {};
-  return static_cast<uint32_t>(number);
-}
-
 Status apply_text(const KeyValue& arg, std::string& field) {
   if (arg.is_none()) return {};
   // An unset shell variable must not silently select the base model or the main branch.
@@ -127,7 +171,8 @@ Status apply_text(const KeyValue& arg, std::string& field) {
 
 Result<Json> option_value(const KeyValue& arg, const ModelOption& option) {
   if (option.type == ModelOption::Type::kNumber) {
-    if (const auto number = whole_number(arg)) return Json(*number);
+    if (const auto number = arg.as_whole_number(); number && *number <= INT32_MAX)
+      return Json(*number);
     return fail(refuse_value(arg, option.advice).error());
   }
   if (option.type == ModelOption::Type::kBool) {
@@ -153,7 +198,8 @@ Status apply_fixed(const KeyValue& arg, const FixedModelArg& fixed, ModelArgs& o
   const std::string value = !flag ? arg.value : *flag ? "true" : "false";
   const bool matches = !is_quoted_bool && std::ranges::count(fixed.values, value) > 0;
   if (!matches && !arg.is_none()) return refuse_value(arg, fixed.advice);
-  note_no_effect(arg, arg.value + " is what muster uses anyway", out);
+  const std::string usual = arg.value + " is what muster uses anyway";
+  note_no_effect(arg, fixed.reason.empty() ? std::string_view(usual) : fixed.reason, out);
   return {};
 }
 
@@ -172,6 +218,16 @@ Status apply_template_arg(const KeyValue& arg, ModelArgs& out) {
   return {};
 }
 
+Status apply_memory_share(const KeyValue& arg, ModelArgs& out) {
+  if (arg.is_none()) return {};
+  double share = 0;
+  if (!CLI::detail::lexical_cast(arg.value, share) || !(share > 0 && share <= 1))
+    return refuse_value(arg, "give a share of the card above 0 and at most 1, such as 0.8");
+  out.gpu_memory_utilization = share;
+  return {};
+}
+
+// kNotFound: no table has the argument.
 Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
   if (arg.key == "dtype") return apply_dtype(arg, out);
   if (arg.key == "pretrained") return apply_text(arg, out.pretrained);
@@ -186,28 +242,67 @@ Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
     return apply_fixed(arg, found->second, out);
   }
   const auto harmless = harmless_model_args().find(arg.key);
-  if (harmless == harmless_model_args().end()) {
-    return fail(Code::kUnsupported,
-                "'" + arg.key +
-                    "' is not supported and could change the scores; remove it, or save the model "
-                    "with this setting and pass that directory. muster applies " +
-                    applied_model_args());
-  }
+  if (harmless == harmless_model_args().end()) return fail(Code::kNotFound, arg.key);
   note_no_effect(arg, harmless->second, out);
   return {};
 }
 
-Result<ModelArgs> read_model_args(const std::vector<std::string>& words) {
-  MUSTER_TRY(const auto args, parse_key_values(words));
+// Returns the refusals of arguments that have different values under their two names.
+std::vector<std::string> rename_model_args(std::vector<KeyValue>& args) {
+  std::vector<std::string> refusals;
+  for (const auto& [other, own] : kRenamedModelArgs) {
+    const auto renamed = std::ranges::find(args, other, &KeyValue::key);
+    const auto given = std::ranges::find(args, own, &KeyValue::key);
+    if (renamed == args.end()) continue;
+    if (given != args.end() && !given->is_none() && !renamed->is_none() &&
+        given->value != renamed->value) {
+      refusals.push_back(fmt::format("{}={} and {}={} are one setting; remove one", other,
+                                     renamed->value, own, given->value));
+    }
+    renamed->key = own;
+  }
+  return refusals;
+}
+
+std::string refusal_of_unknown_args(const std::vector<std::string>& keys) {
+  const bool is_one = keys.size() == 1;
+  return fmt::format(
+      "'{}' {} not supported and could change the scores; remove {}, or save the model with {} and "
+      "pass that directory. muster applies {}",
+      fmt::join(keys, "', '"), is_one ? "is" : "are", is_one ? "it" : "them",
+      is_one ? "this setting" : "these settings", applied_model_args());
+}
+
+Result<ModelArgs> read_model_args(const std::vector<std::string>& words, bool has_own_worker) {
+  MUSTER_TRY(auto args, parse_key_values(words));
   ModelArgs out;
-  for (const KeyValue& arg : args) MUSTER_TRY_STATUS(apply_model_arg(arg, out));
+  std::vector<std::string> refusals = rename_model_args(args), unknown, scheduling;
+  for (const KeyValue& arg : args) {
+    const bool is_share = arg.key == "gpu_memory_utilization";
+    if (std::ranges::count(kSchedulingArgs, arg.key) > 0 && !(is_share && has_own_worker)) {
+      scheduling.push_back(arg.key);
+      continue;
+    }
+    const Status applied = is_share ? apply_memory_share(arg, out) : apply_model_arg(arg, out);
+    if (applied) continue;
+    (applied.error().code == Code::kNotFound ? unknown : refusals)
+        .push_back(applied.error().message);
+  }
+  if (!unknown.empty()) refusals.push_back(refusal_of_unknown_args(unknown));
+  if (!refusals.empty())
+    return fail(Code::kUnsupported, fmt::format("{}", fmt::join(refusals, ". ")));
+  if (!scheduling.empty()) {
+    out.notes.push_back(
+        fmt::format("--model_args {} {} no effect: each worker plans its own memory and batches",
+                    fmt::join(scheduling, ", "), scheduling.size() == 1 ? "has" : "have"));
+  }
   return out;
 }
 
 }  // namespace
 
-Result<ModelArgs> parse_model_args(const std::vector<std::string>& words) {
-  auto args = read_model_args(words);
+Result<ModelArgs> parse_model_args(const std::vector<std::string>& words, bool has_own_worker) {
+  auto args = read_model_args(words, has_own_worker);
   if (!args) return fail(args.error().in("--model_args"));
   return args;
 }

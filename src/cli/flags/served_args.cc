@@ -1,8 +1,10 @@
 #include "cli/flags/served_args.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
@@ -32,16 +34,9 @@ std::string value_of_variable(const std::string& name) {
   return value == nullptr ? "" : CLI::detail::trim_copy(value);
 }
 
-std::string as_word(const KeyValue& pair) {
-  if (!pair.is_quoted) return pair.key + "=" + pair.value;
-  return Json{{pair.key, pair.value}}.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 Result<uint32_t> number_within(const KeyValue& arg, uint32_t low, uint32_t high) {
-  uint32_t number = 0;
-  const char* end = arg.value.data() + arg.value.size();
-  const auto [rest, error] = std::from_chars(arg.value.data(), end, number);
-  if (error == std::errc() && rest == end && number >= low && number <= high) return number;
+  const std::optional<uint32_t> number = arg.as_whole_number();
+  if (number && *number >= low && *number <= high) return *number;
   return fail(Code::kInvalidArgument, arg.key + " must be a whole number from " +
                                           std::to_string(low) + " to " + std::to_string(high));
 }
@@ -212,7 +207,7 @@ std::vector<std::string> adapt_gen_kwargs(std::vector<std::string>& words) {
   for (KeyValue pair : *pairs) {
     if (pair.key == "chat_template_kwargs") pair.key = "chat_template_args";
     const bool is_of_template = pair.key == "reasoning_effort" || pair.key == "chat_template_args";
-    (is_of_template ? of_template : words).push_back(as_word(pair));
+    (is_of_template ? of_template : words).push_back(pair.word());
     if (double value = 0; pair.key == "temperature" &&
                           std::ranges::count(*pairs, "do_sample", &KeyValue::key) == 0 &&
                           CLI::detail::lexical_cast(pair.value, value))
@@ -222,27 +217,28 @@ std::vector<std::string> adapt_gen_kwargs(std::vector<std::string>& words) {
 }
 
 // Divides the arguments that are not about the server among the flags of a checkpoint.
-Status apply_other_served_args(const std::vector<std::string>& words, LmEvalFlags& flags,
-                               client::RunOptions& run) {
+Status apply_other_served_args(const std::vector<std::string>& words, LmEvalFlags& flags) {
   MUSTER_TRY(const auto pairs, parse_key_values(words));
   flags.model_args.clear();
+  std::vector<std::string> unknown;
   for (const KeyValue& pair : pairs) {
     if (pair.key == "seed") {
-      MUSTER_TRY(const uint32_t seed, number_within(pair, 0, UINT32_MAX));
-      run.options.set_sampling_seed(seed);
+      flags.model_args.push_back(pair.word());
     } else if (pair.key == "max_gen_toks") {
-      flags.gen_kwargs.insert(flags.gen_kwargs.begin(), as_word(pair));
+      flags.gen_kwargs.insert(flags.gen_kwargs.begin(), pair.word());
     } else if (pair.key == "think_end_token" || pair.key == "enable_thinking" ||
                pair.key == "chat_template_args") {
-      flags.model_args.push_back(as_word(pair));
+      flags.model_args.push_back(pair.word());
     } else {
-      return fail(Code::kUnsupported,
-                  "'" + pair.key +
-                      "' is not supported for a served model; pass settings of generation with "
-                      "--gen_kwargs, and other fields of the request as extra_body={...}");
+      unknown.push_back(pair.key);
     }
   }
-  return {};
+  if (unknown.empty()) return {};
+  return fail(
+      Code::kUnsupported,
+      fmt::format("'{}' {} not supported for a served model; pass settings of generation with "
+                  "--gen_kwargs, and other fields of the request as extra_body={{...}}",
+                  fmt::join(unknown, "', '"), unknown.size() == 1 ? "is" : "are"));
 }
 
 // reasoning_effort=low is short for an entry of chat_template_args.
@@ -259,7 +255,7 @@ Result<std::vector<std::string>> fold_reasoning_effort(std::vector<KeyValue> pai
     if (given != pairs.end()) pairs.erase(given);
   }
   std::vector<std::string> words;
-  for (const KeyValue& pair : pairs) words.push_back(as_word(pair));
+  for (const KeyValue& pair : pairs) words.push_back(pair.word());
   return words;
 }
 
@@ -310,7 +306,7 @@ Status read_server_key(served::Endpoint& endpoint, const served::BaseUrl* evalua
 }
 
 Result<std::optional<served::Endpoint>> take_served_flags(
-    LmEvalFlags& flags, client::RunOptions& run, const std::vector<std::string>& judge_args) {
+    LmEvalFlags& flags, const std::vector<std::string>& judge_args) {
   bool judge_takes_key = false;
   if (names_server(judge_args)) {
     const auto judge = parse_served_args("", judge_args);
@@ -322,7 +318,7 @@ Result<std::optional<served::Endpoint>> take_served_flags(
   for (std::string& word : adapt_gen_kwargs(flags.gen_kwargs)) words.push_back(std::move(word));
   auto args = parse_served_args(flags.model, words);
   const Status applied = args.and_then(
-      [&](const ServedArgs& read) { return apply_other_served_args(read.others, flags, run); });
+      [&](const ServedArgs& read) { return apply_other_served_args(read.others, flags); });
   if (!applied) return fail(applied.error().in("--model_args"));
   served::Endpoint& endpoint = args->endpoint;
   if (!endpoint.model.empty() && !flags.llm_names.empty())

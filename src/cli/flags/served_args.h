@@ -35,7 +35,7 @@ Status read_server_key(served::Endpoint& endpoint, const served::BaseUrl* evalua
 // If the flags name a served model, this returns its endpoint, and rewrites them to the flags of a
 // checkpoint with a chat template. In any case it refuses a key among `judge_args`.
 Result<std::optional<served::Endpoint>> take_served_flags(
-    LmEvalFlags& flags, client::RunOptions& run, const std::vector<std::string>& judge_args);
+    LmEvalFlags& flags, const std::vector<std::string>& judge_args);
 
 // Sets the endpoint's template arguments. `json` is an object, or empty.
 Status set_template_args(const std::string& json, served::Endpoint& endpoint);

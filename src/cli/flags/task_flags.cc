@@ -1,5 +1,7 @@
 #include "cli/flags/task_flags.h"
 
+#include <fmt/format.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cctype>
@@ -10,6 +12,7 @@
 #include "base/printable.h"
 #include "cli/flags/key_values.h"
 #include "client/benchmark_file.h"
+#include "eval/generation_defaults.h"
 #include "eval/generation_kwargs.h"
 #include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
@@ -170,9 +173,21 @@ Result<std::vector<std::string>> apply_seed(const std::string& text, client::Run
       "--seed has no effect: these tasks draw no few-shot examples and sample no text"};
 }
 
+Status apply_sampling_seed(uint32_t seed, client::RunOptions& run) {
+  if (!needs_of_tasks(run).samples) return {};
+  if (run.options.has_sampling_seed() && run.options.sampling_seed() != seed) {
+    return fail(Code::kInvalidArgument,
+                fmt::format("--seed {} and seed={} both set the seed for sampling; remove one",
+                            run.options.sampling_seed(), seed));
+  }
+  run.options.set_sampling_seed(seed);
+  return {};
+}
+
 Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>& words,
-                                                  client::RunOptions& run) {
+                                                  client::RunOptions& run, const Json& defaults) {
   if (!needs_of_tasks(run).generates) {
+    if (words.empty()) return {};
     return std::vector<std::string>{
         "--gen_kwargs has no effect: it applies only to tasks that generate text"};
   }
@@ -182,7 +197,12 @@ Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>
                 "--gen_kwargs must be KEY=VALUE pairs, such as do_sample=True,temperature=0.7, or "
                 "a JSON object");
   }
-  std::ranges::sort(*pairs, {}, &KeyValue::key);
+  if (!defaults.is_null()) {
+    if (const auto alone = eval::to_generation(defaults); !alone)
+      return fail(alone.error().in("--model_args"));
+    pairs->insert(pairs->begin(), KeyValue{eval::kDefaultsKey, defaults.dump()});
+  }
+  std::ranges::stable_sort(*pairs, {}, &KeyValue::key);
   Json kwargs = Json::object();
   for (const KeyValue& pair : *pairs) kwargs[pair.key] = typed_value(pair);
   if (const auto generation = eval::to_generation(kwargs); !generation) {

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
 #include "client/job_request.h"
 
@@ -15,10 +17,16 @@ namespace muster::cli {
 // apply_gen_kwargs(). kUnsupported: a seed that matters is None or out of range.
 Result<std::vector<std::string>> apply_seed(const std::string& text, client::RunOptions& run);
 
+// The key `seed`, if a task may sample. Call it after apply_seed(). kInvalidArgument: they
+// disagree.
+Status apply_sampling_seed(uint32_t seed, client::RunOptions& run);
+
 // --gen_kwargs, as KEY=VALUE pairs or a JSON object. If no task generates text, it gets a note.
-// kUnsupported names a setting that the pool cannot apply.
+// kUnsupported names a setting that the pool cannot apply. `defaults` is null, or as in
+// eval/generation_defaults.h.
 Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>& words,
-                                                  client::RunOptions& run);
+                                                  client::RunOptions& run,
+                                                  const Json& defaults = {});
 
 // --metadata, in the same forms, for a job whose tasks lm-eval builds. Python's lists, tuples and
 // dictionaries become JSON. kInvalidArgument: it is malformed or has a token.

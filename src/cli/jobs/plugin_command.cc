@@ -56,6 +56,10 @@ std::vector<KeyValue> typed_model_args(const RunFlags& flags) {
   return parse_key_values(flags.lm_eval.model_args).value_or(std::vector<KeyValue>());
 }
 
+bool is_hub_token(const KeyValue& arg) {
+  return arg.key == "token" || arg.key == "hf_token" || arg.key == "use_auth_token";
+}
+
 std::vector<std::string> plugin_models(const RunFlags& flags) {
   std::vector<std::string> words = flags.lm_eval.llm_names;
   for (const KeyValue& arg : typed_model_args(flags)) {
@@ -69,9 +73,10 @@ std::vector<std::string> plugin_models(const RunFlags& flags) {
 // Appends all model arguments except the model's name to `args`, and joins them.
 std::string plugin_model_args(const RunFlags& flags, std::vector<std::string> args) {
   for (const KeyValue& arg : typed_model_args(flags)) {
-    if (arg.key == "token" || arg.key == "pretrained") continue;
+    if (is_hub_token(arg) || arg.key == "pretrained") continue;
     args.push_back(arg.is_quoted ? plugin_argument(arg.key, arg.value) : arg.key + "=" + arg.value);
   }
+  if (flags.lm_eval.model == "vllm") args.emplace_back("backend=vllm");
   if (runs_locally()) {
     args.emplace_back("local=True");
   } else {
@@ -128,7 +133,7 @@ std::vector<std::string> omitted_flags(const RunFlags& flags,
   carried.insert(words.begin(), words.end());
   std::vector<std::string> omitted = flags.lm_eval.given;
   std::erase_if(omitted, [&](const std::string& flag) { return carried.contains(flag); });
-  if (std::ranges::count(typed_model_args(flags), "token", &KeyValue::key) > 0)
+  if (std::ranges::any_of(typed_model_args(flags), is_hub_token))
     omitted.emplace_back("the Hub token");
   return omitted;
 }
@@ -155,6 +160,19 @@ std::string plugin_command_text(const RunFlags& flags, const std::vector<std::st
 PluginCommand plugin_command(const RunFlags& flags) {
   const std::vector<std::string> words = plugin_task_flags(flags.lm_eval, flags.run);
   return {plugin_command_text(flags, words), omitted_flags(flags, words)};
+}
+
+std::string files_command(const RunFlags& flags) {
+  // The server's name of a model may be an alias. Its tokenizer then has the best hint.
+  std::string model = flags.lm_eval.llm_name;
+  const std::vector<KeyValue> args = typed_model_args(flags);
+  for (const char* key : {"model", "pretrained", "tokenizer"}) {
+    const auto given = std::ranges::find(args, key, &KeyValue::key);
+    if (given != args.end() && model.find('/') == std::string::npos) model = given->value;
+  }
+  if (model.find('/') == std::string::npos) model = "ORG/NAME";
+  return "muster run --local " + shell_word(model) + " " +
+         CLI::detail::join(plugin_task_flags(flags.lm_eval, flags.run), shell_word, " ");
 }
 
 Error with_plugin_advice(Error error, const PluginCommand& command) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/flags/backend_args.h"
 #include "cli/flags/fewshot_flag.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/model_list.h"
@@ -13,6 +14,7 @@
 #include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
 #include "client/option_check.h"
+#include "eval/generation_defaults.h"
 #include "eval/model_name.h"
 #include "eval/tasks/kl_divergence.h"
 #include "eval/tasks/task.h"
@@ -35,9 +37,6 @@ Error leave_to_plugin(const Error& error, const RunFlags& options) {
 
 // Resolves lm-eval's flags and prints the notes on them.
 Result<client::RunOptions> resolve_run_options(const RunFlags& options) {
-  if (const Status alone = check_plugin_flags(options.lm_eval); !alone) {
-    return fail(leave_to_plugin(alone.error(), options));
-  }
   client::RunOptions run = options.run;
   MUSTER_TRY(const auto notes, apply_lm_eval_flags(options.lm_eval, run));
   std::ranges::for_each(notes, print_run_note);
@@ -253,6 +252,7 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
       continue;
     }
     plan.run.options.clear_repeats();
+    plan.run.options.set_gen_kwargs(eval::without_defaults(plan.run.options.gen_kwargs()));
     if (!plan.run.lm_eval) plan.run.options.clear_think_end_token();
   }
 }
@@ -265,11 +265,15 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     for (std::string& word : flags.run.tasks) word = in_known_case(word);
   }
   RunPlan plan;
-  MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.run, flags.scorer.judge_args));
+  MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.scorer.judge_args));
   std::vector<std::string> named = flags.run.tasks;
   MUSTER_TRY(const auto sets, eval::take_task_sets(named));
   // The notes on the flags must then be those of the set's job.
   if (named.empty() && sets.size() == 1) flags = with_task_set(sets.front(), std::move(flags));
+  if (const Status alone = check_plugin_flags(flags.lm_eval); !alone)
+    return fail(leave_to_plugin(alone.error(), flags));
+  MUSTER_TRY_STATUS(take_sampling_seed(flags.lm_eval));
+  take_generation_defaults(flags.lm_eval);
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   if (plan.served) {
     MUSTER_TRY_STATUS(set_template_args(plan.run.options.lm_eval().template_args(), *plan.served));

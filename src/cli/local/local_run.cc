@@ -15,6 +15,8 @@
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/duration.h"
+#include "cli/flags/key_values.h"
+#include "cli/flags/model_args.h"
 #include "cli/local/kept_runs.h"
 #include "cli/local/local_pool.h"
 #include "cli/local/local_run_folder.h"
@@ -69,8 +71,19 @@ void adapt_to_own_pool(const LocalRunTarget& target) {
   target.run.options.set_setup(own_pool.setup);
   if (computes_alone()) target.run.redundancy = "1";
   if (own_pool.kind != kLocalKind) return;
+  target.lm_eval.has_own_worker = true;
   target.run.quorum_wait_seconds = kLocalQuorumWaitSeconds;
   target.share_weights = false;  // The worker reads the same files and has the same HF_TOKEN.
+}
+
+// The worker starts before the command checks its arguments. That check reports a wrong value.
+void bound_gpu_memory(std::vector<std::string> model_args, LocalPool::Options& options) {
+  const auto given = take_key_value("gpu_memory_utilization", model_args);
+  if (!given) return;
+  const auto args = parse_model_args({given->word()}, /*has_own_worker=*/true);
+  if (args && args->gpu_memory_utilization)
+    options.worker_variables["MUSTER_GPU_MEMORY_UTILIZATION"] =
+        Json(*args->gpu_memory_utilization).dump();
 }
 
 // Whether the store has everything that a repetition of the failed command could use.
@@ -205,6 +218,7 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
   LocalPool::Options options{.worker_flags = {"--device=" + device.kind},
                              .variables = {{"MUSTER_PRIORITY", "normal"}}};
   options.variables.insert(device.variables.begin(), device.variables.end());
+  bound_gpu_memory(target.lm_eval.model_args, options);
   if (target.served_models > 1)
     options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
   if (own_pool.kv_cache_bytes > 0)

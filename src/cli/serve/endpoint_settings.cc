@@ -9,6 +9,7 @@
 #include "cli/flags/model_args.h"
 #include "cli/flags/model_list.h"
 #include "cli/flags/task_flags.h"
+#include "eval/generation_defaults.h"
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
 
@@ -23,7 +24,8 @@ Result<Json> request_defaults(const ServedModelFlags& flags) {
   client::RunOptions run;
   run.lm_eval = true;  // No built-in task decides which settings apply.
   MUSTER_TRY_STATUS(apply_gen_kwargs(flags.lm_eval.gen_kwargs, run));
-  MUSTER_TRY(const Json kwargs, eval::parse_gen_kwargs(run.options.gen_kwargs()));
+  MUSTER_TRY(const Json kwargs,
+             eval::parse_gen_kwargs(run.options.gen_kwargs()).map(eval::with_defaults_applied));
   MUSTER_TRY(const eval::Generation generation, eval::to_generation(kwargs));
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
     const Json& value = get_or_null(kwargs, setting.name);

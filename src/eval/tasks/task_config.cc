@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "eval/generation_defaults.h"
 #include "eval/generation_kwargs.h"
 
 namespace muster::eval {
@@ -79,7 +80,7 @@ Result<Json> generation_kwargs_of(const Task& task, const TaskOptions& options) 
   MUSTER_TRY(const Json overrides, parse_gen_kwargs(options.gen_kwargs));
   Json kwargs = get_or_null(task.config, "generation_kwargs");
   kwargs.update(overrides);
-  return kwargs;
+  return with_defaults_applied(kwargs);
 }
 
 Result<Json> task_config(const Task& task, const TaskOptions& options) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eval/generation_defaults.h"
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task_sets.h"
@@ -13,7 +14,8 @@ namespace muster::wire {
 namespace {
 
 Json gen_kwargs_of(const pb::JobRequest& request) {
-  return eval::parse_gen_kwargs(request.gen_kwargs()).value_or(Json::object());
+  return eval::with_defaults_applied(
+      eval::parse_gen_kwargs(request.gen_kwargs()).value_or(Json::object()));
 }
 
 // Built-in tasks are greedy unless the user asks otherwise. Other requests are not known here.

@@ -79,7 +79,7 @@ class BadInput(PoolTest):
         self.assert_fails(self.muster("requests", "tinyhelaswag"), 78, "tinyHellaswag")
 
     def test_a_model_is_named_once_and_computed_in_float32(self):
-        self.assert_fails(self.run_with("--llm_name", NEOX, "--model", "vllm"), 78, "--model vllm")
+        self.assert_fails(self.run_with("--llm_name", NEOX, "--model", "sglang"), 78, "--model sglang")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--model_args", "revision=step1000"), 2, "--llm_name", "--model_args")
         named = ("--model", "hf", "--model_args", f"pretrained={NEOX},dtype=auto")
         self.assert_fails(self.run_with(*named, "--tasks", "piqa,piqa"), 2, "names piqa twice", "dtype=auto means float32")

@@ -156,6 +156,18 @@ class Cards(PoolTest):
         self.assertIn(reason, done.stderr)
         self.assertRegex(" ".join(done.stdout.split()), f"tinyHellaswag.*uses native on the CPU .*{reason}")
 
+    def test_gpu_memory_utilization_reaches_a_local_vllm_engine(self) -> None:
+        cards, seen = StandInCards(self.path("cards"), [{}]), Path(self.path("seen"))
+        engine = Path(cards.env["MUSTER_VLLM_ENGINE"])
+        report = f'echo "$1 $MUSTER_GPU_MEMORY_UTILIZATION" >> {seen}\nexec'
+        engine.write_text(engine.read_text().replace("exec", report, 1))
+        (questions := Path(self.path("q.csv"))).write_text("question,answer\nWho?,Ada\n")
+        model = ("--model", "vllm", "--model_args", f"pretrained={NEOX},gpu_memory_utilization=0.6")
+        done = self.muster("run", "--local", *model, "--tasks", str(questions), env=cards.env)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("no effect", done.stderr)
+        self.assertLessEqual({"cards 0.6", "serve 0.6"}, set(seen.read_text().splitlines()))
+
     def test_a_device_number_counts_the_visible_cards(self) -> None:
         cards = StandInCards(self.path("cards"), [{}] * 4)
         env = cards.env | {"CUDA_VISIBLE_DEVICES": "2,3"}
