@@ -58,7 +58,8 @@ host::LmEvalSettings lm_eval_settings(const LocalLmEval& options) {
                                                                                : options.data_dir),
           .include_path = expanded(options.include_path),
           .proxy = options.proxy,
-          .confirm_run_unsafe_code = options.confirm_run_unsafe_code};
+          .confirm_run_unsafe_code = options.confirm_run_unsafe_code,
+          .files_command = options.files_command};
 }
 
 Status check_has_lm_eval(const std::string& reason) {

@@ -25,6 +25,8 @@ struct LocalLmEval {
   bool confirm_run_unsafe_code = false;
   std::string proxy;
   std::string data_dir;  // Empty: MUSTER_DATA_DIR.
+  // For a served model: the command that a refusal of log-likelihoods advises. May be empty.
+  std::string files_command;
   // The rest is for complete_files(). Prompts of a Hub model are cached only if it is pinned.
   HubPin pin;
   bool caches_prompts = false;

@@ -84,6 +84,8 @@ class Collector {
                  .answers_at_once = [this] { return answers_at_once_.load(); }},
         may_open_thinking_(!think_end_token.empty()),
         window_(endpoint.concurrency) {
+    // No template opens the thinking of a plain prompt, and a base model may never end its text.
+    answers_at_once_ = !endpoint.is_chat() && !may_open_thinking_;
     for (size_t i = 0; i < chats.digests.size(); ++i) {
       if (journal.replies().contains(chats.digests[i])) {
         ++progress_.answered;
@@ -162,7 +164,7 @@ class Collector {
   // Stops the collection if a trivial request fails too. It may find further refused settings.
   void check_server(eval::Request request, Lock& lock) {
     failures_in_a_row_ = 0;
-    request.context = R"([{"role":"user","content":"Hi"}])";
+    request.context = endpoint_.is_chat() ? R"([{"role":"user","content":"Hi"}])" : "Hi";
     request.generation.max_tokens = kProbeTokens;
     DroppedSettings dropped;
     Exchange done = ask(request, dropped, lock, /*may_retry=*/false);

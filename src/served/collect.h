@@ -18,7 +18,7 @@
 // Asks a server many chats at once (docs/reference/served.md#errors-and-rate-limits).
 namespace muster::served {
 
-// The requests to ask. Their contexts are messages as JSON.
+// The requests to ask. For a chat, their contexts are messages as JSON.
 struct ChatList {
   std::vector<Digest> digests;                  // Of each request. Equal requests are asked once.
   std::function<eval::Request(size_t)> read{};  // It is thread-safe.

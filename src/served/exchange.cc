@@ -22,9 +22,11 @@ class Transfer {
 
   Exchange run(const Json& body) {
     const Endpoint& endpoint = context_.endpoint;
-    io::HttpRequest request = request_to(endpoint, context_.dialect == Dialect::kOllama
-                                                       ? ollama_url(endpoint, "chat")
-                                                       : endpoint.url.of("/chat/completions"));
+    const bool is_chat = endpoint.is_chat();
+    io::HttpRequest request =
+        request_to(endpoint, context_.dialect == Dialect::kOllama
+                                 ? ollama_url(endpoint, is_chat ? "chat" : "generate")
+                                 : endpoint.url.of(is_chat ? "/chat/completions" : "/completions"));
     request.body = body.dump(-1, ' ', false, Json::error_handler_t::replace);
     request.head = &head_;
     request.sink = [this](std::string_view bytes) { return take(bytes); };

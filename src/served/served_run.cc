@@ -182,6 +182,7 @@ class RunBuilder {
     if (sent.do_sample() && (!sent.has_top_p() || !sent.has_top_k()) &&
         !eval::is_chat_task(task.task))
       add_served_note("top_p, top_k and min_p are the server's own unless you set them", result);
+    if (!row_.request().lm_eval().apply_chat_template()) return;
     const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
     const Json messages = parse_json(first.context, first.context.size()).value_or(Json::array());
     if (!steers_template(answers_.dialect) && !messages.empty() &&

@@ -157,6 +157,7 @@ Status examine_ollama(const Endpoint& endpoint, const Json& models, ServerInfo& 
   // The digest of a cloud model does not cover its weights.
   if (entry->contains("remote_host")) return {};
   info.version = printable(text_under(*entry, "digest"), 80);
+  if (!endpoint.is_chat()) return {};
   MUSTER_TRY(const Json shown, fetch_listing(endpoint, ollama_url(endpoint, "show"),
                                              Json{{"model", endpoint.model}}.dump()));
   if (text_under(shown, "template") == "{{ .Prompt }}" &&

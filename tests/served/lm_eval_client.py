@@ -1,6 +1,6 @@
-"""lm-eval's own client for chat APIs, as the reference for tests and benchmarks. It needs the environment with lm-eval.
+"""lm-eval's own client for servers, as the reference for tests and benchmarks. It needs the environment with lm-eval.
 
-python -m tests.served.lm_eval_client gsm8k URL LIMIT GEN_KWARGS   prints each document's chat, text and scores
+python -m tests.served.lm_eval_client gsm8k URL LIMIT GEN_KWARGS BACKEND   prints the prompts, texts and scores
 python -m tests.served.lm_eval_client rate URL REQUESTS CONCURRENT   prints the seconds that the requests took
 """
 
@@ -14,7 +14,7 @@ from muster.tasks import process
 from tests.support.programs import DATASETS
 
 
-def gsm8k(url: str, limit: str, gen_kwargs: str) -> list[dict[str, Any]]:
+def gsm8k(url: str, limit: str, gen_kwargs: str, backend: str) -> list[dict[str, Any]]:
     import datasets
     import lm_eval.tasks
 
@@ -24,21 +24,23 @@ def gsm8k(url: str, limit: str, gen_kwargs: str) -> list[dict[str, Any]]:
     manager = lm_eval.tasks.TaskManager(
         include_defaults=False, include_path=str(Path(lm_eval.tasks.__file__).with_name("gsm8k"))
     )
-    model_args = {"model": "smol", "base_url": url + "/chat/completions"}
+    is_chat = backend != "local-completions"
+    route = "/chat/completions" if is_chat else "/completions"
+    model_args = {"model": "smol", "base_url": url + route, "tokenizer_backend": None, "tokenized_requests": False}
     results = lm_eval.simple_evaluate(
-        "local-chat-completions",
+        backend,
         model_args,
         ["gsm8k"],
         limit=int(limit),
         gen_kwargs=gen_kwargs,
         task_manager=manager,
-        apply_chat_template=True,
-        fewshot_as_multiturn=True,
+        apply_chat_template=is_chat,
+        fewshot_as_multiturn=is_chat,
     )
     return [
         {
             "key": [sample["doc_id"], sample["filter"]],
-            "messages": json.loads(sample["arguments"][0][0][0]),
+            "prompt": sample["arguments"][0][0][0] if is_chat else sample["arguments"][0][0],
             "text": sample["resps"][0][0],
             "exact_match": sample["exact_match"],
         }

@@ -27,6 +27,18 @@ class LmEval(ServedTest):
         sent = [json.dumps([chat.body[key] for key in ("messages", "max_tokens", "seed")]) for chat in server.chats]
         self.assertEqual(sorted(sent[:4]), sorted(sent[4:]))
 
+    def test_gsm8k_has_lm_evals_plain_prompts_and_scores(self) -> None:
+        server = self.serve(lambda chat: whole(chat, f" It is {len(chat.question) % 7}.\n#### 18"))
+        own, theirs = gsm8k_by_both(self.folder, server.url, 4, "max_gen_toks=50", "local-completions")
+        self.assertEqual((len(own), own), (8, theirs))
+        sent = [json.dumps([chat.body[key] for key in ("prompt", "max_tokens", "seed")]) for chat in server.chats]
+        self.assertEqual(sorted(sent[:4]), sorted(sent[4:]))
+
+    def test_plain_completions_refuse_log_likelihoods_with_a_command(self) -> None:
+        self.backend = "local-completions"
+        done = self.run_on(self.serve().url, "--tasks", "arc_easy", "-f", "2", model="lab/m", code=78)
+        self.assertIn("run the model's files: muster run --local lab/m --tasks arc_easy --num_fewshot 2", done.stderr)
+
     def test_a_chat_task_takes_its_own_samples_with_the_servers_sampling(self) -> None:
         (rows := self.folder / "data/math-ai/aime25/test.jsonl").parent.mkdir(parents=True)
         rows.write_text('{"problem": "Three and four?", "answer": "7"}\n')

@@ -24,7 +24,7 @@ class Chat:
 
     @property
     def question(self) -> str:
-        return str(self.body["messages"][-1]["content"])
+        return str(self.body["prompt"] if "prompt" in self.body else self.body["messages"][-1]["content"])
 
 
 @dataclass
@@ -39,6 +39,11 @@ def event(delta: Json, finish_reason: str | None = None, model: str = "mock") ->
     return f"data: {json.dumps({'model': model, 'choices': [choice]})}\n\n"
 
 
+def text_event(text: str, finish_reason: str | None = None) -> str:
+    """A piece of a plain completion."""
+    return f"data: {json.dumps({'choices': [{'index': 0, 'text': text, 'finish_reason': finish_reason}]})}\n\n"
+
+
 def stream(*deltas: Json | str, finish_reason: str = "stop", model: str = "mock") -> Reply:
     """A text is a piece of the content. Each reply counts 10 tokens of prompt, and one for each piece."""
     events = [event({"content": one} if isinstance(one, str) else one, model=model) for one in deltas]
@@ -49,9 +54,11 @@ def stream(*deltas: Json | str, finish_reason: str = "stop", model: str = "mock"
 
 def whole(chat: Chat, text: str) -> Reply:
     """A stream only if the request asks for one."""
+    is_plain = "prompt" in chat.body
     if chat.body.get("stream"):
-        return stream(text)
-    choice = {"index": 0, "message": {"role": "assistant", "content": text}, "finish_reason": "stop"}
+        return Reply([text_event(text, "stop"), "data: [DONE]\n\n"]) if is_plain else stream(text)
+    content: Json = {"text": text} if is_plain else {"message": {"role": "assistant", "content": text}}
+    choice = {"index": 0, "finish_reason": "stop", **content}
     return Reply([json.dumps({"model": "mock", "choices": [choice]})], headers={"Content-Type": "application/json"})
 
 
@@ -115,7 +122,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        if self.path not in ("/v1/chat/completions", "/api/chat"):
+        if self.path not in ("/v1/chat/completions", "/v1/completions", "/api/chat", "/api/generate"):
             return self.do_GET()
         self.server.paths.append(self.path)
         chat = Chat(body, {name.lower(): value for name, value in self.headers.items()})

@@ -23,23 +23,25 @@ def ask_lm_eval(folder: Path, *words: object) -> Any:
     return json.loads(done.stdout.splitlines()[-1])
 
 
-def gsm8k_by_both(folder: Path, url: str, limit: int, gen_kwargs: str) -> tuple[list[Json], list[Json]]:
+def gsm8k_by_both(
+    folder: Path, url: str, limit: int, gen_kwargs: str, backend: str = "local-chat-completions"
+) -> tuple[list[Json], list[Json]]:
     """The samples of muster and of lm-eval, in one form and order."""
-    model = ["--model", "local-chat-completions", "--model_args", f"model=smol,base_url={url}/chat/completions"]
-    flags = ["--tasks", "gsm8k", "--limit", str(limit), "--gen_kwargs", gen_kwargs, "-o", "parity", "--log_samples"]
+    model = ["--model", backend, "--model_args", f"model=smol,base_url={url}"]
+    flags = ["--tasks", "gsm8k", "--limit", str(limit), "--gen_kwargs", gen_kwargs, "-o", backend, "--log_samples"]
     variables = lm_eval_variables(folder)
     done = subprocess.run([MUSTER, "run", *model, *flags], cwd=folder, env=variables, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
-    (file,) = (folder / "parity").rglob("samples_*.jsonl")
+    (file,) = (folder / backend).rglob("samples_*.jsonl")
     own = [
         {
             "key": [line["doc_id"], line["filter"]],
-            "messages": json.loads(line["arguments"]["gen_args_0"]["arg_0"]),
+            "prompt": line["arguments"]["gen_args_0"]["arg_0"],
             "text": line["resps"][0][0],
             "exact_match": line["exact_match"],
         }
         for line in map(json.loads, file.read_text().splitlines())
         if "exact_match" in line
     ]
-    theirs = ask_lm_eval(folder, "gsm8k", url, limit, gen_kwargs)
+    theirs = ask_lm_eval(folder, "gsm8k", url, limit, gen_kwargs, backend)
     return sorted(own, key=lambda line: line["key"]), sorted(theirs, key=lambda line: line["key"])

@@ -24,6 +24,17 @@ class Settings(ServedTest):
         self.assertEqual(len(server.chats), 3 + 6)
         self.assertEqual(server.chats[-1].body["max_completion_tokens"], 1024)
 
+    def test_a_seed_has_three_spellings(self) -> None:
+        def seeds(*flags: str, args: str = "") -> set[int]:
+            server = self.serve()
+            self.run_on(server.url, "--gen_kwargs", "temperature=0.6", *flags, args=args)
+            return {chat.body["seed"] for chat in server.chats}
+
+        expected = seeds("--seed", "42")
+        self.assertEqual([seeds("seed=42"), seeds(args="seed=42")], [expected, expected])
+        self.assertNotEqual(seeds("seed=43"), expected)
+        self.assertIn("remove one", self.run_on(self.serve().url, "--seed", "1", args="seed=2", code=2).stderr)
+
     def test_the_wording_does_not_matter(self) -> None:
         raw = json.dumps({"error": {"message": "`temperature` is deprecated for this model."}})
         refusal = error(400, "Provider returned error", metadata={"provider_name": "Acme", "raw": raw})

@@ -37,6 +37,8 @@ def environment_in(folder: Path) -> dict[str, str]:
 
 
 class ServedTest(unittest.TestCase):
+    backend = "local-chat-completions"
+
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.environment = environment_in(self.folder)
@@ -57,7 +59,7 @@ class ServedTest(unittest.TestCase):
     def run_words(self, url: str, *words: str, args: str = "", model: str = "mock") -> list[str]:
         tasks = [] if "--tasks" in words else ["--tasks", "sums.jsonl"]
         model_args = f"model={model},base_url={url},{args}"
-        return ["run", "--model", "local-chat-completions", "--model_args", model_args, *tasks, *words]
+        return ["run", "--model", self.backend, "--model_args", model_args, *tasks, *words]
 
     def run_on(self, url: str, *words: str, args: str = "", model: str = "mock", code: int = 0) -> Done:
         return self.muster(*self.run_words(url, *words, args=args, model=model), code=code)

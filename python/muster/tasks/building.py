@@ -51,7 +51,7 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
                     selection.notes[name] += template.generation_notes()
                 if is_chat_task(settings) and template and not request.think_end_token:
                     think_end = template.think_end_token()
-                if is_chat_task(settings) and not (template or request.sends_messages):
+                if is_chat_task(settings) and not request.apply_chat_template:
                     selection.notes[name].append("it is written for chat models, and ran without the chat template")
                 output.writelines(item.line for item in _items(task, request.sampling_seed, turn_end, think_end))
                 if "punkt_tab" in selection.code[name].words:

@@ -54,6 +54,7 @@ class Request:
     stock_only: bool = False
     sample_lines: bool = False
     sends_messages: bool = False
+    files_command: str = ""
     memory_bytes: int = 0
     conversations: list[list[dict[str, str]]] = field(default_factory=list)
     parts: list[dict[str, Any]] = field(default_factory=list)

@@ -155,6 +155,9 @@ class Selection:
         request, settings = self._request, task.settings
         if settings.get("doc_to_image") or settings.get("doc_to_audio"):
             raise TaskError(Code.UNSUPPORTED, f"task {name} has images or audio, and muster evaluates only text")
+        if request.files_command and task.kinds != ["generate_until"]:
+            problem = f"task {name} needs log-likelihoods, which muster does not take from a server"
+            raise TaskError(Code.UNSUPPORTED, f"{problem}; run the model's files: {request.files_command}")
         if request.sends_messages and task.kinds != ["generate_until"]:
             advice = _advice_on_generating([*request.tasks, name], name, self._catalog.names())
             raise TaskError(Code.UNSUPPORTED, f"task {name} needs log-likelihoods, which a chat API lacks; {advice}")

@@ -17,12 +17,11 @@
 namespace muster::cli {
 namespace {
 
-constexpr const char *kLocalChatBackend = "local-chat-completions",
-                     *kOpenAiBackend = "openai-chat-completions";
+constexpr const char* kOpenAiBackend = "openai-chat-completions";
 constexpr const char *kOpenAiUrl = "https://api.openai.com/v1", *kKeyVariable = "OPENAI_API_KEY";
 constexpr size_t kMaxServedNameBytes = 200, kMaxServedSettingsBytes = 1024;
 
-// lm-eval needs these for plain completions, or to work around what muster handles itself.
+// lm-eval needs these to send tokens, or to work around what muster handles itself.
 constexpr std::string_view kIdleServedArgs[] = {
     "tokenizer",  "tokenizer_backend", "tokenized_requests", "batch_size",        "eos_string",
     "max_images", "add_bos_token",     "trust_remote_code",  "use_fast_tokenizer"};
@@ -104,7 +103,7 @@ Status read_extra_body(const KeyValue& arg, served::Endpoint& endpoint) {
     if (std::ranges::count(kSecretServedArgs, entry.key()) > 0) return fail(key_in_arguments());
   }
   for (const std::string_view key :
-       {"model", "messages", "n", "stop", "seed", "temperature", "max_tokens"}) {
+       {"model", "messages", "prompt", "n", "stop", "seed", "temperature", "max_tokens"}) {
     // A server may refuse these two without naming them.
     const bool is_optional = key == "seed" || key == "temperature";
     if (body->contains(key) && !(is_optional && get_or_null(*body, key).is_null()))
@@ -262,7 +261,8 @@ Result<std::vector<std::string>> fold_reasoning_effort(std::vector<KeyValue> pai
 }  // namespace
 
 bool is_served_backend(const std::string& name) {
-  return name == kLocalChatBackend || name == kOpenAiBackend;
+  return name == served::kCompletionsBackend || name == served::kLocalChatBackend ||
+         name == kOpenAiBackend;
 }
 
 bool names_server(const std::vector<std::string>& words) {
@@ -279,7 +279,7 @@ Result<ServedArgs> parse_served_args(const std::string& backend,
   if (!pairs) return fail(Code::kInvalidArgument, "write KEY=VALUE pairs or a JSON object");
   ServedArgs args;
   served::Endpoint& endpoint = args.endpoint;
-  endpoint.backend = backend.empty() ? kLocalChatBackend : backend;
+  endpoint.backend = backend.empty() ? served::kLocalChatBackend : backend;
   std::string url;
   if (backend == kOpenAiBackend) url = value_of_variable("OPENAI_BASE_URL");
   if (backend == kOpenAiBackend && url.empty()) url = kOpenAiUrl;
@@ -289,7 +289,7 @@ Result<ServedArgs> parse_served_args(const std::string& backend,
     MUSTER_TRY(const bool is_applied, apply_served_arg(pair, url, endpoint));
     if (!is_applied) others.push_back(pair);
   }
-  MUSTER_TRY(endpoint.url, served::parse_base_url(url));
+  MUSTER_TRY(endpoint.url, served::parse_base_url(url, endpoint.is_chat()));
   served::Endpoint secret = endpoint;
   secret.key =
       value_of_variable(endpoint.key_variable.empty() ? kKeyVariable : endpoint.key_variable);
@@ -328,7 +328,8 @@ Result<std::optional<served::Endpoint>> take_served_flags(
   if (flags.llm_names.empty()) flags.llm_names = {endpoint.model};
   flags.llm_name = "served";  // Only `llm_names` is read, and may have an empty name.
   flags.model = "hf";
-  flags.chat.options["apply_chat_template"] = "true";
+  if (endpoint.is_chat()) flags.chat.options["apply_chat_template"] = "true";
+  flags.chat.score_locally = true;
   MUSTER_TRY_STATUS(read_key(endpoint, !judge_takes_key || is_open_ai(endpoint.url)));
   return std::move(endpoint);
 }

@@ -11,7 +11,7 @@
 // The arguments of a model behind a server (docs/reference/served.md#arguments).
 namespace muster::cli {
 
-// Whether this value of --model selects a chat API.
+// Whether this value of --model selects a server.
 bool is_served_backend(const std::string& name);
 // Whether the words of --judge_args name a server.
 bool names_server(const std::vector<std::string>& words);
@@ -33,7 +33,7 @@ Result<ServedArgs> parse_served_args(const std::string& backend,
 Status read_server_key(served::Endpoint& endpoint, const served::BaseUrl* evaluated);
 
 // If the flags name a served model, this returns its endpoint, and rewrites them to the flags of a
-// checkpoint with a chat template. In any case it refuses a key among `judge_args`.
+// checkpoint, for a chat API with a template. In any case it refuses a key among `judge_args`.
 Result<std::optional<served::Endpoint>> take_served_flags(
     LmEvalFlags& flags, const std::vector<std::string>& judge_args);
 

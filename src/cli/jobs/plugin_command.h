@@ -16,6 +16,9 @@ struct PluginCommand {
 // lm-eval takes one model, so a sweep becomes a loop.
 PluginCommand plugin_command(const RunFlags& flags);
 
+// The `muster run --local` command that asks the same of a served model's files.
+std::string files_command(const RunFlags& flags);
+
 // The error, followed by that command as the remedy.
 Error with_plugin_advice(Error error, const PluginCommand& command);
 

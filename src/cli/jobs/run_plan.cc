@@ -159,6 +159,15 @@ Status check_can_group(const std::vector<eval::TaskData>& files,
   return {};
 }
 
+Error needs_loglikelihoods(const std::string& task, const RunPlan& plan) {
+  const std::string& command = plan.chat.local.files_command;
+  return {Code::kUnsupported,
+          task + " needs log-likelihoods, which " +
+              (command.empty()
+                   ? "a chat API lacks; run the model's checkpoint or GGUF file instead"
+                   : "muster does not take from a server; run the model's files: " + command)};
+}
+
 Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>& files,
                            RunPlan plan) {
   const eval::TaskOptions options = task_options_of(plan.run);
@@ -171,9 +180,7 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
     if (file.scoring.lacks_targets())
       MUSTER_TRY_STATUS(plan.scorer.check_needs_no_targets(file.task));
     if (plan.served && file.scoring.output != eval::Output::kGenerate)
-      return fail(Code::kUnsupported, file.task +
-                                          " needs log-likelihoods, which a chat API lacks; run the "
-                                          "model's checkpoint or GGUF file instead");
+      return fail(needs_loglikelihoods(file.task, plan));
   }
   if (options.chat.apply_chat_template && !plan.served) {
     MUSTER_TRY_STATUS(
@@ -265,6 +272,8 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     for (std::string& word : flags.run.tasks) word = in_known_case(word);
   }
   RunPlan plan;
+  if (flags.lm_eval.model == served::kCompletionsBackend)
+    flags.lm_eval.chat.local.files_command = files_command(flags);
   MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.scorer.judge_args));
   std::vector<std::string> named = flags.run.tasks;
   MUSTER_TRY(const auto sets, eval::take_task_sets(named));
@@ -297,7 +306,8 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
-  flags.benchmark.use.asks_with_letters = static_cast<bool>(plan.served);
+  flags.benchmark.use.asks_with_letters =
+      plan.served && plan.run.options.lm_eval().apply_chat_template();
   plan.scorer.add_column_use(flags.benchmark.use);
   MUSTER_TRY(TaskWords words, split_task_words(named, flags.benchmark));
   const std::vector<std::string> others =
@@ -321,11 +331,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
   }
   if (!words.divergence.empty()) {
-    if (plan.served) {
-      return fail(Code::kUnsupported,
-                  "a KL divergence needs log-likelihoods, which a chat API lacks; name the "
-                  "model's files with --llm_name instead");
-    }
+    if (plan.served) return fail(needs_loglikelihoods("a KL divergence", plan));
     if (plans.empty() &&
         (plan.run.options.lm_eval().apply_chat_template() || plan.run.num_fewshot > 0))
       print_run_note("a KL divergence uses neither a chat template nor few-shot examples");

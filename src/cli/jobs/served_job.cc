@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/local/reply_journals.h"
+#include "cli/output/run_note.h"
 #include "client/ended_run.h"
 #include "eval/text.h"
 #include "served/chat/chat_request.h"
@@ -36,8 +37,8 @@ Digest hash_of_fields(const std::vector<std::string>& fields) {
   return hasher.finish_sha256();
 }
 
-// The contexts become messages as JSON. No request awaits a marker, since only the replies show
-// whether the model thinks.
+// With a chat template, the contexts become messages as JSON. No request awaits a marker, since
+// only the replies show whether the model thinks.
 Result<ServedTasks> build_served_tasks(const RunPlan& plan, int64_t context_tokens,
                                        pb::JobRequest& request) {
   pb::JobRequest building = request;
@@ -48,7 +49,7 @@ Result<ServedTasks> build_served_tasks(const RunPlan& plan, int64_t context_toke
   client::LocalLmEval local = plan.chat.local;
   local.pin = nullptr;
   if (!plan.files.empty()) return client::complete_files(local, building, plan.files);
-  MUSTER_TRY_STATUS(client::check_has_lm_eval("lm-eval builds the chats of its tasks"));
+  MUSTER_TRY_STATUS(client::check_has_lm_eval("lm-eval builds the prompts of its tasks"));
   show_step("preparing the tasks with lm-eval");
   building.mutable_lm_eval()->mutable_selection()->Assign(plan.run.tasks.begin(),
                                                           plan.run.tasks.end());
@@ -271,7 +272,11 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
   endpoint.model = job.model;
   job.names = {job.model, endpoint.revision.empty() ? "main" : endpoint.revision, ""};
   pb::JobRequest request = client::job_options_of(plan.run);
-  *request.mutable_lm_eval() = plan.run.options.lm_eval();
+  if (plan.run.options.has_lm_eval()) *request.mutable_lm_eval() = plan.run.options.lm_eval();
+  if (!endpoint.is_chat() && request.lm_eval().apply_chat_template()) {
+    endpoint.backend = served::kLocalChatBackend;
+    print_run_note("the server applies its own chat template, so muster asks its chat API");
+  }
   request.set_prompt_template(plan.prompt);
   if (!wire::check_bounds(request)) request.clear_prompt_template();  // It only labels the run.
   // lm-eval refuses a task before any request. A file's token limit depends on the server.
@@ -286,6 +291,9 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
   }
   if (!wire::has_own_token_limit(request))
     served::fit_chat_tasks(info.dialect, info.context_tokens, tasks);
+  // `muster serve` has their dialect, but lowers a limit itself.
+  if (info.dialect == served::Dialect::kVllm && info.software != "muster")
+    served::fit_token_limits(info.context_tokens, tasks);
   ServedJob own(pool_, sweep_, job, plan, std::move(tasks));
   const std::string identity = served::model_identity(endpoint, info);
   const Digest key = hash_of_fields({identity, endpoint.settings(), request.think_end_token(),

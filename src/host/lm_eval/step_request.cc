@@ -137,6 +137,7 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
   }
   if (wire::route_of(job).sends_messages()) {
     json["sends_messages"] = true;
+    if (!settings.files_command.empty()) json["files_command"] = settings.files_command;
     return json;
   }
   MUSTER_TRY(const Json sent, sent_template_files(chat));

@@ -22,6 +22,7 @@ struct LmEvalSettings {
   std::function<bool()> is_stopped;     // Polled while a step runs. May be empty.
   Path reply_cache;                     // For `render` and `resolve` (reply_cache.h). Empty: none.
   std::function<void()> on_cache_miss;  // Called before one of those steps runs. May be empty.
+  std::string files_command;            // As in client::LocalLmEval.
 };
 
 // One run of the child, in a temporary folder that is deleted with the object.

@@ -32,9 +32,9 @@ std::string note_on_dropped(const DroppedSettings& dropped);
 // samples of one prompt always get different seeds.
 uint32_t served_seed(const eval::Request& request);
 
-// The request's context is its messages as JSON. The body never has stop strings, since some
-// servers also apply them to the reasoning. Ollama gets the format of /api/chat, in which it can be
-// told to refuse a prompt instead of cutting it.
+// For a chat, the request's context is its messages as JSON. The body never has stop strings, since
+// some servers also apply them to the reasoning. Ollama gets the format of /api/chat or
+// /api/generate, in which it can be told to refuse a prompt instead of cutting it.
 Json chat_body(const Endpoint& endpoint, Dialect dialect, const eval::Request& request,
                const DroppedSettings& dropped);
 
@@ -53,5 +53,7 @@ std::string unsupported_field(const ServerError& error, const Json& body,
 // vLLM and SGLang refuse a token limit for which their context has no room. This lowers that of the
 // chat tasks, equally for every prompt, so that a subset asks what the full run asks.
 void fit_chat_tasks(Dialect dialect, int64_t context_length, std::vector<eval::TaskData>& tasks);
+// Lowers any other limit to the same value, with a note, if a prompt fits only beside that.
+void fit_token_limits(int64_t context_length, std::vector<eval::TaskData>& tasks);
 
 }  // namespace muster::served

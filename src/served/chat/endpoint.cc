@@ -49,7 +49,7 @@ bool BaseUrl::leaves_machine_unencrypted() const {
   return origin.starts_with("http://") && !is_loopback(host);
 }
 
-Result<BaseUrl> parse_base_url(std::string_view text) {
+Result<BaseUrl> parse_base_url(std::string_view text, bool is_chat) {
   const auto refuse = [](const std::string& why) {
     return fail(Code::kInvalidArgument, "base_url " + why);
   };
@@ -79,10 +79,15 @@ Result<BaseUrl> parse_base_url(std::string_view text) {
   url.path = text.substr(path_begin, query_begin - path_begin);
   while (url.path.ends_with('/')) url.path.pop_back();
   if (url.path.empty()) url.path = "/v1";
-  constexpr std::string_view kChatRoute = "/chat/completions";
+  constexpr std::string_view kChatRoute = "/chat/completions", kPlainRoute = "/completions";
   if (url.path.ends_with(kChatRoute)) url.path.resize(url.path.size() - kChatRoute.size());
-  if (url.path.ends_with("/completions"))
-    return refuse("names the API for plain completions; end it with /v1 or /chat/completions");
+  if (!url.path.ends_with(kPlainRoute)) return url;
+  if (is_chat) {
+    return refuse(
+        "names the API for plain completions, which is for --model local-completions; end it with "
+        "/v1 or /chat/completions");
+  }
+  url.path.resize(url.path.size() - kPlainRoute.size());
   return url;
 }
 

@@ -28,9 +28,13 @@ struct BaseUrl {
   [[nodiscard]] bool leaves_machine_unencrypted() const;
 };
 
-// The text may end in /chat/completions, and a bare host means its /v1. kInvalidArgument never
-// quotes the text, which may have a key.
-Result<BaseUrl> parse_base_url(std::string_view text);
+// Values of --model. The first takes a prompt as plain text, and all others take messages.
+inline constexpr char kCompletionsBackend[] = "local-completions",
+                      kLocalChatBackend[] = "local-chat-completions";
+
+// The text may end in /chat/completions, or unless `is_chat` in /completions. A bare host means its
+// /v1. kInvalidArgument never quotes the text, which may have a key.
+Result<BaseUrl> parse_base_url(std::string_view text, bool is_chat = true);
 
 // A further header of each request. Its value is as secret as the key.
 struct SecretHeader {
@@ -53,6 +57,7 @@ struct Endpoint {
   // The arguments of the chat template, and further fields of each request. Each is an object.
   Json template_args = Json::object(), extra_body = Json::object();
 
+  [[nodiscard]] bool is_chat() const { return backend != kCompletionsBackend; }
   // The last three members, which can change an answer. Empty if none is set.
   [[nodiscard]] std::string settings() const;
   // How long a reply may give no new text.

@@ -109,7 +109,10 @@ void ReplyReader::read_event(std::string_view text) {
     reply_.provider = name;
   const size_t reasoning_before = reply_.reasoning.size(), content_before = reply_.content.size();
   const Json& delta = get_or_null(choice, "delta");
-  read_message(delta.is_object() ? delta : get_or_null(choice, "message"));
+  const Json& message = delta.is_object() ? delta : get_or_null(choice, "message");
+  const Json& plain = get_or_null(choice, is_ollama_ ? "response" : "text");
+  read_message(message);
+  if (message.is_null() && plain.is_string()) read_message(Json{{"content", plain}});
   if (text_bytes() > reasoning_before + content_before) {
     bytes_without_text_ = 0;
     count_repeats(reasoning_before, content_before);

@@ -31,8 +31,8 @@ inline constexpr size_t kMaxReplyTextBytes = wire::kMaxWholeTextBytes - 1024;
 inline constexpr size_t kMaxBytesWithoutText = size_t{8} << 20;
 
 // Reads the body of a reply with status 200, in pieces of any size. It accepts OpenAI's stream of
-// events, a whole chat completion, and the JSON lines of Ollama's /api/chat. Its memory is bounded
-// by the two limits above.
+// events, a whole completion, and Ollama's JSON lines, each of a chat or of plain text. Its memory
+// is bounded by the two limits above.
 class ReplyReader {
  public:
   explicit ReplyReader(bool is_ollama) : is_ollama_(is_ollama) {}

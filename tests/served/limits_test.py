@@ -1,0 +1,60 @@
+"""A server's limit on single requests leaves the rest of a run usable."""
+
+import json
+import unittest
+
+from tests.served.mock_server import Chat, MockServer, Reply, error, stream
+from tests.served.support import ServedTest, adds, sum_of, write_sums
+
+
+class Limits(ServedTest):
+    def failing(self, name: str, *flags: str, too_long: str = "", wrong: str = "") -> None:
+        """A run in which the question with the sum `too_long` fails."""
+
+        def answer(chat: Chat) -> Reply:
+            if sum_of(chat) == too_long:
+                return error(400, "the prompt exceeds the context")
+            return stream("1") if sum_of(chat) == wrong else adds(chat)
+
+        self.run_on(self.serve(answer).url, "--name", name, *flags, code=1 if too_long else 0)
+
+    def test_a_comparison_pairs_the_items_that_did_not_fail(self) -> None:
+        write_sums(self.folder / "sums.jsonl", 20)
+        self.failing("a", too_long="103")
+        self.failing("b", too_long="103", wrong="105")
+        done = self.muster("compare", "a", "b", "--html", "report.html", code=1)
+        self.assertIn("|1.0000|0.9474|-0.0526|    19|1 of A, 1 of B|", done.stdout)
+        self.assertIn("(incomplete: 1 item failed)", done.stdout)
+        listed = self.muster("compare", "a", "b", "--json", "--show", "changed", code=1)
+        self.assertEqual([pair["target"] for pair in json.loads(listed.stdout)["tasks"][0]["answers"]], ["105"])
+        self.assertIn("Gate FAILED", self.muster("compare", "a", "a", "--max_drop", "0.5", code=1).stdout)
+
+    def test_a_failed_item_is_no_wrong_answer_among_samples_or_repeated_rows(self) -> None:
+        rows = self.folder / "sums.jsonl"
+        rows.write_text(rows.read_text() * 2)
+        flags = ("--repeats", "2", "--gen_kwargs", "temperature=1")
+        self.failing("a", *flags)
+        self.failing("b", *flags, too_long="101")
+        done = self.muster("compare", "a", "b", code=1)
+        self.assertIn("|1.0000|1.0000|+0.0000|    10|2 of A, 2 of B|", done.stdout)
+
+    def vllm(self) -> MockServer:
+        def answer(chat: Chat) -> Reply:
+            fits = chat.body["max_tokens"] + len(chat.question.split()) <= 4096
+            return adds(chat) if fits else error(400, "This model's maximum context length is 4096 tokens.")
+
+        server = self.serve(answer)
+        server.pages["/v1/models"] = {"data": [{"id": "mock", "owned_by": "vllm", "max_model_len": 4096}]}
+        return server
+
+    def test_a_token_limit_that_the_context_cannot_hold_is_lowered(self) -> None:
+        for limit, sent in ((8192, 2048), (4095, 2048), (4000, 4000)):
+            server = self.vllm()
+            results = self.results(server.url, "--gen_kwargs", f"max_gen_toks={limit}")
+            self.assertEqual(results["results"]["sums"]["muster_acc,number"], 1)
+            self.assertEqual({chat.body["max_tokens"] for chat in server.chats}, {sent})
+            self.assertEqual(f"was lowered from {limit} to 2048" in results["notes"], limit != sent)
+
+
+if __name__ == "__main__":
+    unittest.main()
