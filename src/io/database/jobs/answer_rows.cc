@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "io/database/jobs/voter_rows.h"
 #include "wire/model/reuse_scope.h"
 #include "wire/results/item_marks.h"
+#include "wire/route.h"
 
 namespace muster::io {
 namespace {
@@ -69,7 +71,7 @@ pb::ItemResult reusable_part(const pb::ItemResult& result) {
   return kept;
 }
 
-// The stored answers of other runs that are in a run's scope. It reads each chunk once.
+// The stored answers that are in a run's scope. It reads each chunk once.
 class StoredAnswers {
  public:
   struct Answer {
@@ -79,8 +81,8 @@ class StoredAnswers {
     [[nodiscard]] bool is_usable() const { return item != nullptr && !has_revoked_vote; }
   };
 
-  StoredAnswers(soci::session& sql, RunId asker, wire::ReuseScope scope)
-      : sql_(sql), asker_(std::move(asker)), scope_(std::move(scope)) {}
+  StoredAnswers(soci::session& sql, wire::ReuseScope scope, RunId skipped = {})
+      : sql_(sql), skipped_(std::move(skipped)), scope_(std::move(scope)) {}
 
   // Prepares find() for these digests, of which there is at least one. Where both a public and a
   // private answer exist, the later one is taken.
@@ -97,10 +99,10 @@ class StoredAnswers {
              << ", owner, job, run, task, chunk, at_ms FROM answers WHERE model_key = "
              << model_key_literal(sql_, scope_) << " AND request_digest IN (" << list
              << ") AND owner IN (:everyone, :submitter, :single) AND NOT (job = :job AND run = "
-             << asker_.run << ") ORDER BY at_ms",
-         soci::use(everyone), soci::use(scope_.submitter), soci::use(single), soci::use(asker_.job),
-         soci::into(digest), soci::into(owner), soci::into(job), soci::into(run), soci::into(task),
-         soci::into(chunk), soci::into(at_ms));
+             << skipped_.run << ") ORDER BY at_ms",
+         soci::use(everyone), soci::use(scope_.submitter), soci::use(single),
+         soci::use(skipped_.job), soci::into(digest), soci::into(owner), soci::into(job),
+         soci::into(run), soci::into(task), soci::into(chunk), soci::into(at_ms));
     rows.execute();
     while (rows.fetch()) {
       const AnswerKind kind = owner == single ? AnswerKind::kSingleVote : AnswerKind::kConfirmed;
@@ -148,7 +150,7 @@ class StoredAnswers {
   }
 
   soci::session& sql_;
-  RunId asker_;
+  RunId skipped_;
   wire::ReuseScope scope_;
   std::map<std::pair<std::string, AnswerKind>, Location> locations_;  // By hexadecimal digest.
   std::map<ChunkId, Chunk> chunks_;
@@ -176,6 +178,28 @@ void write_answers_of_kind(soci::session& sql, const roles::SaveItems& save,
       soci::use(owner), soci::use(save.job), soci::use(save.chunk.task());
 }
 
+// Whether `reused` stands for nothing more than the votes that `own` already has.
+bool repeats_own_answer(const pb::ItemResult& reused, const pb::ItemResult& own,
+                        const std::set<std::string>& revoked) {
+  const auto is_same = [](const pb::Response& a, const pb::Response& b) {
+    return a.SerializeAsString() == b.SerializeAsString();
+  };
+  const std::vector<std::string> voters = supporters_of(own);
+  return std::ranges::equal(reused.responses(), own.responses(), is_same) &&
+         voters.size() >= reused.reused_from().votes() &&
+         std::ranges::none_of(voters, [&](const auto& one) { return revoked.contains(one); });
+}
+
+void restore_votes(const pb::ItemResult& own, pb::ItemResult& item) {
+  constexpr uint32_t kOfVotes = wire::item_mark::kDisagreed | wire::item_mark::kTrustedAlone;
+  item.clear_reused_from();
+  item.set_marks(item.marks() | (own.marks() & kOfVotes));
+  *item.mutable_votes() = own.votes();
+  *item.mutable_first_votes() = own.first_votes();
+  item.set_segment_votes(own.segment_votes());
+  item.set_segment_owners(own.segment_owners());
+}
+
 }  // namespace
 
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before) {
@@ -200,6 +224,25 @@ void restrict_answers(soci::session& sql, const pb::JobRow& run) {
       soci::use(run.job()), soci::use(single), soci::use(scope.audience);
 }
 
+void keep_own_votes(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {
+  std::optional<std::set<std::string>> revoked;
+  for (int i = 0; i < std::min(before.results_size(), save.chunk.results_size()); ++i) {
+    const pb::ItemResult& own = before.results(i);
+    pb::ItemResult& item = *save.chunk.mutable_results(i);
+    if (answer_kind(own) == AnswerKind::kNone || own.request_digest() != item.request_digest())
+      continue;
+    for (pb::ItemVote& vote : *item.mutable_votes()) {
+      const auto was_own = [&](const pb::ItemVote& earlier) {
+        return earlier.machine() == vote.machine() && !earlier.reused();
+      };
+      if (vote.reused() && std::ranges::any_of(own.votes(), was_own)) vote.set_reused(false);
+    }
+    if (!item.has_reused_from()) continue;
+    if (!revoked) revoked = revoked_voters(sql, save.job, save.run);
+    if (repeats_own_answer(item, own, *revoked)) restore_votes(own, item);
+  }
+}
+
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {
   if (save.reuse.model.empty()) return;
   std::vector<pb::ItemResult*> unknown;
@@ -214,7 +257,7 @@ void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::S
     digests.push_back(item.request_digest());
   }
   if (unknown.empty()) return;
-  StoredAnswers answers(sql, {save.job, save.run}, save.reuse);
+  StoredAnswers answers(sql, save.reuse);
   answers.locate(digests);
   for (pb::ItemResult* item : unknown) {
     const auto answer = answers.find(item->request_digest(), item->reused_from().votes() < 2);
@@ -229,7 +272,10 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
                                           const pb::FindAnswers& asked) {
   const auto& digests = asked.request_digests();
   for (const std::string& digest : digests) MUSTER_TRY_STATUS(Digest::from_bytes(digest));
-  StoredAnswers answers(sql, {row.job(), row.run()}, wire::reuse_scope(row));
+  // An open job looks up every appended request, and a repeated one is asked again.
+  const bool skips_own = wire::route_of(row.request()).takes_appends();
+  StoredAnswers answers(sql, wire::reuse_scope(row),
+                        skips_own ? RunId{row.job(), row.run()} : RunId{});
   pb::FindAnswersReply reply;
   size_t bytes = 0;
   for (int i = 0; i < digests.size() && answers.chunks_read() < kMaxChunksPerLookup; ++i) {

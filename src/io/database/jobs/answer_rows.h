@@ -23,11 +23,15 @@ void erase_answers(soci::session& sql, const pb::JobRow& run);
 // The run has become private, so its answers now serve only its owner's private runs.
 void restrict_answers(soci::session& sql, const pb::JobRow& run);
 
+// A coordinator that takes over a run reports the run's own answers as reused. This gives them back
+// their votes, so that they stay reusable and their machines keep the credit.
+void keep_own_votes(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save);
+
 // Names the original voters in the chunk's reused items, so that revoking a vote reaches this run.
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save);
 
-// The answers that the run may reuse: not its own, unreadable ones or those with a revoked vote.
-// The reply stays below the size limit of a message; `looked_up` says where to continue.
+// The answers that the run may reuse, its own too: not unreadable ones or those with a revoked
+// vote. The reply stays below the size limit of a message; `looked_up` says where to continue.
 Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
                                           const pb::FindAnswers& asked);
 

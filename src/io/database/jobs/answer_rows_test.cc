@@ -66,7 +66,7 @@ class AnswerRowsTest : public MigratedDatabaseTest {
 INSTANTIATE_TEST_SUITE_P(Both, AnswerRowsTest, ::testing::Values(Kind::kSqlite, Kind::kPostgres),
                          name_of_kind);
 
-TEST_P(AnswerRowsTest, PublicAnswersWithTwoVotesServeEveryOtherRun) {
+TEST_P(AnswerRowsTest, PublicAnswersWithTwoVotesServeEveryRun) {
   settle(run_of("a1", "first"), {2, 1, 3});
   const pb::FindAnswersReply reply = find(run_of("b2", "second"));
   EXPECT_EQ(reply.looked_up(), 3u);
@@ -74,10 +74,33 @@ TEST_P(AnswerRowsTest, PublicAnswersWithTwoVotesServeEveryOtherRun) {
   EXPECT_EQ(reply.found(0).votes_size(), 2);
   EXPECT_EQ(reply.found(1).request_digest(), digest_of_question(2));
   EXPECT_EQ(reply.found(1).responses(0).loglikelihood(), -1);
-  EXPECT_EQ(find(run_of("a1", "first")).found_size(), 0);
 
   settle(run_of("c3", "third"), {2}, -2);
   EXPECT_EQ(find(run_of("b2", "second")).found(0).responses(0).loglikelihood(), -2);
+}
+
+TEST_P(AnswerRowsTest, ARunReusesItsOwnAnswersAfterEachTakeoverAndKeepsTheirVotes) {
+  soci::session& sql = connection_->session();
+  const pb::JobRow row = run_of("a1", "first");
+  const auto stored = [&] { return read_chunk(sql, {"a1", 1, "task", 0}); };
+  // The first item comes back as reused, and the second has a reused first vote.
+  const auto take_over = [&](pb::ItemChunk chunk) {
+    chunk.mutable_results(0)->clear_votes();
+    chunk.mutable_results(0)->mutable_reused_from()->set_votes(2);
+    chunk.mutable_results(1)->mutable_votes(0)->set_reused(true);
+    write_items(sql, {"a1", 1, ++now_ms_, std::move(chunk), wire::reuse_scope(row)});
+  };
+  settle(row, {2, 1});
+  const pb::ItemChunk computed = stored();
+  take_over(computed);
+  EXPECT_EQ(stored().SerializeAsString(), computed.SerializeAsString());
+  EXPECT_EQ(find(row).found_size(), 2);
+
+  run_sql("UPDATE run_voters SET revoked = 1 WHERE machine = 'm1'");
+  EXPECT_EQ(find(row).found_size(), 1);
+  settle(run_of("b2", "first"), {2});
+  take_over(computed);
+  EXPECT_TRUE(stored().results(0).has_reused_from()) << "its answer is now that of b2";
 }
 
 TEST_P(AnswerRowsTest, ASingleVoteServesOnlyItsResearcherThroughACurrentCoordinator) {

@@ -50,6 +50,7 @@ void write_items(soci::session& sql, const roles::SaveItems& said) {
       read_chunk(sql, {said.job, said.run, said.chunk.task(), said.chunk.chunk()});
   roles::SaveItems save{said.job, said.run, said.at_ms, roles::kept_items(before, said),
                         said.reuse};
+  keep_own_votes(sql, before, save);
   add_reused_voters(sql, before, save);
   write_voters(sql, save);
   write_answers(sql, save, before);
