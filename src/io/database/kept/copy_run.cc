@@ -101,6 +101,19 @@ uint32_t free_run_number(soci::session& sql, const pb::JobRow& row) {
   return std::max({row.run(), static_cast<uint32_t>(latest) + 1, last_removed + 1});
 }
 
+// Views show a job by its latest run, which must not be a snapshot once the job is done.
+bool precedes_snapshot(soci::session& sql, const std::string& job, uint32_t run) {
+  const soci::rowset<std::string> texts =
+      (sql.prepare
+           << "SELECT row FROM main.jobs WHERE job = :job AND state = 'cancelled' AND run > "
+           << run,
+       soci::use(job));
+  for (const std::string& text : texts) {
+    if (pb::JobRow later; from_text(text, later) && wire::is_snapshot(later)) return true;
+  }
+  return false;
+}
+
 void copy_page(soci::session& sql, const std::string& owner, const std::string& digest) {
   const std::string name = to_hex(digest);
   sql << "INSERT OR IGNORE INTO pages (owner, digest, bytes, used_ms, data) SELECT owner, digest, "
@@ -149,7 +162,9 @@ Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store)
   const uint32_t replaced = drop_snapshot(sql, row);
   if (replaced > 0 || wire::is_snapshot(row)) count_withdrawal(sql);
   if (const uint32_t number = number_of_earlier_copy(sql, row); number > 0) return number;
-  const uint32_t number = replaced > 0 ? replaced : free_run_number(sql, row);
+  const bool keeps_number = replaced > 0 && (row.state() != pb::JOB_STATE_DONE ||
+                                             !precedes_snapshot(sql, row.job(), replaced));
+  const uint32_t number = keeps_number ? replaced : free_run_number(sql, row);
   MUSTER_TRY_STATUS(copy_pages(sql, row));
   copy_rows(sql, row, number);
   row.set_run(number);

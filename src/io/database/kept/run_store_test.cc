@@ -17,6 +17,7 @@
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
 #include "wire/results/item_marks.h"
+#include "wire/runs/unfinished_run.h"
 
 namespace muster::io {
 namespace {
@@ -70,6 +71,12 @@ struct LocalCommand {
     write(row, texts);
     store->take_ended_runs(*own);
   }
+  // Like write(), but other commands can see the run. It is interrupted when the object ends.
+  void begin(const pb::JobRow& row, const std::vector<std::string>& texts, int first = 0) const {
+    write(row, texts, first);
+    roles::Commit commit{.changes = {roles::SaveJob{.row = row}}};
+    EXPECT_TRUE(store->take_changes(commit));
+  }
   [[nodiscard]] roles::FoundJobs find(roles::FindJobs find) const {
     find.viewer = wire::JobViewer::all_seeing();
     return store->complete(find, ServerTables(*own).find(find).value()).value();
@@ -103,6 +110,21 @@ class RunStoreTest : public ::testing::Test {
     auto store = Connection::to(DatabaseAddress::of_file(folder_ / "runs/runs.db"));
     EXPECT_TRUE(store->open());
     return store;
+  }
+  // What `muster jobs` shows, with the run's number.
+  [[nodiscard]] std::string listed(const std::string& job) const {
+    const auto reader =
+        RunStore::open({.file = folder_ / "runs/runs.db", .shows_unfinished = true});
+    const auto found =
+        reader.value()->complete({.named = job, .viewer = wire::JobViewer::all_seeing()}, {});
+    if (found.value().rows.empty()) return "";
+    const pb::JobRow& row = found->rows.front();
+    return std::string(wire::state_word(row)) + " " + std::to_string(row.run());
+  }
+  [[nodiscard]] long long stored_answers() const {
+    long long count = 0;
+    open_store()->session() << "SELECT COUNT(*) FROM answers", soci::into(count);
+    return count;
   }
 
   Path folder_;
@@ -223,6 +245,57 @@ TEST_F(RunStoreTest, AnswersComeFromBothDatabasesButNotFromAnotherSetup) {
   };
   EXPECT_EQ(texts_for(""), (std::vector<std::string>{"kept 0", "own 1", "own 2"}));
   EXPECT_TRUE(texts_for("another device").empty());
+}
+
+TEST_F(RunStoreTest, TheAnswersOfAnInterruptedRunAreReusableUntilItIsRemoved) {
+  {
+    const LocalCommand command(folder_, "first");
+    command.begin(local_run("a1", 10, pb::JOB_STATE_RUNNING), {"a", "b"});
+    EXPECT_EQ(listed("a1"), "running 1");
+    EXPECT_EQ(stored_answers(), 0);
+  }
+  const LocalCommand second(folder_, "second");
+  EXPECT_EQ(stored_answers(), 2);
+  roles::Commit removal{.changes = {roles::ReviseJob{.job = "a1", .removed = {1}}}};
+  EXPECT_TRUE(second.store->take_changes(removal));
+  EXPECT_EQ(listed("a1"), "");
+  EXPECT_EQ(stored_answers(), 0);
+}
+
+TEST_F(RunStoreTest, AResumedRunThatFinishesFollowsALaterInterruptedOne) {
+  LocalCommand(folder_, "first").begin(local_run("a1", 10, pb::JOB_STATE_RUNNING), {"a"});
+  LocalCommand(folder_, "second").begin(local_run("a1", 20, pb::JOB_STATE_RUNNING), {"b"}, 1);
+  EXPECT_EQ(listed("a1"), "interrupted 2");
+  LocalCommand(folder_, "first").finish(local_run("a1", 10), {"a"});
+  EXPECT_EQ(listed("a1"), "done 3");
+  EXPECT_EQ(stored_answers(), 2);
+}
+
+TEST_F(RunStoreTest, AnInterruptedRunHidesAFinishedOneOnlyIfItWouldReplaceIt) {
+  pb::JobRow again = local_run("a1", 20, pb::JOB_STATE_RUNNING);
+  LocalCommand(folder_, "first").finish(local_run("a1", 10), {"a"});
+  LocalCommand(folder_, "beside").begin(again, {"a"});
+  EXPECT_EQ(listed("a1"), "done 1");
+  EXPECT_EQ(stored_answers(), 1);
+
+  again.set_accepted_at_ms(30);
+  again.mutable_request()->set_force(true);
+  LocalCommand(folder_, "forced").begin(again, {"a"});
+  EXPECT_EQ(listed("a1"), "interrupted 3");
+}
+
+TEST_F(RunStoreTest, ARunThatItsCommandCouldNotStoreIsKeptOnceByTheNext) {
+  {
+    const LocalCommand command(folder_, "first");
+    command.begin(local_run("a1", 10, pb::JOB_STATE_RUNNING), {});
+    EXPECT_EQ(listed("a1"), "running 1");
+    command.write(local_run("a1", 10), {"a"});
+  }
+  EXPECT_EQ(listed("a1"), "done 1");
+  const LocalCommand repeated(folder_, "first");
+  repeated.store->take_ended_runs(*repeated.own);
+  EXPECT_EQ(listed("a1"), "done 1");
+  EXPECT_EQ(repeated.text_of("a1", 1), "a");
 }
 
 TEST_F(RunStoreTest, StoringARunHoldsTheLock) {

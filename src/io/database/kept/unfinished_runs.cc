@@ -109,12 +109,28 @@ void add_stored_progress(soci::session& sql, pb::JobRow& run) {
   run.set_ended_at_ms(std::max<int64_t>(last_ms, run.accepted_at_ms()));
 }
 
+bool is_same_run(const pb::JobRow& a, const pb::JobRow& b) {
+  return a.job() == b.job() && a.accepted_at_ms() == b.accepted_at_ms();
+}
+
 bool was_removed_from_store(soci::session& sql, const pb::JobRow& run) {
   long long count = 0;
   sql << "SELECT COUNT(*) FROM removed_runs WHERE job = :job AND accepted_ms = "
       << run.accepted_at_ms(),
       soci::use(run.job()), soci::into(count);
   return count > 0;
+}
+
+// The command could not store these, for example for lack of space.
+void copy_ended_runs(const Path& database, Connection& source, Connection& store,
+                     std::vector<pb::JobRow>& snapshots) {
+  for (const auto state : {pb::JOB_STATE_CANCELLED, pb::JOB_STATE_FAILED, pb::JOB_STATE_DONE}) {
+    for (const pb::JobRow& run : read_runs_in_state(source.session(), state)) {
+      std::erase_if(snapshots, [&](const pb::JobRow& old) { return is_same_run(old, run); });
+      if (!was_removed_from_store(store.session(), run))
+        std::ignore = copy_run(database, run, store);
+    }
+  }
 }
 
 // Takes the command's runs out of `snapshots`. Returns false if they may not all be known.
@@ -125,6 +141,7 @@ bool copy_snapshots(const RegisteredCommand& command, Connection& store,
     if (!source->open()) return false;
     const long long schema = stored_schema(*source);
     if (schema < kSchemaOfRunTables || schema > kSchema) return false;
+    if (!command.is_running) copy_ended_runs(command.database, *source, store, snapshots);
     for (pb::JobRow& run : read_runs_in_state(source->session(), pb::JOB_STATE_RUNNING)) {
       add_stored_progress(source->session(), run);
       describe_snapshot(&command, run);
@@ -132,7 +149,7 @@ bool copy_snapshots(const RegisteredCommand& command, Connection& store,
       run.clear_activity();
       bool is_current = false;
       std::erase_if(snapshots, [&](const pb::JobRow& old) {
-        if (old.job() != run.job() || old.accepted_at_ms() != run.accepted_at_ms()) return false;
+        if (!is_same_run(old, run)) return false;
         is_current = old.reason() == run.reason() &&
                      old.partial().tasks_size() == run.partial().tasks_size();
         return true;
@@ -152,6 +169,31 @@ std::vector<pb::JobRow> read_snapshots(Connection& store) {
   return runs;
 }
 
+// Such a run finished before the snapshot was taken, so it has reused none of its answers.
+bool follows_finished_run(soci::session& sql, const pb::JobRow& snapshot) {
+  const soci::rowset<std::string> texts =
+      (sql.prepare << "SELECT " << abridged_row_of("jobs")
+                   << " FROM jobs WHERE job = :job AND state = 'done' AND run < " << snapshot.run(),
+       soci::use(snapshot.job()));
+  for (const std::string& text : texts) {
+    pb::JobRow done;
+    if (from_text(text, done) && done.request().setup() == snapshot.request().setup()) return true;
+  }
+  return false;
+}
+
+// They would hide the result of their job.
+void remove_needless_snapshots(Connection& store) {
+  for (const pb::JobRow& run : read_snapshots(store)) {
+    if (wire::is_running_snapshot(run) || run.request().force() ||
+        !follows_finished_run(store.session(), run))
+      continue;
+    Transaction transaction(store);
+    revise_job(store, {.job = run.job(), .removed = {run.run()}});
+    transaction.commit();
+  }
+}
+
 }  // namespace
 
 void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store) {
@@ -160,6 +202,7 @@ void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Co
     if (!command.is_running && command.database != own_database)
       copy_snapshots(command, store, snapshots);
   }
+  remove_needless_snapshots(store);
 }
 
 Result<Descriptor> register_command(const Path& store, const Path& database,
@@ -180,7 +223,7 @@ void refresh_snapshots(const Path& store_file, Connection& store) {
   bool is_uncertain = false;
   for (const RegisteredCommand& command : read_registry(store_file))
     is_uncertain |= !copy_snapshots(command, store, orphans) && command.is_running;
-  if (is_uncertain) return;
+  if (is_uncertain) orphans.clear();
   for (pb::JobRow& run : orphans) {
     const std::string before = run.reason();
     describe_snapshot(nullptr, run);
@@ -190,6 +233,7 @@ void refresh_snapshots(const Path& store_file, Connection& store) {
     count_withdrawal(store.session());
     transaction.commit();
   }
+  remove_needless_snapshots(store);
 }
 
 }  // namespace muster::io
