@@ -48,17 +48,8 @@ struct QuestionOptions {
 };
 
 std::vector<std::string> storage_notices_of(const pb::PoolStatus& status) {
-  return wire::storage_notices(status.view(), status.copy(), int64_t{1000} * std::time(nullptr));
-}
-
-// The last storage node stays in the view while it is away.
-int connected_copies(const pb::PoolStatus& status) {
-  return static_cast<int>(
-      std::ranges::count_if(status.view().members(), [&](const pb::Member& member) {
-        const auto found =
-            std::ranges::find(status.machines(), member.machine(), &pb::Machine::machine);
-        return found != status.machines().end() && found->state() != "away";
-      }));
+  return wire::storage_notices(wire::connected_view(status), status.copy(),
+                               int64_t{1000} * std::time(nullptr));
 }
 
 Json status_json(const pb::PoolStatus& status) {
@@ -67,7 +58,7 @@ Json status_json(const pb::PoolStatus& status) {
   for (const auto& row : status.jobs()) jobs.push_back(listed_job_json(row));
   return {{"version", status.version()},
           {"view", status.view().number()},
-          {"copies", connected_copies(status)},
+          {"copies", wire::connected_view(status).members_size()},
           {"copies_wanted", status.copies_wanted()},
           {"storage_notices", storage_notices_of(status)},
           {"machines", std::move(machines)},
@@ -110,7 +101,7 @@ Status show_pool_status(const QuestionOptions& options) {
     return {};
   }
   std::printf("muster %s, storage copies %d of %u\n", printable(status.version()).c_str(),
-              connected_copies(status), status.copies_wanted());
+              wire::connected_view(status).members_size(), status.copies_wanted());
   for (const std::string& notice : storage_notices_of(status))
     std::printf("%s\n", printable(notice).c_str());
   std::printf("\n");

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "wire/results/partial_result.h"
+#include "wire/runs/storage_words.h"
 
 namespace muster::web {
 namespace {
@@ -55,6 +56,7 @@ PoolHistory::Changes PoolHistory::note(int64_t now_ms, const pb::PoolStatus& sta
   now_.pool = status.pool();
   now_.version = status.version();
   now_.view = status.view();
+  *now_.view.mutable_joiners() = wire::connected_view(status).joiners();
   now_.copy = status.copy();
   now_.copies_wanted = status.copies_wanted();
   now_.disk_used = status.disk_used();

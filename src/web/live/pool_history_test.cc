@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "wire/runs/storage_words.h"
+
 namespace muster::web {
 namespace {
 
@@ -57,6 +59,23 @@ TEST_F(PoolHistoryTest, WhoComesKeepsHisPlaceThoughHeGoes) {
   EXPECT_EQ(machine("b").number, 2);
   EXPECT_EQ(machine("c").number, 3);
   EXPECT_EQ(machine("b").since_ms, kStart);
+}
+
+TEST_F(PoolHistoryTest, OnlyConnectedNodesHaveOrMakeACopy) {
+  for (const bool has_member : {true, false}) {
+    for (const bool has_joiner : {true, false}) {
+      status_.mutable_view()->add_members()->set_machine("member");
+      status_.mutable_view()->add_joiners()->set_machine("joiner");
+      has_member ? add("member").set_role_flag(pb::ROLE_FLAG_STORAGE) : void(add("member", "away"));
+      if (has_joiner) add("joiner").set_role_flag(pb::ROLE_FLAG_STORAGE);
+      EXPECT_EQ(wire::connected_view(status_).members_size(), has_member ? 1 : 0);
+      look(0);
+      const PoolNow& now = history_.now();
+      EXPECT_EQ(now.connected_copies(), has_member ? 1 : 0);
+      EXPECT_EQ(wire::storage_notices(now.view, now.copy, now.at_ms).size(),
+                has_member && has_joiner ? 1U : 0U);
+    }
+  }
 }
 
 TEST_F(PoolHistoryTest, AMachineIsInOneState) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -35,6 +36,22 @@ inline std::string copy_words(const pb::Member& joiner, const pb::CopyProgress& 
   if (copy.runs() == 0) return words;
   return words + ": " + std::to_string(copy.copied_runs()) + " of " + std::to_string(copy.runs()) +
          " runs, " + format_bytes(copy.bytes()) + " so far";
+}
+
+// The view as far as it is true now. The server keeps the last member in it while that is away, and
+// its joiner too. `status` lists at least the connected machines.
+inline pb::View connected_view(const pb::PoolStatus& status) {
+  pb::View view = status.view();
+  const auto is_away = [&](const pb::Member& node) {
+    return std::ranges::none_of(status.machines(), [&](const pb::Machine& machine) {
+      return machine.machine() == node.machine() &&
+             machine.role_flag() != pb::ROLE_FLAG_UNSPECIFIED;
+    });
+  };
+  for (auto* nodes : {view.mutable_members(), view.mutable_joiners()})
+    nodes->erase(std::remove_if(nodes->begin(), nodes->end(), is_away), nodes->end());
+  if (view.members().empty() && !status.view().members().empty()) view.clear_joiners();
+  return view;
 }
 
 // A sentence for a copy in progress, and one for a loss in the last day.
