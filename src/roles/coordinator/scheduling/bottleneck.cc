@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/printable.h"
+#include "roles/coordinator/scheduling/text_batch.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "wire/short_id.h"
 
@@ -45,6 +46,19 @@ std::string dominant_owner(const Situation& s, size_t redundancy,
       return owner;
   }
   return "";
+}
+
+// Whether only texts are left, and each has its place in a batch. Another machine would get none.
+bool are_all_texts_running(const Situation& s, Instant now) {
+  const ItemIndices& wanting = s.items.demand().wanting();
+  const auto is_leased_text = [&](uint32_t index) {
+    return s.items[index].generates() && !s.leases.holders(index).empty();
+  };
+  if (wanting.size() > s.leases.texts() || !std::ranges::all_of(wanting, is_leased_text))
+    return false;
+  return std::ranges::all_of(plan_batches(s, now), [](const auto& entry) {
+    return entry.second.texts + entry.second.checks <= entry.second.capacity;
+  });
 }
 
 }  // namespace
@@ -91,6 +105,8 @@ Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
                             : "with --redundancy trusted, a trusted machine's answer needs none"),
         true};
   }
+  if (are_all_texts_running(s, now))
+    return {"limited by its longest texts; none waits for a machine, so use faster ones"};
   if (2 * working <= lent.size())
     return {"limited by its last items; more machines would not help"};
   return {

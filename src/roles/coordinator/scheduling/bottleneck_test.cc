@@ -65,6 +65,32 @@ TEST_F(BottleneckTest, NamesLoadingAndAMissingVoter) {
   EXPECT_THAT(found(), HasSubstr("loading the model"));
 }
 
+class TextBottleneckTest : public SituationStage {
+ protected:
+  TextBottleneckTest() : SituationStage({.redundancy = 1, .max_tokens = 256}) {}
+
+  void lease(uint32_t index) {
+    Lease text{.machine = "a1", .granted = now};
+    text.add(items[index]);
+    (void)leases.add(std::move(text));
+  }
+  std::string found_with_batch(uint32_t texts) {
+    pb::TextCapacity capacity;
+    capacity.set_texts(texts);
+    machines.speeds.note_capacity("a1", capacity);
+    return find_bottleneck(situation(), 1, {}, now).text;
+  }
+};
+
+TEST_F(TextBottleneckTest, AdvisesMoreMachinesOnlyWhileATextWaits) {
+  ready({"a1"});
+  for (const uint32_t index : {0U, 1U, 2U}) lease(index);
+  EXPECT_THAT(found_with_batch(64), HasSubstr("add machines"));
+  lease(3);
+  EXPECT_THAT(found_with_batch(3), HasSubstr("add machines"));
+  EXPECT_THAT(found_with_batch(64), HasSubstr("its longest texts"));
+}
+
 TEST_F(BottleneckTest, WarnsOnlyOfALastingOneAndRemembersTheLongest) {
   Bottlenecks all(now);
   all.note(now + seconds(2), {"owners", true});
