@@ -16,6 +16,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     note      what is odd about a model that is loaded
     allocate  the number of bytes that the child fills when it gets an item
     starts    gets a line when a child starts
+    scored    if it is there, it gets a line for each item that is answered
     swap      if it is there, the real engine's two most likely choices are exchanged in every answer
     lists     "cut": the real engine's token lists lose a byte; "top": their last position gets another top token
     engines   gets a line with the engine that a child is started as
@@ -209,6 +210,9 @@ def answer(message, words):
         kinds = ("--engine" not in sys.argv and told("kinds").split()) or ["loglikelihood", "rolling", "generate"]
         return {"type": "ready", "id": message["id"], "device": "cpu", "numeric_class": "stand-in", "parameters": 1, "note": told("note"),
                 "tolerance": 0.25, "kinds": kinds}
+    if is_there("scored"):
+        with open(os.path.join(os.environ["MUSTER_STAND_IN"], "scored"), "a") as scored:
+            scored.write("item\n")
     return {"type": "scores", "id": message["id"], "model_digest": "0" * 64, "computed_tokens": next(COMPUTED_TOKENS),
             "results": [result_of(request, float("nan") if words == "nan" else -1.0) for request in message["requests"]]}
 

@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import itertools
+import os
 import re
 import time
 from collections.abc import Callable, Mapping
@@ -136,6 +137,8 @@ class ChatTemplate:
         note: Callable[[str], None] | None,
     ) -> str:
         arguments = {**self._tokens, **given, "chat_template": self.text}
+        if date := os.environ.get("MUSTER_TEMPLATE_DATE"):  # Of a local run that resumes on a later day.
+            arguments.setdefault("strftime_now", date)
         renderer, quote = _renderer(), ""
         length = len(str(messages)) + len(str(given.get("tools") or ""))
         units = 1 + length // _LENGTH_UNIT

@@ -125,8 +125,12 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
       "--tasks tinyMMLU,tinyHellaswag\n  muster run --local ./base ./tuned --tasks questions.csv");
   commands["run"] = [options, command] {
     options->command = recorded_command(*command);
-    const LocalRunTarget target{options->server, options->run, options->lm_eval,
-                                options->share_weights, true};
+    const LocalRunTarget target{.server = options->server,
+                                .run = options->run,
+                                .lm_eval = options->lm_eval,
+                                .share_weights = options->share_weights,
+                                .prepares_each_job = true,
+                                .resume_key = options->command.resume_key};
     // A key among the arguments must be refused before a local pool records the command.
     LmEvalFlags checked = options->lm_eval;
     const auto served = take_served_flags(checked, options->scorer.judge_args);

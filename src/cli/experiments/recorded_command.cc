@@ -185,6 +185,7 @@ RecordedCommand recorded_command(const CLI::App& command) {
   const bool is_series = series != nullptr && *series != '\0';
   std::string text = "muster " + command.get_name();
   std::map<std::string, std::string> identities;
+  std::string force, models;
   for (const CLI::Option* option : command.parse_order()) {
     const std::string name = option->get_single_name();
     if (is_one_of_words(name, {"ip", "port", "token_file", "proxy", "insecure"})) continue;
@@ -192,6 +193,8 @@ RecordedCommand recorded_command(const CLI::App& command) {
     if (!is_new) continue;
     const std::string words = words_of_option(*option);
     text += words;
+    if (name == "force") force = words;
+    if (name == "llm_name") models = words;
     if (!is_one_of_words(name, {"json", "detach", "verbose", "output_path", "log_samples", "force",
                                 "local", "quorum_wait"}) &&
         !(is_series && name == "llm_name"))
@@ -204,10 +207,12 @@ RecordedCommand recorded_command(const CLI::App& command) {
   for (const auto& [name, identity] : identities) {
     if (!identity.empty()) key.add_field(identity);
   }
+  const std::string digest = key.finish_sha256().hex();
   // The rest of the limit is for the keys of --vary.
   constexpr size_t kMaxTextBytes = wire::kMaxCommandBytes - 256;
   return {.text = wire::fit_sentence(text, kMaxTextBytes),
-          .key = key.finish_sha256().hex(),
+          .key = digest,
+          .resume_key = sha256(digest + force + models).hex(),
           .continues = is_series && std::getenv("MUSTER_SERIES_CONTINUES") != nullptr};
 }
 

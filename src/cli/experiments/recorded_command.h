@@ -11,6 +11,9 @@ struct RecordedCommand {
   // Equal for repetitions of a command in one directory. Flags that only affect its output do not
   // count, and a file of questions counts by its name and contents, wherever it lies.
   std::string key;
+  // Equal for commands that submit the same runs. Unlike `key`, it always covers --force and the
+  // models.
+  std::string resume_key;
   bool continues = false;  // It adds its runs to the experiment, instead of replacing them.
 };
 

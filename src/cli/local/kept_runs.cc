@@ -61,7 +61,7 @@ Result<RunSource> RunSource::open(const ServerAddress& address) {
     MUSTER_TRY(source.access_, address.access_of_person());
     return source;
   }
-  MUSTER_TRY(auto folder, LocalRunFolder::open("reader", LocalRunFolder::Place::kAnywhere,
+  MUSTER_TRY(auto folder, LocalRunFolder::open({"reader"}, LocalRunFolder::Place::kAnywhere,
                                                [](const Path&) { return true; }));
   std::error_code error;
   std::filesystem::remove_all(folder.path() / "server", error);  // Of a command that was killed.

@@ -1,8 +1,11 @@
 #include "cli/local/local_run.h"
 
+#include <fmt/chrono.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <future>
 #include <string_view>
@@ -55,8 +58,10 @@ bool has_no_keep_variable() {
 
 bool keeps_nothing() { return own_pool.has_no_keep_flag || has_no_keep_variable(); }
 
-// Names the command, so that only a repetition of it continues its jobs.
-std::string local_run_key(const std::string& input_digest) {
+// Name the command, so that only one with the same jobs continues them. Release 7 knew only the key
+// of the command's words.
+std::vector<std::string> local_run_keys(const std::string& resume_key,
+                                        const std::string& input_digest) {
   constexpr size_t kMaxCommandBytes = 4u << 20, kDigits = 16;
   std::error_code error;
   Hasher hasher;
@@ -64,7 +69,22 @@ std::string local_run_key(const std::string& input_digest) {
   hasher.add_field(std::filesystem::current_path(error).string());
   hasher.add_field(input_digest);
   if (has_no_keep_variable()) hasher.add_field("no_keep");
-  return hasher.finish_sha256().hex().substr(0, kDigits);
+  const std::string of_words = hasher.finish_sha256().hex().substr(0, kDigits);
+  if (resume_key.empty()) return {of_words};
+  const Digest of_runs = sha256(resume_key + (has_no_keep_variable() ? "no_keep" : ""));
+  return {of_runs.hex().substr(0, kDigits), of_words};
+}
+
+// The day on which the folder's command first ran, as in 2025-01-31. Empty if that is today.
+Result<std::string> earlier_start_date(const Path& folder) {
+  const std::time_t now = std::time(nullptr);
+  std::tm local{};
+  ::localtime_r(&now, &local);
+  const std::string today = fmt::format("{:%F}", local);
+  const Path file = folder / "date";
+  if (const auto date = read_file(file, today.size())) return *date == today ? "" : *date;
+  MUSTER_TRY_STATUS(write_file_atomically(file, today));
+  return "";
 }
 
 void adapt_to_own_pool(const LocalRunTarget& target) {
@@ -130,11 +150,18 @@ Status submit_to_own_pool(LocalPool::Options options,
     const auto recorded = read_file(candidate / kSetupFile, kMaxSetupBytes);
     return !recorded || *recorded == setup.get();
   };
-  MUSTER_TRY(const auto folder, LocalRunFolder::open(local_run_key(input_digest),
-                                                     uses_slurm ? LocalRunFolder::Place::kStateHome
-                                                                : LocalRunFolder::Place::kAnywhere,
-                                                     has_this_setup));
+  MUSTER_TRY(const auto folder,
+             LocalRunFolder::open(
+                 local_run_keys(target.resume_key, input_digest),
+                 uses_slurm ? LocalRunFolder::Place::kStateHome : LocalRunFolder::Place::kAnywhere,
+                 has_this_setup));
   options.folder = folder.path();
+  MUSTER_TRY(const std::string date, earlier_start_date(folder.path()));
+  if (!date.empty() && !target.resume_key.empty()) {
+    setup.wait();  // Its thread reads the environment.
+    // A chat template that prints the date would otherwise change every prompt.
+    ::setenv("MUSTER_TEMPLATE_DATE", date.c_str(), 1);
+  }
   if (own_pool.is_served && keeps_nothing()) {
     own_pool.temporary_store = folder.path() / "store" / "runs.db";
     options.server_flags.push_back("--kept_runs=" + own_pool.temporary_store.string());
@@ -149,7 +176,15 @@ Status submit_to_own_pool(LocalPool::Options options,
   own_pool.running = pool.get();
   Status done = submit();
   if (done) print_closing_notes(target);
-  const bool is_finished = done || has_nothing_to_resume(*pool, done.error());
+  // A served model's runs never enter the pool.
+  const bool has_only_copy = done && !keeps_nothing() && !runs_are_kept() && !own_pool.is_served;
+  if (has_only_copy) {
+    std::fprintf(stderr,
+                 "muster: the run stays in %s for 7 days; to keep it, remove the cause and repeat "
+                 "the command\n",
+                 printable(folder.path().string(), 4000).c_str());
+  }
+  const bool is_finished = done ? !has_only_copy : has_nothing_to_resume(*pool, done.error());
   own_pool.running = nullptr;
   pool.reset();
   if (is_finished) folder.remove();

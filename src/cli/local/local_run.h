@@ -27,13 +27,14 @@ struct LocalRunTarget {
   // `submit` starts before the nodes have connected, and calls prepare_local_job() for each job.
   bool prepares_each_job = false;
   size_t served_models = 0;  // Of `muster serve`. They take turns, and their runs have no scores.
+  std::string resume_key{};  // Of `muster run`, as in RecordedCommand.
 };
 
 // Calls `submit`. If the parsed `command` has --local, a LocalPool runs meanwhile, and `target`
 // is changed to ask it for one vote. Each run that ends is kept (kept_runs.h), unless --no_keep or
-// MUSTER_NO_KEEP is set. The pool's state is deleted when `submit` succeeds, or when all its runs
-// are kept. Otherwise the next process with the same arguments, working directory and
-// `input_digest` resumes it.
+// MUSTER_NO_KEEP is set. The pool's state is deleted when all its runs are kept, or when `submit`
+// succeeds and nothing is to be kept. Otherwise the next process with the same `resume_key`, or
+// else with the same arguments, working directory and `input_digest`, resumes it.
 //
 // Without --local, the error for a missing server also suggests the flag.
 Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& target,

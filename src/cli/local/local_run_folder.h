@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/file.h"
 #include "base/result.h"
@@ -18,9 +19,10 @@ class LocalRunFolder {
     kAnywhere,   // Also the temporary directory, if the state home lacks space or locks.
   };
 
-  // Opens local-runs/KEY-0, or KEY-1 and so on while other processes use those or `fits` rejects
-  // them. It also deletes the directories beside it that no command has opened for 7 days. kDisk.
-  static Result<LocalRunFolder> open(const std::string& key, Place place,
+  // Opens a directory local-runs/KEY-N of one of the keys that no other process uses and that
+  // `fits` accepts, in either place. Otherwise it creates one for the first key. It also deletes
+  // the directories that no command has opened for 7 days. kDisk.
+  static Result<LocalRunFolder> open(const std::vector<std::string>& keys, Place place,
                                      const std::function<bool(const Path&)>& fits);
 
   [[nodiscard]] const Path& path() const { return path_; }

@@ -42,7 +42,7 @@ Result<served::Journal*> open_reply_journal(const JournalUse& use) {
   constexpr size_t kKeyDigits = 16;
   if (const auto found = open_journals().find(use.key); found != open_journals().end())
     return found->second.journal.get();
-  MUSTER_TRY(auto folder, LocalRunFolder::open("replies-" + use.key.hex().substr(0, kKeyDigits),
+  MUSTER_TRY(auto folder, LocalRunFolder::open({"replies-" + use.key.hex().substr(0, kKeyDigits)},
                                                LocalRunFolder::Place::kAnywhere,
                                                [](const Path&) { return true; }));
   MUSTER_TRY(auto journal, served::Journal::open(folder.path() / "replies.jsonl", use.is_forced));

@@ -38,7 +38,7 @@ bool is_passed_to_lm_eval(std::string_view name, bool stock_only) {
                                                   "PYTHON",
                                                   "NLTK_",
                                                   "LD_LIBRARY_PATH"};
-  if (name.starts_with("MUSTER_")) return false;
+  if (name.starts_with("MUSTER_")) return name == "MUSTER_TEMPLATE_DATE";
   return !stock_only || name.ends_with("_proxy") || name.ends_with("_PROXY") ||
          std::ranges::any_of(kNeededPrefixes,
                              [&](auto prefix) { return name.starts_with(prefix); });

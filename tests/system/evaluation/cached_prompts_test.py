@@ -60,6 +60,16 @@ class CachedPrompts(ChatPoolTest):
         self.assertTrue(self.renders(self.path("model")))
         self.assertEqual(len(self.jobs), 2)
 
+    def test_a_resumed_run_keeps_its_templates_date(self) -> None:
+        Path(self.path("model", "chat_template.jinja")).write_text("{{ strftime_now('%F') }} {{ messages[0].content }}")
+        # Without a store, a run leaves its state as an interrupted one does. The zones are 26 hours apart.
+        self.env["XDG_STATE_HOME"] = self.write("file", "")
+        for zone, folder, jobs in (("WEST+12", "first", 1), ("EAST-14", "first", 1), ("EAST-14", "other", 2)):
+            os.makedirs(self.path(folder), exist_ok=True)
+            self.env |= {"TZ": zone, "TMPDIR": self.path(folder)}
+            self.renders(self.path("model"))
+            self.assertEqual(len(self.jobs), jobs)
+
 
 if __name__ == "__main__":
     unittest.main()

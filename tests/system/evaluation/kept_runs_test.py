@@ -144,9 +144,11 @@ class KeptRuns(PoolTest):
             self.assertIn("0.5000", done.stdout)
             self.assertRegex(done.stderr, f"{NOT_KEPT}: .*{cause}")
             self.assertNotIn("muster view", done.stderr)
+            self.assertTrue(Path(done.stderr.partition("the run stays in ")[2].split()[0], "server").is_dir())
 
         Path(self.path("file")).touch()
         assert_warns("Not a directory", XDG_STATE_HOME=self.path("file"))
+        starts = self.engine.starts()
 
         self.succeeds("jobs", "--local")
         self.query("CREATE TRIGGER full BEFORE INSERT ON item_blobs BEGIN SELECT RAISE(ABORT, 'disk is full'); END")
@@ -161,6 +163,10 @@ class KeptRuns(PoolTest):
         self.store.write_text("damaged" * 1000)
         assert_warns("not a database")
         self.assertEqual(self.store.read_text(), "damaged" * 1000)
+
+        shutil.rmtree(self.store.parent)
+        self.assertNotIn("warning", self.succeeds("run", *self.job).stderr)
+        self.assertEqual((self.query("SELECT state FROM jobs"), self.engine.starts()), ([("done",)], starts))
 
 
 if __name__ == "__main__":

@@ -113,18 +113,6 @@ class LocalFaults(PoolTest):
         self.assertEqual(self.job_of("results", "--local", "mine"), job)
         self.assertEqual(self.job_of("results", "--local", f"{job}.1"), job)
 
-    def test_another_command_reuses_the_answers_of_an_interrupted_one(self) -> None:
-        self.engine.say_progress()
-        Path(self.path("engine", "sleep")).write_text("0.3")
-        run = self.begin_run(*self.job)
-        eventually(lambda: self.listed().get("running", {}).get("settled", 0) > 0, "no answer was stored")
-        stored = self.listed()["running"]["settled"]
-        run.stop(signal.SIGINT)
-        os.remove(self.path("engine", "sleep"))
-        done = self.muster("run", *self.job, "-o", self.path("out"), "--verbose")
-        self.assertGreaterEqual(int(done.stdout.split(" of 40 items were reused")[0].split()[-1]), stored)
-        self.assertEqual(set(self.listed()), {"done"})
-
     def test_a_home_without_locks_is_named_and_avoided(self) -> None:
         command = [require_c_compiler(), "-shared", "-fPIC", "-o", self.path("flock.so"), "-xc", "-"]
         subprocess.run(command, input=REFUSING_FLOCK, text=True, check=True)

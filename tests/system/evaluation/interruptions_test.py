@@ -1,0 +1,133 @@
+"""A job that is interrupted at 80% computes none of its stored answers again."""
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import sqlite3
+import subprocess
+import unittest
+from pathlib import Path
+
+from tests.support.processes import Run
+from tests.support.programs import ENGINE, MUSTER, NEOX
+from tests.support.stand_in_engine import StandInEngine
+from tests.support.system_programs import require_c_compiler
+from tests.support.test_cases import PoolTest
+from tests.support.waiting import eventually
+
+ITEMS, BEFORE = 100, 80
+FULL_HOME = """
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <string.h>
+#include <sys/statvfs.h>
+int statvfs(const char* path, struct statvfs* out) {
+  int failed = ((int (*)(const char*, struct statvfs*))dlsym(RTLD_NEXT, "statvfs"))(path, out);
+  if (!failed && strstr(path, "/state/muster/local-runs")) out->f_bavail = 50000000 / out->f_frsize;
+  return failed;
+}
+"""
+
+
+class Interruptions(PoolTest):
+    reuse = True
+
+    def setUp(self) -> None:
+        super().setUp()
+        for name in ("bin", "tmp"):
+            os.mkdir(self.path(name))
+        StandInEngine.install(self.path("bin"))
+        self.program = shutil.copy2(MUSTER, self.path("bin"))
+        self.engine = StandInEngine(self.path("engine"))
+        self.engine.say_progress()
+        os.symlink(ENGINE, self.path("engine", "info"))
+        self.environment |= self.engine.env | {"TMPDIR": self.path("tmp")}
+        self.job = ("--llm_name", NEOX, "--tasks", self.questions("quiz", ITEMS))
+
+    def questions(self, name: str, count: int) -> str:
+        rows = [{"context": f"{name} {n}?", "choices": ["a", "b"], "gold": 0} for n in range(count)]
+        return self.write(f"{name}.jsonl", rows)
+
+    def computed(self) -> int:
+        return len(Path(self.path("engine", "scored")).read_text().splitlines())
+
+    def run_partly(self, *flags: str, env: dict[str, str] | None = None) -> tuple[Run, int]:
+        """Holds the engine after 80 items. Returns the command, and the number of answers in the database."""
+        self.write("engine/scored", "")
+        self.engine.sleep_per_item(0.03)
+        run = self.begin_run(*self.job, *flags, env=env)
+        eventually(lambda: self.computed() >= BEFORE, "the engine did not get that far")
+        self.engine.scores.close()
+        eventually(lambda: self.stored() >= 0.9 * BEFORE, "the answers did not reach the database")
+        return run, self.stored()
+
+    def stored(self) -> int:
+        (file,) = Path(self.folder).rglob("server.db")
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            return int(database.execute("SELECT COUNT(*) FROM answers").fetchone()[0])
+
+    def release_engine(self) -> None:
+        for name in ("score", "sleep"):
+            os.remove(self.path("engine", name))
+        self.write("engine/scored", "")
+
+    def states(self) -> list[str]:
+        return [row["state"] for row in self.json_lines("jobs", "--local")]
+
+    def folders(self) -> list[Path]:
+        return list(Path(self.folder).glob("**/local-runs/*"))
+
+    def test_other_output_flags_and_another_place_of_the_file_resume_the_run(self) -> None:
+        run, stored = self.run_partly("--local")
+        run.stop(signal.SIGINT)
+        self.release_engine()
+        moved = shutil.move(self.job[-1], self.path("tmp"))
+        lines = self.json_lines("run", "--local", *self.job[:-1], moved, "-so", self.path("out"))
+        self.assertTrue(lines[0]["attached"])
+        self.assertLessEqual(self.computed(), ITEMS - stored)
+        self.assertEqual((self.states(), self.folders()), (["done"], []))
+
+    def test_an_added_task_reuses_the_answers_and_force_does_not(self) -> None:
+        run, stored = self.run_partly("--local")
+        run.stop(signal.SIGKILL)
+        self.release_engine()
+        self.succeed("run", "--local", *self.job[:-1], f"{self.job[-1]},{self.questions('more', 5)}")
+        self.assertLessEqual(self.computed(), ITEMS - stored + 5)
+        self.write("engine/scored", "")
+        self.succeed("run", "--local", *self.job, "--force")
+        self.assertEqual((self.computed(), self.states()), (ITEMS, ["done", "done"]))
+
+    def test_a_run_resumes_where_it_began_when_the_free_space_has_changed(self) -> None:
+        command = [require_c_compiler(), "-shared", "-fPIC", "-o", self.path("full.so"), "-xc", "-"]
+        subprocess.run(command, input=FULL_HOME, text=True, check=True)
+        full = {"LD_PRELOAD": self.path("full.so")}
+        for first, second, place in (({}, full, "state"), (full, {}, "tmp")):
+            run, stored = self.run_partly("--local", "--no_keep", env=first)
+            run.stop(signal.SIGKILL)
+            self.assertTrue(self.folders()[0].is_relative_to(self.path(place)))
+            self.release_engine()
+            self.succeed("run", *self.job, "--local", "--no_keep", env=second)
+            self.assertLessEqual(self.computed(), ITEMS - stored)
+            self.assertEqual(self.folders(), [])
+
+    def test_a_pool_that_loses_its_workers_and_its_coordinator_reuses_what_had_settled(self) -> None:
+        self.start_pool([["--role", "storage"], ["--role", "compute"]], env=self.engine.env)
+        run, stored = self.run_partly("--redundancy", "1", "--json")
+        for process in (self.coordinator, *self.workers):
+            process.kill()
+        self.release_engine()
+        for role in ("storage", "compute"):
+            self.start("worker", "--role", role, env=self.engine.env)
+        self.start("coordinator", state=self.coordinator.state)
+        code, out, notes = run.end()
+        self.assertEqual(code, 0, notes)
+        self.assertLessEqual(self.computed(), ITEMS - stored)
+        self.assertEqual(json.loads(out.splitlines()[-1])["results"]["results"]["quiz"]["acc,none"], 1)
+        self.assertEqual(self.json_lines("run", *self.job, "--limit", "99", "--redundancy", "1")[-1]["type"], "done")
+        self.assertLessEqual(self.computed(), ITEMS - stored, "the answers from before are still reusable")
+
+
+if __name__ == "__main__":
+    unittest.main()
