@@ -9,6 +9,7 @@
 #include "base/printable.h"
 #include "compat/pins.h"
 #include "eval/model_family.h"
+#include "host/model/cache_size.h"
 #include "host/model/causal_models.h"
 #include "host/model/gguf_settings.h"
 #include "host/model/parameter_count.h"
@@ -72,26 +73,6 @@ uint32_t vocabulary_size_of(const Json& config) {
       return static_cast<uint32_t>(std::clamp<int64_t>(*size, 0, UINT32_MAX));
   }
   return 0;
-}
-
-// Layers with a window or a recurrent state do not grow with the text, so they do not count.
-uint64_t cache_values_of(const Json& whole) {
-  constexpr int64_t kMaxSize = 1 << 16;
-  const Json& nested = get_or_null(whole, "text_config");
-  const Json& config = nested.is_object() ? nested : whole;
-  const auto size = [&](const char* key, int64_t otherwise = 0) {
-    return std::clamp<int64_t>(get_int(config, key).value_or(otherwise), 0, kMaxSize);
-  };
-  const Json& types = get_or_null(config, "layer_types");
-  const int64_t layers = types.is_array() ? std::count(types.begin(), types.end(), "full_attention")
-                                          : size("num_hidden_layers");
-  const int64_t heads = size("num_attention_heads");
-  const int64_t head_size = size("head_dim", size("hidden_size") / std::max<int64_t>(1, heads));
-  // Latent attention stores one compressed vector in place of the keys and values.
-  const int64_t width = size("kv_lora_rank") > 0
-                            ? size("kv_lora_rank") + size("qk_rope_head_dim")
-                            : 2 * size("num_key_value_heads", heads) * head_size;
-  return static_cast<uint64_t>(layers * width);
 }
 
 std::string native_obstacle_of(const Json& config, const ModelLayout& layout) {

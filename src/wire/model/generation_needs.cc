@@ -54,7 +54,8 @@ uint32_t text_tokens_of(const pb::JobRequest& request) {
   const int64_t own =
       has_chat_task(request) ? eval::kChatTaskTokens : applicable_defaults(request).max_tokens();
   const int64_t limit = keys.empty() ? own : get_int(kwargs, keys.front().c_str()).value_or(0);
-  const int64_t context = request.directory_pin().text_tokens();
+  const uint32_t stated = request.directory_pin().text_tokens();
+  const int64_t context = stated > 0 ? stated : UINT32_MAX;
   return static_cast<uint32_t>(
       std::min(context, kPromptTokens + std::clamp<int64_t>(limit, 0, context)));
 }

@@ -16,7 +16,7 @@ pb::Generation applicable_defaults(const pb::JobRequest& request);
 bool needs_long_generation(const pb::JobRequest& request);
 
 // ModelPin.text_tokens of the job: a prompt and the limit of the user or the model, within the
-// context that the request's pin states. 0 if the job does not generate.
+// context if the request's pin states one. 0 if the job does not generate.
 uint32_t text_tokens_of(const pb::JobRequest& request);
 
 // kUnsupported if a think_end_token is the id of no token, as far as the pin tells.

@@ -1,6 +1,7 @@
 #include "wire/model/placement.h"
 
 #include <algorithm>
+#include <bit>
 #include <functional>
 #include <numeric>
 #include <utility>
@@ -46,6 +47,20 @@ CardGroups groups_with_cache(const pb::Engine& engine, uint64_t bytes,
         group, [&](int card) { return even_room(engine, {card}) > even_room(engine, group); });
   });
   return groups;
+}
+
+// Groups of 3, 3 and 2 would be pipelines of unequal room, and one group of 3 would leave a card
+// idle. Empty unless the cards are equal and their number is a power of two.
+CardGroups equal_groups(const pb::Engine& engine, size_t min_size, uint64_t weights) {
+  const CardGroups all = groups_of_size(engine, SIZE_MAX, {});
+  if (all.empty() || !std::has_single_bit(all.front().size()) ||
+      even_room(engine, all.front()) < total_room(engine) / 10 * 9)
+    return {};
+  const CardGroups groups = groups_of_size(engine, std::bit_ceil(min_size), {});
+  const auto fits = [&](const std::vector<int>& group) {
+    return even_room(engine, group) >= weights;
+  };
+  return std::ranges::all_of(groups, fits) ? groups : CardGroups();
 }
 
 }  // namespace
@@ -106,7 +121,13 @@ std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb
   }
   for (std::vector<int>& copy : group_cards(rest, weights, failed))
     copies.push_back(std::move(copy));
-  return copies;
+  size_t largest = 0;
+  for (const std::vector<int>& copy : copies) largest = std::max(largest, copy.size());
+  if (is_packed(model) || !failed.empty() || largest <= model.options().tensor_parallel_size())
+    return copies;
+  CardGroups equal = equal_groups(engine, largest, weights);
+  if (equal.empty()) return copies;
+  return equal;
 }
 
 bool generates(const pb::ModelPin& model) {

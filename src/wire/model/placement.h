@@ -25,7 +25,8 @@ std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t byt
 
 // The cards of each copy of the model. Every group holds the weights. As far as the cards suffice,
 // a group also has tensor_parallel_size cards, or without that option room for the KV cache of
-// kMinBatchTexts texts of the job's full length.
+// kMinBatchTexts texts of the job's full length. Until one fails, 2, 4, 8 or 16 equal cards form
+// equal groups.
 //
 // A packed model's group has room for one such text. One that exceeds the cards gets all of them,
 // and keeps the rest in RAM.
