@@ -77,6 +77,7 @@ void append_segment(const pb::Response& segment, pb::Response& text) {
   if (text.continues()) return;
   text.set_ending(segment.continues() ? pb::ENDING_LIMIT : segment.ending());
   text.set_filled_context(segment.filled_context());
+  text.set_cut_to(segment.cut_to());
   if (segment.has_answer_offset()) text.set_answer_offset(segment.answer_offset());
   if (text.ByteSizeLong() > kMaxWholeTextBytes) text.clear_token_ids();
 }

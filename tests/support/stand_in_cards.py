@@ -4,6 +4,7 @@ import collections
 import itertools
 import json
 import os
+import re
 import select
 import shlex
 import subprocess
@@ -18,6 +19,7 @@ from tests.support.stand_in_driver import NAME, make_driver
 
 BATCH_TEXTS = 16  # A card advances this many texts by one token per step.
 FREE_BYTES = 8_000_000_000
+TOKENS_PER_STEP = 128  # Of a text whose prompt names its length, as in "think for 9000 tokens".
 KERNEL_BYTES = 60_000_000  # What vLLM compiles for each model.
 
 
@@ -78,7 +80,30 @@ def items_text(count: int, generates: bool = False, per_prompt: int = 1, max_tok
 
 def _steps(item: Message) -> int:
     request = item["requests"][0]
+    if "planned" in item:
+        return int(1 + item["planned"][0] // TOKENS_PER_STEP)
     return 1 if isinstance(request, list) else 8 + zlib.crc32(request["context"].encode()) % 24
+
+
+def _input_tokens(request: Message) -> int:
+    return len(request["context"].split()) + len(request.get("prefix", []))
+
+
+def _plan(request: Message, room: int, max_length: int) -> tuple[int, str] | None:
+    """The tokens and the ending of the next segment, if the prompt names the text's length."""
+    if not (named := re.search(r"think for (\d+) tokens", request["context"])):
+        return None
+    earlier = len(request.get("prefix", []))
+    used = _input_tokens(request)
+    limits = {
+        "end_token": int(named[1]) - earlier,
+        "limit": request["max_gen_toks"] - earlier,
+        "context": (max_length or sys.maxsize) - used,
+        "room": (room or sys.maxsize) + 1 - used,
+        "segment": request.get("segment_tokens", sys.maxsize),
+    }
+    ending = min(limits, key=limits.__getitem__)
+    return max(0, limits[ending]), ending
 
 
 def _result(item: Message) -> Any:
@@ -87,7 +112,8 @@ def _result(item: Message) -> Any:
         return [-1.0, False, 1, 1.0]
     earlier = len(request.get("prefix", []))
     pauses = request["max_gen_toks"] - earlier > request.get("segment_tokens", sys.maxsize)
-    count, ending = (request["segment_tokens"], "segment") if pauses else (_steps(item), "end_token")
+    usual = (request["segment_tokens"], "segment") if pauses else (_steps(item), "end_token")
+    count, ending = item.get("planned", usual)
     text = {"text": "a" * count, "text_offset": earlier, "token_ids": [7] * count, "ending": ending}
     return text | {"logprobs": [-1.0] * count, "loglikelihood": -1.0 * count}
 
@@ -95,7 +121,7 @@ def _result(item: Message) -> Any:
 class _Engine(EngineLoop):
     def __init__(self, folder: Path, name: str, step_seconds: float) -> None:
         super().__init__()
-        self.generated = 0
+        self.generated = self.max_length = 0
         self.folder, self.name, self.step_seconds = folder, name, step_seconds
         self.visible = os.environ.get("CUDA_VISIBLE_DEVICES", "0")
         cards: list[Card] = json.loads((folder / "cards").read_text())
@@ -108,7 +134,7 @@ class _Engine(EngineLoop):
         return {"runtime": "stand-in", "cards": [{"name": NAME, "free_bytes": FREE_BYTES, **c} for c in self.cards]}
 
     def load(self, message: Message) -> None:
-        device = message["device"]
+        device, self.max_length = message["device"], message.get("max_length", 0)
         failed = {"type": "failed", "id": 0, "code": "failed"}
         if device == "cpu":
             self.visible, self.fault = "cpu", None
@@ -129,7 +155,7 @@ class _Engine(EngineLoop):
             child = subprocess.Popen(["sleep", "100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             (self.folder / "grandchild").write_text(str(child.pid))
         numeric_class = f"approximate-{self.name}-{device}"
-        sizes = {"room_tokens": self.room, "max_texts": BATCH_TEXTS}
+        sizes = {"room_tokens": self.room, "cache_tokens": self.room, "max_texts": BATCH_TEXTS}
         self.send({"type": "ready", "id": 0, "numeric_class": numeric_class, **sizes})
         (self.folder / f"ready-{self.visible}").touch()
         select.select([self.worker], [], [])
@@ -144,6 +170,9 @@ class _Engine(EngineLoop):
             sys.exit()
 
     def add(self, item: Message) -> None:
+        request = item["requests"][0]
+        if isinstance(request, dict) and (planned := _plan(request, self.room, self.max_length)):
+            item = item | {"planned": planned}
         super().add(item | {"left": _steps(item)})
 
     def on_busy(self) -> None:
@@ -161,7 +190,7 @@ class _Engine(EngineLoop):
                 continue
             del self.queue[item["id"]]
             request = item["requests"][0]
-            if self.room and len(request.get("prefix", [])) > self.room:
+            if self.room and _input_tokens(request) > self.room:
                 self.send_failure(item, "failed", "no room", cause="cache too small")
                 continue
             prompt = request[0] if isinstance(request, list) else request["context"]

@@ -11,6 +11,7 @@ from muster.engine import self_check
 from muster.engine.backend import Backend, Outcomes, Task
 from muster.engine.base.errors import CacheTooSmall, Code, EngineError, GpuFault, as_engine_error, log
 from muster.engine.base.options import Options
+from muster.engine.base.requests import Request
 from muster.engine.model import devices
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.probe import PROBE_TEXT, probe_tokens
@@ -61,10 +62,14 @@ class VllmEngine(Backend):
         return self._driver.tolerance
 
     def capacity(self) -> tuple[int, int]:
-        return self._driver.max_texts, self._driver.cache_tokens
+        return self._driver.max_texts, self.room_tokens or self._driver.cache_tokens
 
     def load(self) -> tuple[int, int]:
         return self._driver.running_texts(), self._driver.generated_tokens
+
+    def tasks(self, request: Request) -> list[Task]:
+        room, tasks = self.room_tokens, super().tasks(request)
+        return [task.within(room) if room and isinstance(task, Prompt) else task for task in tasks]
 
     def add(self, tasks: list[Task]) -> None:
         self._wanted.update(tasks)

@@ -115,6 +115,7 @@ Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) 
                                                  .limits = {low_priority, options.memory_bytes}},
                                     .probe = logging_probe(probe),
                                     .unload_after = options.idle_time(low_priority)};
+  engine.children.cuts_texts = options.is_local;
   engine.keeps_slow_model = options.unload_after.empty();
   engine.max_models = options.max_models;
   engine.warn = [](const std::string& text) { spdlog::warn("{}", text); };

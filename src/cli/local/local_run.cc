@@ -250,7 +250,7 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
                             const std::function<Status()>& submit) {
   const auto given = target.lm_eval.others.extract("--device");
   MUSTER_TRY(const DeviceChoice device, parse_device(given.empty() ? "auto" : given.mapped()));
-  LocalPool::Options options{.worker_flags = {"--device=" + device.kind},
+  LocalPool::Options options{.worker_flags = {"--device=" + device.kind, "--of_local_run"},
                              .variables = {{"MUSTER_PRIORITY", "normal"}}};
   options.variables.insert(device.variables.begin(), device.variables.end());
   bound_gpu_memory(target.lm_eval.model_args, options);

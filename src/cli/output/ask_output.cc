@@ -7,6 +7,7 @@
 #include "eval/generation_settings.h"
 #include "eval/tasks/evaluate.h"
 #include "wire/model/model_label.h"
+#include "wire/model/text_cuts.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
 
@@ -32,7 +33,7 @@ Json asked_response_json(eval::Kind kind, const pb::Response& response) {
   json["loglikelihood"] = response.loglikelihood();
   if (kind == eval::Kind::kLoglikelihood) json["is_greedy"] = response.is_greedy();
   json["tokens"] = response.tokens();
-  if (response.cut_to() > 0) json["cut_to"] = response.cut_to();
+  if (response.cut_to() > 0 && !wire::is_cut_by_cache(response)) json["cut_to"] = response.cut_to();
   return json;
 }
 

@@ -43,6 +43,11 @@ uint64_t count_in(const Json& message, const char* key) {
   return value.is_number_unsigned() ? value.get<uint64_t>() : 0;
 }
 
+bool has_outgrown_cache(const Json& scores) {
+  const Json& results = get_or_null(scores, "results");
+  return results.is_array() && !results.empty() && get_or_null(results[0], "ending") == "room";
+}
+
 // Raises `total` to `reported`, and returns the increase.
 uint64_t advance(uint64_t& total, uint64_t reported) {
   return reported > total ? reported - std::exchange(total, reported) : 0;
@@ -109,6 +114,11 @@ std::string EngineGroup::parts_in_ram() const {
   return weights_in_ram_ + (weights_in_ram_.empty() ? "" : ", ") + "a KV cache of " +
          std::to_string(capacity_.cache_tokens()) + " tokens" +
          (has_cache_in_ram_ ? " that a longer text has moved to RAM" : "");
+}
+
+bool EngineGroup::cuts_texts() const {
+  return settings_.cuts_texts && engine_ != kLlamaEngine.name &&
+         std::ranges::none_of(copies_, &Copy::may_spread);
 }
 
 std::string EngineGroup::Fault::place() const {
@@ -405,13 +415,15 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   if (type == "failed") {
     const Error error = read_failure(message, model_.folders);
     const Cause cause = to_cause(get_string(message, "cause").value_or(""));
-    if (cause == Cause::kCacheTooSmall && on_gpu_ && model_.can_spread(copy.cards)) {
-      faults_.push_back({engine_, copy.cards, {error.code, error.message, cause}});
-      return drop_all_copies();
-    }
-    // The other cards have failed since the load. Its next child may move the cache to RAM.
-    if (cause == Cause::kCacheTooSmall && copy.may_spread) return end_child(copy);
+    if (cause == Cause::kCacheTooSmall) return on_small_cache(copy, id, error.message);
     return cause == Cause::kGpuFault ? on_failure(copy, error, id) : answer(copy, id, fail(error));
+  }
+  const bool is_cut = has_outgrown_cache(message);
+  if (is_cut && (!settings_.cuts_texts || copy.may_spread)) {
+    return on_small_cache(copy, id,
+                          "a text outgrew the room for " + std::to_string(copy.room_tokens) +
+                              " tokens; use more GPUs or max_length=" +
+                              std::to_string(copy.room_tokens));
   }
   if (!files) files = model_.check_files();
   if (!*files) {
@@ -420,6 +432,10 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   }
   auto scores = read_scores(message, found->second.item.requests);
   if (scores) scores->tolerance = copy.tolerance;
+  if (scores && is_cut) {  // See wire::is_cut_by_cache().
+    scores->responses.front().set_cut_to(static_cast<uint32_t>(copy.room_tokens));
+    if (tight_room_ == 0) tight_room_ = copy.room_tokens;
+  }
   if (scores && std::ranges::any_of(scores->responses, &pb::Response::continues)) {
     // Texts that continue on other machines would accumulate.
     if (copy.paused_texts.size() == kMaxPausedTexts) copy.paused_texts.clear();
@@ -427,6 +443,17 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   }
   copy.faults = 0;
   answer(copy, id, std::move(scores));
+}
+
+void EngineGroup::on_small_cache(Copy& copy, uint64_t id, const std::string& message) {
+  if (on_gpu_ && model_.can_spread(copy.cards)) {
+    faults_.push_back({engine_, copy.cards, {Code::kFailed, message, Cause::kCacheTooSmall}});
+    return drop_all_copies();
+  }
+  // The other cards have failed since the load. Its next child may move the cache to RAM.
+  if (copy.may_spread) return end_child(copy);
+  // With another code, the coordinator would take it for a crash of the whole batch.
+  answer(copy, id, fail(Code::kUnsupported, message));
 }
 
 void EngineGroup::watch() {

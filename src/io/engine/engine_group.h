@@ -36,6 +36,8 @@ class EngineGroup {
     std::chrono::milliseconds hung_after = std::chrono::seconds(8);
     EngineChild::Limits limits{};           // For all children together.
     std::chrono::seconds max_load_stall{};  // 0: as in the engine's EngineSpec.
+    // A text that outgrows the KV cache ends there, instead of failing. Such a text is no vote.
+    bool cuts_texts = false;
   };
   struct Model {
     pb::ModelPin pin;
@@ -84,6 +86,8 @@ class EngineGroup {
   [[nodiscard]] std::vector<int> busy_cards() const;
   // The tokens that a copy has room for, once it got a text that may grow longer. Otherwise 0.
   [[nodiscard]] uint64_t tight_room() const { return tight_room_; }
+  // Whether a text that exceeds that room is cut.
+  [[nodiscard]] bool cuts_texts() const;
   // "20 of 37 layers on the GPUs" or the like, if a copy keeps something in RAM. Otherwise empty.
   [[nodiscard]] std::string parts_in_ram() const;
   [[nodiscard]] bool has_failed() const { return copies_.empty(); }
@@ -147,6 +151,7 @@ class EngineGroup {
   void receive(Copy& copy);
   Status on_load_reply(Copy& copy, const Json& reply);
   void on_item_message(Copy& copy, const Json& message, std::optional<Status>& files);
+  void on_small_cache(Copy& copy, uint64_t id, const std::string& message);
   [[nodiscard]] bool blames_file() const;
   void watch();
   Status watch(Copy& copy, Clock::duration elapsed);

@@ -93,8 +93,8 @@ void read_ending(const Json& result, pb::Response& response) {
   const Json& ending = get_or_null(result, "ending");
   if (ending == "end_token") response.set_ending(pb::ENDING_END_TOKEN);
   if (ending == "stop_string") response.set_ending(pb::ENDING_STOP_STRING);
-  if (ending == "limit" || ending == "context") response.set_ending(pb::ENDING_LIMIT);
-  response.set_filled_context(ending == "context");
+  response.set_filled_context(ending == "context" || ending == "room");
+  if (ending == "limit" || response.filled_context()) response.set_ending(pb::ENDING_LIMIT);
   response.set_continues(ending == "segment");
   if (const Json& offset = get_or_null(result, "text_offset"); is_token_count(offset)) {
     response.set_text_offset(offset.get<uint32_t>());

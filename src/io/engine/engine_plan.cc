@@ -178,9 +178,14 @@ EnginePlan::Fallback EnginePlan::fallback(const EngineGroup& running) const {
   if (running.tight_room() > 0) {
     const std::string tokens = std::to_string(running.tight_room());
     const std::string room = " with room for " + tokens + " tokens per text";
-    text.for_job += room + " (longer ones need more " +
-                    (wire::is_packed(model_) ? "memory" : "GPUs") + "; max_length=" + tokens +
-                    " ends them there)";
+    if (running.cuts_texts()) {
+      text.for_job += room + " (it cuts longer ones; later runs then reuse nothing, unless you " +
+                      "pass max_length=" + tokens + ")";
+    } else {
+      text.for_job += room + " (longer ones need more " +
+                      (wire::is_packed(model_) ? "memory" : "GPUs") + "; max_length=" + tokens +
+                      " ends them there)";
+    }
     text.for_status += room;
   }
   if (faults.empty()) return text;

@@ -34,8 +34,17 @@ void ItemFailures::on_failed_attempt(Instant now, const std::string& machine, co
   watched.since = now;
   if (!is_objection) return;
   if (watched.objectors.insert(machine).second) ++unconfirmed_[machine];
-  const bool is_confirmed = count_voices(situation_, watched.objectors) >= 2;
+  std::set<std::string> with_room = watched.objectors;
+  std::erase_if(with_room, [&](const std::string& name) { return may_lack_room(name, item); });
+  const bool is_confirmed = count_voices(situation_, with_room) >= 2;
   if (is_confirmed && item.votes.size() == 0) give_up(item, effects);
+}
+
+// A token has at least one byte, apart from a few special ones.
+bool ItemFailures::may_lack_room(const std::string& machine, const Item& item) const {
+  const MachineSpeeds::Lent* lent = situation_.machines.speeds.find(machine);
+  return lent != nullptr && lent->cache_tokens > 0 &&
+         item.text_bytes() + item.earlier_tokens.size() + item.max_tokens >= lent->cache_tokens;
 }
 
 void ItemFailures::on_appended(const Item& item, const std::string& refusal, Effects& effects) {

@@ -16,7 +16,8 @@ namespace muster::roles::coordinator {
 //
 // It fails when two independent machines object to it, which means that they report it as
 // impossible. It also fails when every machine has been excluded from it for the quorum wait. One
-// machine therefore never decides while another could try, whatever the redundancy.
+// machine therefore never decides while another could try, whatever the redundancy. Nor do two that
+// may only lack the room.
 //
 // When attempts fail in a task that has no answer yet, up to kMaxProbes evenly spaced items become
 // probes and are tried first. If all of them fail, the task's other items fail without an attempt.
@@ -50,6 +51,8 @@ class ItemFailures {
   // Another machine may be about to come, so every wait begins again.
   void excuse(Instant now) { excused_ = now; }
 
+  // Whether the item may exceed the KV cache that the machine has reported.
+  [[nodiscard]] bool may_lack_room(const std::string& machine, const Item& item) const;
   // So many of the machine's objections are unconfirmed that it may be broken.
   [[nodiscard]] bool is_doubted(const std::string& machine) const;
   // Describes the first item that no machine can try; empty if there is none.

@@ -11,6 +11,7 @@
 #include "roles/coordinator/scheduling/text_batch.h"
 #include "wire/bounds.h"
 #include "wire/failure.h"
+#include "wire/generation_limits.h"
 #include "wire/lease_id.h"
 #include "wire/owner.h"
 #include "wire/records/run_key.h"
@@ -284,10 +285,15 @@ void Supervising::on_lease_failed(Instant now, const std::string& name,
   if (is_repeat) return;
   // Its worker restarts the engine with the other texts, which have now failed twice.
   if (has_crashed && machine->failures > 0) parts_.leasing.trim_batch(name, effects);
+  const Item& item = parts_.items[failed.item()];
+  // A machine with a small KV cache is sound. One that claims less than a segment is not believed,
+  // because it could then choose its items at no cost.
+  if (failed.users_fault() && item.generates() && parts_.item_failures.may_lack_room(name, item) &&
+      parts_.machines.speeds.of(name).cache_tokens > wire::kSegmentTokens)
+    return note_failure(now, name, failed, alone, effects);
   parts_.machines.note_failed_item(name, failed.item());
   suspects_.insert(name);
   note_failure(now, name, failed, alone, effects);
-  const Item& item = parts_.items[failed.item()];
   // An engine that refuses one request is healthy, unless another machine has answered it.
   const bool is_plausible = item.votes.size() == 0 && !parts_.item_failures.is_doubted(name);
   if (failed.users_fault() && (item.has_failed || is_plausible)) return;

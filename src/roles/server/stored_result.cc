@@ -6,6 +6,7 @@
 #include "roles/server/lending/suitability.h"
 #include "roles/server/state/leaving.h"
 #include "wire/model/capabilities.h"
+#include "wire/model/text_cuts.h"
 #include "wire/results/grades.h"
 #include "wire/route.h"
 
@@ -42,6 +43,7 @@ bool can_correct_scores(const Situation& pool, const pb::JobRow& run) {
 
 bool is_result_sufficient(const Situation& pool, const pb::JobRow& run) {
   if (run.state() != pb::JOB_STATE_DONE || can_correct_scores(pool, run)) return false;
+  if (std::ranges::any_of(run.result().tasks(), wire::has_cache_cuts)) return false;
   uint32_t least = UINT32_MAX;
   for (const pb::TaskResult& task : run.result().tasks()) {
     // With --redundancy auto or trusted, single votes are what the user asked for.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "wire/model/text_cuts.h"
 #include "wire/results/note_parts.h"
 #include "wire/results/notes.h"
 #include "wire/results/sampling_notes.h"
@@ -18,7 +19,7 @@ int64_t add_cuts(const TaskAnswers& answers, pb::TaskResult& out) {
   int64_t full_contexts = 0;
   for (const AnswerOutline& item : answers.items) {
     if (item.prompt_cut_to > 0) {
-      out.set_cut_prompts(out.cut_prompts() + 1);
+      if (!is_cut_by_cache(*item.response)) out.set_cut_prompts(out.cut_prompts() + 1);
       out.set_cut_to(item.prompt_cut_to);
     }
     if (!item.is_ended_by_limit) continue;
@@ -29,10 +30,13 @@ int64_t add_cuts(const TaskAnswers& answers, pb::TaskResult& out) {
   return full_contexts;
 }
 
-std::string note_on_full_contexts(int64_t count, size_t items) {
+std::string note_on_full_contexts(int64_t count, size_t items, const pb::TaskResult& task) {
   if (count == 0) return "";
+  const std::string limit = has_cache_cuts(task)
+                                ? "the GPU's room for " + std::to_string(task.cut_to()) + " tokens"
+                                : "the model's context";
   return "in " + std::to_string(count) + " of " + std::to_string(items) +
-         " generated texts the limit was the model's context, which max_gen_toks cannot raise";
+         " generated texts the limit was " + limit + ", which max_gen_toks cannot raise";
 }
 
 std::string note_on_model_limit(const pb::ModelPin& model, const TaskAnswers& answers) {
@@ -64,10 +68,10 @@ AnswerFindings finish_task(const pb::JobRow& row, const eval::TaskData& task,
   const bool has_settings = route_of(row).records_settings();
   if (has_settings) add_thinking(row, task, answers, result);
   AnswerFindings found{.full_contexts = add_cuts(answers, result)};
-  add_notes(
-      {make_note(pb::Note::OTHER, note_on_full_contexts(found.full_contexts, answers.items.size())),
-       make_note(pb::Note::OTHER, note_on_model_limit(row.model(), answers))},
-      result);
+  add_notes({make_note(pb::Note::OTHER,
+                       note_on_full_contexts(found.full_contexts, answers.items.size(), result)),
+             make_note(pb::Note::OTHER, note_on_model_limit(row.model(), answers))},
+            result);
   if (has_settings) found.has_unexplained_equal_samples = add_sampling(row, answers, result);
   return found;
 }

@@ -12,7 +12,7 @@ KINDS = ("loglikelihood", "rolling", "generate")
 _DEFAULT_MAX_GEN_TOKS = 256
 _MAX_PENALTY = 2
 
-Ending = Literal["end_token", "stop_string", "limit", "context", "segment"]
+Ending = Literal["end_token", "stop_string", "limit", "context", "segment", "room"]
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,6 @@
 """Turns requests into token sequences, with the rules of lm-eval's `hf` backend (docs/reference/scoring.md)."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from muster.engine.base.errors import Code, EngineError
@@ -23,6 +23,14 @@ class Prompt:
     has_byte_limit: bool = True
     last_ending: Ending = "limit"  # The ending after `max_new_tokens`.
     check: CheckLimits = field(default_factory=CheckLimits)
+
+    def within(self, room: int) -> "Prompt":
+        """Ends the text once its input has `room` tokens. It stays too long if its tokens or a draft exceed that."""
+        left = room - len(self.tokens) + 1
+        can_end = left > self.max_new_tokens or (left == self.max_new_tokens and self.last_ending != "segment")
+        if can_end or left < max([1, *map(len, self.drafts)]):
+            return self
+        return replace(self, max_new_tokens=left, last_ending="room")
 
 
 def _room_for_prompt(request: Generate, length: int, max_length: int) -> int:

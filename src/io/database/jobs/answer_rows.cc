@@ -12,6 +12,7 @@
 #include "io/database/jobs/chunk_rows.h"
 #include "io/database/jobs/voter_rows.h"
 #include "wire/model/reuse_scope.h"
+#include "wire/model/text_cuts.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
 
@@ -21,7 +22,7 @@ namespace {
 constexpr int kAnswersPerQuery = 128;
 constexpr size_t kMaxChunksPerLookup = 128;  // Bounds the time and memory of one call.
 
-enum class AnswerKind { kNone, kSingleVote, kConfirmed };
+enum class AnswerKind { kNone, kSingleVote, kConfirmed, kCutByCache };
 
 bool supports_answer(const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); }
 
@@ -33,6 +34,7 @@ AnswerKind answer_kind(const pb::ItemResult& item) {
   if (!wire::is_settled(item.marks()) || !Digest::from_bytes(item.request_digest()) ||
       std::ranges::none_of(item.votes(), is_new))
     return AnswerKind::kNone;
+  if (std::ranges::any_of(item.responses(), wire::is_cut_by_cache)) return AnswerKind::kCutByCache;
   const bool is_confirmed =
       std::ranges::count_if(item.votes(), supports_answer) >= 2 && item.segment_votes() != 1;
   return is_confirmed ? AnswerKind::kConfirmed : AnswerKind::kSingleVote;
@@ -206,6 +208,7 @@ void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::I
   if (save.reuse.model.empty()) return;
   write_answers_of_kind(sql, save, before, AnswerKind::kConfirmed, save.reuse.audience);
   write_answers_of_kind(sql, save, before, AnswerKind::kSingleVote, single_vote_owner(save.reuse));
+  write_answers_of_kind(sql, save, before, AnswerKind::kCutByCache, kOwnerOfCutTexts);
 }
 
 void erase_answers(soci::session& sql, const pb::JobRow& run) {
@@ -218,9 +221,11 @@ void restrict_answers(soci::session& sql, const pb::JobRow& run) {
   sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
          "SELECT model_key, request_digest, CASE WHEN owner LIKE '1%' THEN :single ELSE :audience "
          "END, job, run, task, chunk, at_ms"
-      << answers_of_run(sql, run) << " ON CONFLICT DO NOTHING",
+      << answers_of_run(sql, run) << " AND owner <> '" << kOwnerOfCutTexts
+      << "' ON CONFLICT DO NOTHING",
       soci::use(single), soci::use(scope.audience), soci::use(run.job());
-  sql << "DELETE" << answers_of_run(sql, run) << " AND owner NOT IN (:single, :audience)",
+  sql << "DELETE" << answers_of_run(sql, run) << " AND owner NOT IN (:single, :audience, '"
+      << kOwnerOfCutTexts << "')",
       soci::use(run.job()), soci::use(single), soci::use(scope.audience);
 }
 

@@ -13,6 +13,8 @@ namespace muster::io {
 // (docs/internals/reuse.md). The functions throw what SOCI throws.
 
 constexpr size_t kMostAnswerReplyBytes = 768u << 10;
+// A text that the KV cache has cut is listed under this owner, which no job looks up.
+inline constexpr char kOwnerOfCutTexts[] = "cut";
 
 // Lists the answers that the run has computed. They replace earlier ones, but those with a single
 // vote are kept apart. `before` is the chunk as it was stored until now.

@@ -7,6 +7,7 @@
 #include "base/cause.h"
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
+#include "io/database/jobs/answer_rows.h"
 #include "io/database/jobs/experiment_rows.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/page_rows.h"
@@ -131,8 +132,18 @@ Status copy_pages(soci::session& sql, const pb::JobRow& row) {
   return {};
 }
 
+bool has_cut_texts(soci::session& sql, const pb::JobRow& row) {
+  long long count = 0;
+  sql << "SELECT COUNT(*) FROM source.answers" << where_copied_run_is(row) << " AND owner = '"
+      << kOwnerOfCutTexts << "'",
+      soci::use(row.job()), soci::into(count);
+  return count > 0;
+}
+
 void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
   for (const TableOfRuns& table : tables_of_runs(sql)) {
+    // Keeping the short texts and drawing the cut ones again would raise a later score.
+    if (table.name == "answers" && has_cut_texts(sql, row)) continue;
     // A snapshot is deleted later, so its answers must not displace those of an ended run.
     const bool is_tentative = wire::is_snapshot(row) && table.name == "answers";
     if (is_tentative && row.cause() != muster::to_string(Cause::kCommandInterrupted)) continue;
