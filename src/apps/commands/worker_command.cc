@@ -12,10 +12,13 @@
 #include "apps/slurm/lend_cluster.h"
 #include "apps/slurm/lifetime_watch.h"
 #include "base/address.h"
+#include "base/engines.h"
 #include "base/gpu/visible_cards.h"
 #include "base/printable.h"
 #include "cli/flags/lending_hours.h"
 #include "cli/local/daemon_process.h"
+#include "cli/output/terminal.h"
+#include "engine/cores/gpus.h"
 #include "host/engine_program.h"
 #include "io/engine/engine_process.h"
 #include "io/hub/disk_budget.h"
@@ -105,6 +108,17 @@ io::AbilityWatch::Probe logging_probe(AbilityProbe probe) {
   };
 }
 
+// Its wheel runs only on NVIDIA's cards. The extras include those that a chat task needs.
+void advise_vllm() {
+  if (!engine::find_gpus()) return;
+  const std::string advice = vllm_engine_advice();
+  spdlog::warn("warning: without vLLM, long texts run in much smaller batches; {}",
+               advice != kInstallVllmEngine
+                   ? advice
+                   : "install it with './dev install --extras lm-eval,serve,transformers,vllm', or "
+                     "with these extras of the wheel (it needs NVIDIA driver 580)");
+}
+
 Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) {
   MUSTER_TRY(const bool low_priority, options.has_low_priority());
   MUSTER_TRY(const AbilityProbe probe, AbilityProbe::create(options));
@@ -119,6 +133,12 @@ Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) 
   engine.keeps_slow_model = options.unload_after.empty();
   engine.max_models = options.max_models;
   engine.warn = [](const std::string& text) { spdlog::warn("{}", text); };
+  // A local run shows only its worker's warnings.
+  const auto level = options.is_local ? spdlog::level::warn : spdlog::level::info;
+  engine.on_setup = [level, names_cpu = options.names_cpu](const std::string& setup, bool on_gpu) {
+    if (on_gpu || names_cpu) spdlog::log(level, "computing with {}", setup);
+  };
+  if (find_engine(options.engine) == nullptr) engine.on_missing_vllm = advise_vllm;
   MUSTER_TRY(engine.probe_interval, probe_interval());
   engine.abilities = engine.probe({});
   if (!probe.may_change()) engine.probe = nullptr;
@@ -139,6 +159,7 @@ Status work(WorkerOptions options) {
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "worker"));
+  if (options.is_local) spdlog::set_pattern(std::string(cli::erase_progress()) + "muster: %v");
   MUSTER_TRY(auto engine_settings, engine_options(options));
   pb::Abilities abilities = engine_settings.abilities;
   MUSTER_TRY(const auto store, open_store(options, *node));

@@ -110,6 +110,7 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
   add_lender_limits(command, options);
   command.add_option("--max_models", options.max_models)->group("");
   command.add_flag("--of_local_run", options.is_local)->group("");
+  command.add_flag("--names_cpu", options.names_cpu)->group("");
   command.add_flag("--safetensors_only", options.safetensors_only,
                    "Refuse models whose weights are in PyTorch's pickle format");
   command.add_option("--model_dir", options.model_dir,

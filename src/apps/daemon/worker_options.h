@@ -20,7 +20,8 @@ struct WorkerOptions {
   std::string role = "auto", device = "auto", engine = "auto", owner, model_dir, storage_ip;
   std::string priority, hours, unload_after, idle_exit, time_limit;  // Empty: not given.
   bool safetensors_only = false;
-  bool is_local = false;  // It is the only worker of a command with --local.
+  bool is_local = false;   // It is the only worker of a command with --local.
+  bool names_cpu = false;  // It says where it computes even if that is the CPU.
   int threads = 0, storage_port = 0;
   uint32_t max_models = 1;  // Only `muster serve` sets it, for its own workers.
   uint64_t kv_cache_bytes = 0, memory_bytes = 0, disk_bytes = 0;  // 0: not given.

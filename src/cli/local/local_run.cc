@@ -25,6 +25,7 @@
 #include "cli/local/local_run_folder.h"
 #include "cli/local/run_setup.h"
 #include "cli/output/invocation.h"
+#include "cli/output/terminal.h"
 #include "eval/bundle.h"
 #include "wire/failure.h"
 #include "wire/results/grades.h"
@@ -254,6 +255,7 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
                              .variables = {{"MUSTER_PRIORITY", "normal"}}};
   options.variables.insert(device.variables.begin(), device.variables.end());
   bound_gpu_memory(target.lm_eval.model_args, options);
+  if (!shows_summary()) options.worker_flags.emplace_back("--names_cpu");
   if (target.served_models > 1)
     options.worker_flags.push_back("--max_models=" + std::to_string(target.served_models));
   if (own_pool.kv_cache_bytes > 0)

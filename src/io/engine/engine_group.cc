@@ -63,6 +63,10 @@ std::string describe_weights_in_ram(const Json& ready) {
          (experts == 0 ? "" : ", the experts of " + std::to_string(experts) + " in RAM");
 }
 
+std::string engine_and_cards(const std::string& engine, const std::vector<int>& cards) {
+  return engine + (cards.empty() ? " on the CPU" : " on GPU " + card_ids(cards));
+}
+
 const EngineSpec& spec_or_fallback(const std::string& engine) {
   const EngineSpec* spec = find_engine(engine);
   return spec != nullptr ? *spec : kFallbackEngine;
@@ -109,6 +113,14 @@ std::string EngineGroup::describe() const {
   return engine_ + " on " + std::to_string(cards) + (cards == 1 ? " GPU" : " GPUs");
 }
 
+std::string EngineGroup::describe_setup() const {
+  std::vector<int> cards;
+  for (const Copy& copy : copies_) cards.insert(cards.end(), copy.cards.begin(), copy.cards.end());
+  std::ranges::sort(cards);
+  const std::string copies = size() > 1 ? " (" + std::to_string(size()) + " copies)" : "";
+  return engine_and_cards(engine_, cards) + copies + ", dtype=" + dtype_;
+}
+
 std::string EngineGroup::parts_in_ram() const {
   if (weights_in_ram_.empty() && !has_cache_in_ram_) return "";
   return weights_in_ram_ + (weights_in_ram_.empty() ? "" : ", ") + "a KV cache of " +
@@ -121,9 +133,7 @@ bool EngineGroup::cuts_texts() const {
          std::ranges::none_of(copies_, &Copy::may_spread);
 }
 
-std::string EngineGroup::Fault::place() const {
-  return engine + (cards.empty() ? " on the CPU" : " on GPU " + card_ids(cards));
-}
+std::string EngineGroup::Fault::place() const { return engine_and_cards(engine, cards); }
 
 bool EngineGroup::has_loading_copy() const {
   return std::ranges::any_of(copies_, &Copy::is_loading);
@@ -374,6 +384,7 @@ Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
   if (reported.empty()) return fail(Code::kFailed, "the engine reported no numeric class");
   if (numeric_class_.empty()) {
     note_ = printable(get_string(reply, "note").value_or(""));
+    dtype_ = printable(get_string(reply, "dtype").value_or(model_.pin.dtype()));
     first_ready_at_ = Clock::now();
   } else if (reported != numeric_class_ && size() > 1) {
     return fail(Code::kFailed, "it computes in another numeric class than the other cards");
@@ -420,10 +431,10 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   }
   const bool is_cut = has_outgrown_cache(message);
   if (is_cut && (!settings_.cuts_texts || copy.may_spread)) {
-    return on_small_cache(copy, id,
-                          "a text outgrew the room for " + std::to_string(copy.room_tokens) +
-                              " tokens; use more GPUs or max_length=" +
-                              std::to_string(copy.room_tokens));
+    return on_small_cache(
+        copy, id,
+        "a text outgrew the room for " + std::to_string(copy.room_tokens) +
+            " tokens; use more GPUs or max_length=" + std::to_string(copy.room_tokens));
   }
   if (!files) files = model_.check_files();
   if (!*files) {

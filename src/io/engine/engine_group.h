@@ -102,6 +102,8 @@ class EngineGroup {
   [[nodiscard]] uint32_t running_texts() const;
   // "vllm on 8 GPUs" or "native on the CPU".
   [[nodiscard]] std::string describe() const;
+  // "vllm on GPU 0,1,2,3 (2 copies), dtype=bfloat16", once it is loaded.
+  [[nodiscard]] std::string describe_setup() const;
 
   // The first failed load or GPU fault of each copy. If the group failed in order to be spread, the
   // last one has the cause kCacheTooSmall.
@@ -169,7 +171,7 @@ class EngineGroup {
   std::vector<Copy> copies_;
   std::map<uint64_t, Items> unassigned_;  // By lease.
   uint64_t next_lease_ = 0, tight_room_ = 0;
-  std::string numeric_class_, note_, weights_in_ram_;
+  std::string numeric_class_, dtype_, note_, weights_in_ram_;
   bool has_cache_in_ram_ = false;
   pb::TextCapacity capacity_;
   uint32_t largest_batch_ = 0;  // That a copy has run.

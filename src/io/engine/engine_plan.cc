@@ -6,6 +6,7 @@
 
 #include "base/cause.h"
 #include "base/printable.h"
+#include "wire/model/capabilities.h"
 #include "wire/model/model_needs.h"
 
 namespace muster::io {
@@ -83,6 +84,17 @@ EnginePlan::EnginePlan(const pb::Abilities& abilities, const pb::ModelPin& model
 
 bool EnginePlan::depends_on_generation() const {
   return std::ranges::count_if(placements_, &wire::Placement::on_gpu) > 1;
+}
+
+bool EnginePlan::misses_vllm() const {
+  const EngineSpec& vllm = *std::ranges::find_if(kEngines, &EngineSpec::is_for_generation);
+  const auto& installed = abilities_.engines();
+  if (!current_.on_gpu() || current_.engine != kFallbackEngine.name ||
+      std::count(installed.begin(), installed.end(), vllm.name) > 0)
+    return false;
+  pb::Engine offer = gpu_offer();
+  *offer.mutable_capabilities() = wire::offer_of(vllm).capabilities();
+  return wire::can_run(offer, model_).has_value();
 }
 
 const pb::Engine& EnginePlan::gpu_offer() const {

@@ -26,6 +26,9 @@ class EnginePlan {
   [[nodiscard]] bool is_last() const { return index_ + 1 == placements_.size(); }
   // As in roles::ModelLoaded.
   [[nodiscard]] bool depends_on_generation() const;
+  // Whether the transformers engine gets the cards, although vLLM could run the model if the
+  // machine had it.
+  [[nodiscard]] bool misses_vllm() const;
 
   // Moves to the next placement. If none can help, returns the error for the job.
   Status advance(const Faults& faults);

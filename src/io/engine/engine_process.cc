@@ -254,6 +254,7 @@ bool EngineProcess::adopt_preloaded(const pb::ModelPin& pin) {
   model_->pin = pin;
   model_->key = wire::load_key(pin);
   model_->is_preloaded = false;
+  check_for_vllm();
   inbox_.post(owner_, roles::ModelLoading{model_->key, "loading into memory"});
   if (group_->is_loaded()) report_loaded();
   return true;
@@ -280,6 +281,7 @@ void EngineProcess::do_load(const pb::ModelPin& pin, bool is_preload) {
     model_->plan.emplace(abilities_.current(), pin, options_.children.limits.memory_bytes);
     started_at_ = Clock::now();
     start_group();
+    check_for_vllm();
     return {};
   });
   if (started) return;
@@ -324,6 +326,12 @@ void EngineProcess::start_group() {
                  plan.current());
   // It never shrinks, because the worker learns of a lost card only later.
   max_pending_ = std::max(max_pending_.load(), kMostWaiting * group_->size());
+}
+
+void EngineProcess::check_for_vllm() {
+  const bool has_long_texts = wire::needs_of(model_->pin).features[pb::FEATURE_LONG_GENERATION];
+  if (has_long_texts && model_->plan->misses_vllm() && !std::exchange(has_missed_vllm_, true))
+    options_.on_missing_vllm();
 }
 
 void EngineProcess::fall_back() {
@@ -438,6 +446,8 @@ void EngineProcess::report_loaded() {
                         *before->numeric_class == group_->numeric_class();
   const bool has_reloaded = !is_loading() && std::exchange(model_->has_reported_reload, false);
   if ((is_known && !has_reloaded) || is_cancelled()) return;
+  if (const std::string setup = group_->describe_setup(); std::exchange(setup_, setup) != setup)
+    options_.on_setup(setup, group_->on_gpu());
   if (!group_->faults().empty()) abilities_.invalidate();
   abilities_.set_fallback(fallback.for_status);
   busy_at_ = Clock::now();

@@ -53,6 +53,10 @@ class EngineProcess final : public host::Engine {
     bool keeps_slow_model = false;  // Whether such a model stays loaded until the loan ends.
     size_t max_models = 1;
     std::function<void(const std::string&)> warn = [](const auto&) {};
+    // Gets EngineGroup::describe_setup() before a model's first answer, unless it is unchanged.
+    std::function<void(const std::string&, bool on_gpu)> on_setup = [](const auto&, bool) {};
+    // Called at the load of a job with long texts, if EnginePlan::misses_vllm(). At most once.
+    std::function<void()> on_missing_vllm = [] {};
     // Fails while the machine is not lent. Called about once a second on the engine's thread.
     std::function<Status()> check_available = [] { return Status(); };
     // While it holds, no process is started to list the GPUs. Called on the engine's thread.
@@ -109,6 +113,7 @@ class EngineProcess final : public host::Engine {
   void do_load(const pb::ModelPin& pin, bool is_preload);
   Status obtain_files();
   void start_group();
+  void check_for_vllm();
   void fall_back();
   void give_up(const Error& error);
   void release_files();
@@ -131,6 +136,8 @@ class EngineProcess final : public host::Engine {
   std::optional<EngineGroup> group_;
   std::list<ParkedModel> parked_;  // The least recently used is first.
   bool is_unloaded_ = false;       // The group was idle, and has no children.
+  bool has_missed_vllm_ = false;
+  std::string setup_;  // The latest for on_setup.
   uint64_t generated_tokens_ = 0;
   Clock::time_point started_at_, busy_at_, waiting_reported_at_;
 

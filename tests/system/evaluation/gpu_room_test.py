@@ -29,6 +29,14 @@ class Room(PoolTest):
         done.stdout = " ".join(done.stdout.split())
         return done
 
+    def test_a_run_says_where_it_computes_and_names_a_missing_vllm(self) -> None:
+        self.install([{}, {}])
+        said = self.run_locally(self.questions(100)).stderr
+        self.assertEqual(said.count("muster: computing with vllm on GPU 0,1 (2 copies), dtype=float32\n"), 1, said)
+        self.assertNotIn("warning", said)
+        said = self.run_locally(self.questions(200), MUSTER_VLLM_ENGINE="").stderr
+        self.assertRegex(said, "(?s)without vLLM.*--extras lm-eval,serve,transformers,vllm.*with transformers on GPU")
+
     def test_a_local_run_cuts_and_counts_and_serves_no_later_run(self) -> None:
         self.install([{"room_tokens": 6000}])
         tasks = self.questions(100, 5900, 7000, 20_000)
