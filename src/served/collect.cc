@@ -13,6 +13,7 @@
 #include "io/unix_time.h"
 #include "served/chat/reply_text.h"
 #include "served/exchange.h"
+#include "wire/model/text_cuts.h"
 
 namespace muster::served {
 namespace {
@@ -157,6 +158,7 @@ class Collector {
       check_server(request, lock);
       if (!collected_.stop && dropped_.size() > known) done = ask(request, dropped, lock);
     }
+    if (!done.error) watch_cuts(done.reply, request.generation);
     if (!done.error) return record(chats_.digests[index], std::move(done.reply), dropped);
     if (!collected_.stop) collected_.failures[chats_.digests[index]] = with_status(*done.error);
   }
@@ -289,6 +291,13 @@ class Collector {
                                    std::chrono::duration<double>(Clock::now() - began_).count();
   }
 
+  // Generating short texts again costs little.
+  void watch_cuts(const Reply& reply, const eval::Generation& asked) {
+    if (asked.max_tokens > wire::kSegmentTokens &&
+        cuts_.see(to_response(reply, asked, context_.marker, /*template_thinks=*/false)))
+      notes_.push_back(cuts_.notice());
+  }
+
   void learn_from(const Reply& reply) {
     if (!reply.model.empty()) model_ = reply.model;
     const ThinkingForm form = find_answer(reply, context_.marker).form;
@@ -325,6 +334,7 @@ class Collector {
   std::string model_;
   std::vector<std::string> notes_;
   CollectProgress progress_;
+  wire::CutWatch cuts_;
   Collected collected_;
 };
 

@@ -203,6 +203,11 @@ Status apply_fixed(const KeyValue& arg, const FixedModelArg& fixed, ModelArgs& o
   return {};
 }
 
+Status apply_effort(const nlohmann::json& effort, ModelArgs& out) {
+  if (*out.template_args.emplace("reasoning_effort", effort).first == effort) return {};
+  return fail(Code::kUnsupported, "reasoning_effort has another value in chat_template_args");
+}
+
 Status apply_template_arg(const KeyValue& arg, ModelArgs& out) {
   if (arg.is_none()) return {};
   if (arg.key == "enable_thinking") {
@@ -214,6 +219,8 @@ Status apply_template_arg(const KeyValue& arg, ModelArgs& out) {
   const auto args = parse_json(arg.value, arg.value.size());
   if (!args || !args->is_object())
     return refuse_value(arg, R"(write a JSON object, such as {"reasoning_effort": "low"})");
+  if (args->contains("reasoning_effort"))
+    MUSTER_TRY_STATUS(apply_effort(args->at("reasoning_effort"), out));
   for (const auto& entry : args->items()) out.template_args.emplace(entry.key(), entry.value());
   return {};
 }
@@ -233,6 +240,9 @@ Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
   if (arg.key == "pretrained") return apply_text(arg, out.pretrained);
   if (arg.key == "revision") return apply_text(arg, out.revision);
   if (arg.key == "think_end_token") return apply_text(arg, out.think_end_token);
+  // "none" is an effort too, whereas Python's None leaves the template's default.
+  if (arg.key == "reasoning_effort")
+    return arg.value == "None" ? Status() : apply_effort(arg.value, out);
   if (arg.key == "enable_thinking" || arg.key == "chat_template_args")
     return apply_template_arg(arg, out);
   for (const ModelOption& option : kModelOptions) {
@@ -322,7 +332,8 @@ Status check_generation_args(const std::vector<std::string>& words) {
 
 std::string applied_model_args() {
   std::string names =
-      "pretrained, revision, dtype, enable_thinking, think_end_token, chat_template_args";
+      "pretrained, revision, dtype, enable_thinking, reasoning_effort, think_end_token, "
+      "chat_template_args";
   for (const ModelOption& option : kModelOptions) {
     names.append(&option == std::end(kModelOptions) - 1 ? " and " : ", ").append(option.name);
   }

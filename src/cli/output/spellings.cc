@@ -45,6 +45,7 @@ constexpr ForeignFlag kForeignFlags[] = {
     {"max_new_tokens", "--gen_kwargs", "max_gen_toks"},
     {"dtype", "--model_args", "dtype"},
     {"enable_thinking", "--model_args", "enable_thinking"},
+    {"reasoning_effort", "--model_args", "reasoning_effort"},
     {"think_end_token", "--model_args", "think_end_token"},
     {"adapter", "--model_args", "peft"},
     {"lora", "--model_args", "peft"},

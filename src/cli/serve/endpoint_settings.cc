@@ -49,7 +49,7 @@ Result<std::vector<std::string>> model_flags_for_ask(const LmEvalFlags& flags,
   if (!flags.llm_name.empty()) words.push_back("--llm_name=" + model);
   for (KeyValue pair : pairs) {
     if (pair.key == "enable_thinking" || pair.key == "chat_template_args" ||
-        pair.key == "think_end_token")
+        pair.key == "reasoning_effort" || pair.key == "think_end_token")
       continue;
     if (pair.key == "pretrained") pair = {pair.key, model, true};
     words.push_back("--model_args=" + (pair.is_quoted

@@ -21,6 +21,7 @@
 #include "wire/results/judge_check.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/subset_score.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/route.h"
 
 namespace muster::results {
@@ -141,6 +142,12 @@ class RunComparer {
         wire::route_of(b.run.row).records_settings())
       out.settings_difference = describe_difference(score_settings(a.run.row, a.result),
                                                     score_settings(b.run.row, b.result));
+    const std::string mode_a = wire::thinking_mode(a.result),
+                      mode_b = wire::thinking_mode(b.result);
+    if (!mode_a.empty() && !mode_b.empty() && mode_a != mode_b) {
+      add_sentence("Thinking differs: in A it was " + mode_a + "; in B it was " + mode_b + ".",
+                   out.settings_difference);
+    }
     if (const std::string extents = extent_difference(a.result, b.result); !extents.empty())
       add_sentence(extents, out.settings_difference);
     pair_documents(a, b, out);

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <string>
+
 #include "wire/pb.h"
 
 namespace muster::wire {
@@ -14,5 +17,20 @@ inline bool is_cut_by_cache(const pb::Response& response) {
 inline bool has_cache_cuts(const pb::TaskResult& task) {
   return task.cut_to() > 0 && task.cut_prompts() == 0;
 }
+
+// Notices that a run's token limit is too low, while stopping the run still saves time.
+class CutWatch {
+ public:
+  // Takes each text that has ended. Returns whether it has caused the notice().
+  bool see(const pb::Response& text);
+  // Empty until a fifth of the texts have reached the limit. It then stays the same.
+  [[nodiscard]] const std::string& notice() const { return notice_; }
+  // Activity.limit carries it among other texts, and has no cause.
+  static bool is_notice(const std::string& limit);
+
+ private:
+  int64_t texts_ = 0, cut_ = 0;
+  std::string notice_;
+};
 
 }  // namespace muster::wire

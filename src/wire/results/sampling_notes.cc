@@ -16,6 +16,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
+#include "wire/results/thinking_notes.h"
 
 namespace muster::wire {
 namespace {
@@ -111,18 +112,23 @@ void keep_found_marker(const eval::Generation& asked, eval::Generation& applied)
   }
 }
 
-std::string protocol_samples(const std::vector<const pb::TaskResult*>& tasks) {
-  std::map<uint32_t, std::string> names;
+// "4", or "4 for a; 16 for b, c". Tasks with the empty value are left out.
+template <typename Value>
+std::string protocol_values(const std::vector<const pb::TaskResult*>& tasks,
+                            Value (*value_of)(const pb::TaskResult&)) {
+  std::map<Value, std::string> names;
   for (const pb::TaskResult* task : tasks) {
-    std::string& list = names[std::max(task->repeats(), 1U)];
+    std::string& list = names[value_of(*task)];
     list.append(list.empty() ? "" : ", ").append(task->task());
   }
-  if (names.size() == 1) return std::to_string(names.begin()->first);
-  std::string text;
-  for (const auto& [samples, list] : names)
-    text.append(text.empty() ? "" : "; ").append(std::to_string(samples) + " for " + list);
-  return text;
+  names.erase(Value());
+  std::ostringstream text;
+  for (const auto& [value, list] : names)
+    text << (text.tellp() > 0 ? "; " : "") << value << (names.size() > 1 ? " for " + list : "");
+  return text.str();
 }
+
+uint32_t protocol_samples(const pb::TaskResult& task) { return std::max(task.repeats(), 1U); }
 
 const char* protocol_origin(const eval::GenerationSetting& setting, const pb::JobRow& run) {
   const auto kwargs = eval::parse_gen_kwargs(run.request().gen_kwargs());
@@ -168,9 +174,13 @@ std::vector<std::string> protocol_lines(const pb::JobRow& run) {
   }
   if (tasks.empty()) return {};
   const pb::Generation& applied = tasks.front()->generation();  // The tasks share their settings.
-  return {"Samples per question: " + protocol_samples(tasks) + ".",
-          "Sampling: " + protocol_sampling(from_message(applied), run) + ".",
-          "Token limit: " + protocol_limit(applied) + "."};
+  std::vector<std::string> lines = {
+      "Samples per question: " + protocol_values(tasks, protocol_samples) + ".",
+      "Sampling: " + protocol_sampling(from_message(applied), run) + ".",
+      "Token limit: " + protocol_limit(applied) + "."};
+  if (const std::string mode = protocol_values(tasks, thinking_mode); !mode.empty())
+    lines.push_back("Thinking: " + mode + ".");
+  return lines;
 }
 
 bool add_sampling(const pb::JobRow& row, const TaskAnswers& answers, pb::TaskResult& out) {

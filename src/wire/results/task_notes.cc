@@ -22,6 +22,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/subset_score.h"
+#include "wire/results/thinking_notes.h"
 
 namespace muster::wire {
 namespace {
@@ -65,8 +66,9 @@ Notes actionable_notes(const pb::TaskResult& task) {
 Notes own_notes(const pb::TaskResult& task, const std::string& job_note) {
   Notes notes =
       without_kind(without_kind(actionable_notes(task), pb::Note::CUTS), pb::Note::SCORER);
-  std::erase_if(
-      notes, [&](const pb::Note& note) { return job_note.find(note.text()) != std::string::npos; });
+  std::erase_if(notes, [&](const pb::Note& note) {
+    return is_thinking_mode(note) || job_note.find(note.text()) != std::string::npos;
+  });
   return notes;
 }
 

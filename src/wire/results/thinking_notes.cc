@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/printable.h"
+#include "eval/tasks/task_sets.h"
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
@@ -16,6 +18,9 @@ namespace {
 
 // Thinking of this length is more than the opening of any format.
 constexpr uint32_t kMaxOpeningBytes = 64;
+// A model that does not think may still write the markers, with only white space between them.
+constexpr uint32_t kMaxEmptyThinkingBytes = 20;
+constexpr std::string_view kThinkingModeLabel = "thinking: ";
 
 // The items for which a note suggests a marker.
 struct MarkerFinding {
@@ -110,7 +115,74 @@ std::string note_on_unlocated(int64_t count, size_t items) {
          "think_end_token is a special token; run it with thinking turned on";
 }
 
+// A stray marker in a few texts is no thinking.
+bool do_texts_think(const TaskAnswers& answers) {
+  int64_t texts = 0, thoughts = 0;
+  for (size_t i = 0; i < answers.items.size(); ++i) {
+    const pb::Response* response = answers.items[i].response;
+    if (response == nullptr) continue;
+    ++texts;
+    if (response->has_answer_offset() ? response->answer_offset() > kMaxEmptyThinkingBytes
+                                      : eval::format_that_opens(answers.text(i).view()) != nullptr)
+      ++thoughts;
+  }
+  return thoughts > 0 && 10 * thoughts >= texts;
+}
+
+// Null if the job lacks the argument, or the server has refused it, or the task's note names it as
+// one that the template ignores.
+Json applied_template_arg(const pb::JobRow& row, const eval::TaskData& task, const char* name) {
+  if (std::ranges::count(row.model().served().dropped_settings(), name) > 0 ||
+      task.note.find(name) != std::string::npos)
+    return {};
+  const std::string& given = row.request().lm_eval().template_args();
+  const Json arguments = parse_json(given, given.size()).value_or(Json::object());
+  return get_or_null(arguments, name);
+}
+
+// gpt-oss's template writes the effort, also its default, into the system message.
+std::string reasoning_effort_of(const Json& asked, std::string_view prompt) {
+  constexpr std::string_view kLabel = "\nReasoning: ";
+  constexpr size_t kMaxEffortBytes = 20;
+  const std::string_view system = prompt.substr(0, prompt.find("<|end|>"));
+  if (const size_t label = system.find(kLabel);
+      label != std::string_view::npos && system.starts_with("<|start|>system")) {
+    const std::string_view rest = system.substr(label + kLabel.size());
+    return printable(std::string(rest.substr(0, rest.find('\n'))), kMaxEffortBytes);
+  }
+  return asked.is_string() ? printable(asked.get<std::string>(), kMaxEffortBytes) : "";
+}
+
+// Templates differ in their default, so the prompts and the texts must show it. The opening of an
+// unfinished thought may be invisible.
+pb::Note note_on_mode(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,
+                      int64_t unfinished) {
+  const std::string prompt = task.items.read(0, eval::Detail::kRequests).requests.front().context;
+  const eval::PromptThinking invited = eval::thinking_in_prompt(prompt, "");
+  const bool is_served = row.model().has_served();
+  const bool thinks = invited.is_open || invited.format != nullptr ||
+                      (!is_served && applied_template_arg(row, task, "enable_thinking") == true) ||
+                      2 * unfinished > std::ssize(answers.items) || do_texts_think(answers);
+  std::string mode = thinks ? "on" : is_served ? "off or hidden by the server" : "off";
+  const std::string effort =
+      reasoning_effort_of(applied_template_arg(row, task, "reasoning_effort"), prompt);
+  if (!effort.empty() && (thinks || is_served)) mode += ", at " + effort + " effort";
+  pb::Note note = make_note(pb::Note::MODEL, std::string(kThinkingModeLabel) + mode);
+  note.set_is_detail(true);
+  return note;
+}
+
 }  // namespace
+
+bool is_thinking_mode(const pb::Note& note) {
+  return note.kind() == pb::Note::MODEL && note.is_detail() &&
+         note.text().starts_with(kThinkingModeLabel);
+}
+
+std::string thinking_mode(const pb::TaskResult& task) {
+  const auto note = std::find_if(task.notes().begin(), task.notes().end(), is_thinking_mode);
+  return note == task.notes().end() ? "" : note->text().substr(kThinkingModeLabel.size());
+}
 
 void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,
                   pb::TaskResult& out) {
@@ -126,6 +198,8 @@ void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskA
                        answers.items.size())}) {
     add_notes({make_note(pb::Note::OTHER, note)}, out);
   }
+  if (eval::is_chat_task(task.task) && !answers.items.empty())
+    add_notes({note_on_mode(row, task, answers, found.unfinished)}, out);
 }
 
 }  // namespace muster::wire

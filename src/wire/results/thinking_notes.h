@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "eval/task_data.h"
 #include "wire/pb.h"
 #include "wire/results/task_answers.h"
@@ -7,8 +9,14 @@
 namespace muster::wire {
 
 // Counts the texts of one task that never finished thinking, and adds notes where thinking is
-// mistaken for the answer. It reads the texts that have no end of thinking.
+// mistaken for the answer. A chat task also gets its thinking_mode(). It reads the texts that have
+// no end of thinking.
 void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,
                   pb::TaskResult& out);
+
+// Such as "off" or "on, at high effort". Empty unless it is a chat task that has recorded it.
+std::string thinking_mode(const pb::TaskResult& task);
+// Whether it is the note that holds it.
+bool is_thinking_mode(const pb::Note& note);
 
 }  // namespace muster::wire

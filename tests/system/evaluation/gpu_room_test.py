@@ -52,6 +52,13 @@ class Room(PoolTest):
         self.run_locally(tasks)
         self.assertEqual(self.cards.take_work(), {})
 
+    def test_many_cut_texts_are_reported_before_the_run_ends(self) -> None:
+        self.cards = StandInCards(self.path("cards"), [{}], step_seconds=0.005)
+        job = ("--llm_name", NEOX, "--gen_kwargs", "max_gen_toks=5000", "--tasks", self.questions(*[6000] * 2000))
+        run = self.begin_run("--local", *job, env=self.cards.env)
+        run.wait_for("warning: 8 of the first 8 texts reached the token limit; .* generates every text again")
+        self.assertTrue(run.alive())
+
     def test_a_prompt_beyond_the_room_fails_alone(self) -> None:
         self.install([{"room_tokens": 6000}])
         done = self.run_locally(self.questions(100, 5000, 5900, 100, prompt_words=6000), code=1)

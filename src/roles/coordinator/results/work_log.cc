@@ -51,7 +51,19 @@ pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& rele
   activity.set_limit(bottlenecks_.warning());
   if (!activity.limit().empty() && activity.limit() != before)
     report_.note_event(now, "", activity.limit());
+  add_cut_notice(now, activity);
   return activity;
+}
+
+// It displaces a bottleneck only until every client has seen it.
+void WorkLog::add_cut_notice(Instant now, pb::Activity& activity) {
+  const std::string& notice = situation_.items.progress().cut_notice();
+  if (notice.empty() || situation_.items.can_grow()) return;
+  if (!cuts_noticed_at_) {
+    cuts_noticed_at_ = now;
+    report_.note_event(now, "", notice);
+  }
+  if (activity.limit().empty() || now - *cuts_noticed_at_ < seconds(60)) activity.set_limit(notice);
 }
 
 void WorkLog::report_timeline(Instant now, pb::JobProgress& progress) {

@@ -41,6 +41,7 @@ class WorkLog {
 
  private:
   [[nodiscard]] bool do_checks_dominate(Instant now);
+  void add_cut_notice(Instant now, pb::Activity& activity);
 
   size_t redundancy_;
   Situation situation_;
@@ -53,6 +54,7 @@ class WorkLog {
   Forecast forecast_;
   Instant first_ready_{}, last_unanswered_{};
   Instant timeline_due_{};
+  std::optional<Instant> cuts_noticed_at_;
 };
 
 }  // namespace muster::roles::coordinator

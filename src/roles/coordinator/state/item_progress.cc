@@ -4,8 +4,15 @@
 #include <utility>
 
 #include "base/check.h"
+#include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
+
+void ItemProgress::note_value(const Item& item) {
+  if ((item.facts->thinks || item.facts->max_tokens > wire::kSegmentTokens) &&
+      !item.value.responses.empty())
+    cuts_.see(item.value.responses.front());
+}
 
 void ItemProgress::check(std::span<const Item> items) const {
   MUSTER_CHECK(items.size() == size_);

@@ -7,6 +7,7 @@
 
 #include "roles/coordinator/state/item.h"
 #include "wire/bounds.h"
+#include "wire/model/text_cuts.h"
 
 namespace muster::roles::coordinator {
 
@@ -15,6 +16,8 @@ class ItemProgress {
  public:
   void set_size(size_t items) { size_ = items; }
   void note_settled() { ++settled_; }
+  // The item is settled, and is no part of a longer text.
+  void note_value(const Item& item);
   void note_acknowledged() { ++acknowledged_; }
   void note_failed() { ++failed_; }
   void note_answer(size_t task) { answered_tasks_.insert(task); }
@@ -30,6 +33,8 @@ class ItemProgress {
   [[nodiscard]] const std::set<size_t>& answered_tasks() const { return answered_tasks_; }
   // Of the answers there were, the first kMostClasses.
   [[nodiscard]] const std::set<std::string>& answered_classes() const { return classes_; }
+  // Of the texts that think or may be long. Generating others again costs little.
+  [[nodiscard]] const std::string& cut_notice() const { return cuts_.notice(); }
 
   // Counts `items` again, and stops the process on a difference.
   void check(std::span<const Item> items) const;
@@ -39,6 +44,7 @@ class ItemProgress {
   size_t settled_ = 0, acknowledged_ = 0, failed_ = 0;
   std::set<size_t> answered_tasks_;
   std::set<std::string> classes_;
+  wire::CutWatch cuts_;
 };
 
 }  // namespace muster::roles::coordinator

@@ -147,6 +147,7 @@ void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone)
   item.votes_at_settling = votes;
   item.trusted_alone = trusted_alone;
   item.is_settled_segment() ? texts_.pause(place_of(index)) : progress_.note_settled();
+  if (!item.is_settled_segment()) progress_.note_value(item);
   on_changed(item);
 }
 
@@ -167,6 +168,7 @@ const Item* Items::continue_text() {
   if (!item.is_settled()) return &item;
   text_store_.store(item.value.responses);
   progress_.note_settled();
+  progress_.note_value(item);
   acknowledge_text(place);
   return nullptr;
 }
