@@ -132,7 +132,6 @@ Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
 }
 
 Json read_task_configs(PoolClient& pool, const pb::JobRow& row) {
-  constexpr const char* kNoTask = ",";  // No task has this name, so no items are read.
   Json configs = Json::object();
   if (const auto tasks = read_job_tasks(pool, row, kNoTask)) {
     for (const eval::TaskData& task : *tasks) configs[task.task] = task.config;

@@ -22,6 +22,8 @@ Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
                                        std::optional<ShareOptions> share,
                                        bool checks_job_first = true);
 
+inline constexpr const char* kNoTask = ",";  // No task has this name, so no items are read.
+
 // The tasks of a run that has pages (wire::manifest_of() is not empty). With `only`, the other
 // tasks have no items. kPermission: it is another researcher's upload. kNotFound: the run has no
 // pages, or they are no longer kept.

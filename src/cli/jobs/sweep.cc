@@ -25,10 +25,12 @@
 #include "cli/output/terminal.h"
 #include "cli/summary/summary_text.h"
 #include "client/gradings.h"
+#include "client/job_pages.h"
 #include "results/ranking/summary.h"
 #include "results/summary/summary_json.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
+#include "wire/pages/pages.h"
 #include "wire/results/subset_score.h"
 #include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
@@ -209,6 +211,11 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
   return sum;
 }
 
+bool are_template_notes_due(const SweepJob& job, const pb::JobRow& row) {
+  return !job.has_read_notes && row.request().lm_eval().apply_chat_template() &&
+         !row.model().has_served() && !wire::manifest_of(row).empty();
+}
+
 }  // namespace
 
 Result<pb::JobRow> current_row(client::PoolClient& pool, const std::string& job,
@@ -322,10 +329,23 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
   if (!job.has_run && wire::route_of(job.row).needs_lm_eval()) preload_local_model(job.row.model());
   job.has_run = true;
   if (!interrupt_) interrupt_.emplace(pool_);
+  if (are_template_notes_due(job, job.row)) show_template_notes(job);
   if (has_changed) print_event(job, progress_line(job.row));
   // Once the only job has scored every task, its table follows at once.
   if (!is_single() || job.row.partial().tasks_size() < wire::count_asked_tasks(job.row))
     show_early_scores(job);
+}
+
+// The remedy, such as a fixed date, changes the prompts, so it would come too late with the result.
+void Sweep::show_template_notes(SweepJob& job) {
+  job.has_read_notes = true;
+  const auto tasks = client::read_job_tasks(pool_, job.row, client::kNoTask);
+  if (!tasks) return;
+  const auto noted = std::ranges::find_if(*tasks, [](const eval::TaskData& task) {
+    return task.note.find("the chat template") != std::string::npos;
+  });
+  if (noted != tasks->end() && news_.insert(noted->note).second)
+    view_.mention("muster: " + (is_one_model() ? "" : job.label() + ": ") + noted->note);
 }
 
 void Sweep::show_early_scores(SweepJob& job) {
@@ -462,7 +482,9 @@ Result<pb::JobRow> Sweep::stream(SweepJob& job) {
     if (!check_can_run_locally(update.row())) return false;
     is_offline_ = false;
     if (!update.message().empty()) view_.say(update.message());
-    if (wire::is_over(update.row().state())) return false;
+    // Reading the notes is a call of its own, which cannot overlap with this one.
+    if (wire::is_over(update.row().state()) || are_template_notes_due(job, update.row()))
+      return false;
     on_row(job, update.row());
     show_progress();
     return true;

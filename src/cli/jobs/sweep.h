@@ -45,6 +45,7 @@ struct SweepJob {
   Json found_variant{};  // Without `variant`: how it differs from the other jobs. Only for labels.
   std::string own_page{};     // As in pb::SubmitReply.
   bool was_finished = false;  // The pool already had its result.
+  bool has_read_notes = false;
 
   [[nodiscard]] const Json& shown_variant() const {
     return variant.is_null() ? found_variant : variant;
@@ -127,6 +128,7 @@ class Sweep {
   Status print_summary();
   void name_next_steps();
   Result<pb::JobRow> stream(SweepJob& job);
+  void show_template_notes(SweepJob& job);
   void show_early_scores(SweepJob& job);
   bool fall_back(SweepJob& job);
   void finish(SweepJob& job);
