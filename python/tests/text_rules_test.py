@@ -223,3 +223,20 @@ def test_the_native_engine_computes_each_token_once(model_type: str, tmp_path: P
             (answer,) = answers(native, [request | segment])
             assert answer["computed_tokens"] == 199 + end
             assert answer["results"][0]["logprobs"] == whole["logprobs"][begin:end]
+
+
+@pytest.mark.parametrize(
+    ("room", "ending", "drafts", "expected"),
+    [
+        (14, "segment", (), (4, "segment")),
+        (13, "limit", (), (4, "limit")),
+        (13, "segment", (), (4, "room")),  # No further segment could start.
+        (10, "limit", (), (1, "room")),
+        (11, "limit", ((1, 2),), (2, "room")),
+        (11, "limit", ((1, 2, 3),), (4, "limit")),  # The engine refuses these two.
+        (9, "limit", (), (4, "limit")),
+    ],
+)
+def test_a_text_may_use_all_room(room: int, ending: Any, drafts: Any, expected: tuple[int, str]) -> None:
+    fitted = Prompt((1,) * 10, (), 4, None, drafts, last_ending=ending).within(room)
+    assert (fitted.max_new_tokens, fitted.last_ending) == expected

@@ -99,6 +99,9 @@ def test_running_out_of_memory(vllm: Vllm, llama: Path) -> None:
     too_long, short = vllm.answers([generation(STORY * 4), generation()])
     assert_failed(too_long, f"max_length={vllm.ready['room_tokens']}")
     assert too_long["cause"] == "cache too small" and short["type"] == "scores"
+    room = vllm.ready["room_tokens"]
+    (cut,) = vllm.answers([generation("a", room + 8, suppressed_tokens=[tiny.tokenizer().eos_token_id])])
+    assert cut["results"][0]["ending"] == "room" and room - 2 < cut["results"][0]["tokens"] <= room
     (vllm.controls / "out_of_memory").touch()
     for _ in range(2):
         for answer in vllm.answers([generation(), ["a", "b"]]):

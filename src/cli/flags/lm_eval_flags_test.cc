@@ -332,6 +332,16 @@ TEST(LmEvalFlags, ChatFlagsHaveTheDefaultsOfLmEval) {
   EXPECT_EQ(parsed.run.options.think_end_token(), "</think>");
 }
 
+TEST(LmEvalFlags, ReasoningEffortIsAnArgumentOfTheTemplate) {
+  const std::string flags = "--apply_chat_template -a ", high = R"({"reasoning_effort":"high"})";
+  EXPECT_EQ(parse_with_model(flags + "reasoning_effort=high").run.options.lm_eval().template_args(),
+            high);
+  EXPECT_TRUE(parse_with_model(flags + "reasoning_effort=high,chat_template_args=" + high).notes);
+  EXPECT_FALSE(parse_with_model(flags + "reasoning_effort=low,chat_template_args=" + high).notes);
+  EXPECT_FALSE(
+      parse_with_model(flags + "chat_template_args=" + high + ",reasoning_effort=low").notes);
+}
+
 TEST(LmEvalFlags, MistakesAreUsageErrors) {
   for (const char* flags : {"--seed x", "--seed 1,2", "-a pretrained=lab/n", "-a revision=v1"}) {
     const Parsed parsed = parse_with_model(flags);

@@ -78,6 +78,13 @@ TEST(ModelSummary, CountsTheCacheOfLayersThatGrowWithTheText) {
       {R"({"num_key_value_heads": 2, "head_dim": 16})", 3 * 2 * 32},
       {R"({"layer_types": ["sliding_attention", "full_attention", "linear_attention"]})", 2 * 64},
       {R"({"kv_lora_rank": 20, "qk_rope_head_dim": 4})", 3 * 24},
+      {R"({"num_hidden_layers": 12, "sliding_window_pattern": 4})", 3 * 2 * 64},
+      // These leave sizes to the defaults, as Gemma 3 and LLaVA do.
+      {R"({"text_config": {"model_type": "gemma3_text", "num_hidden_layers": 62, "head_dim": 128,
+                           "num_attention_heads": 32, "num_key_value_heads": 16}})",
+       10 * 2 * 16 * 128},
+      {R"({"model_type": "gemma3", "text_config": {"num_hidden_layers": 34}})", 5 * 2 * 4 * 256},
+      {R"({"text_config": {"model_type": "llama"}})", 32 * 2 * 4096},
       {R"({"num_attention_heads": -1})", 0}};
   for (const auto& [changes, values] : cases) {
     Json config = plain;

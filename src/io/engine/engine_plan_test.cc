@@ -65,6 +65,17 @@ TEST(EnginePlan, CopiesHaveRoomForTheCacheOfLongTexts) {
   EXPECT_EQ(copies_for(64, {80, 10}, 32768), CardGroups(1, {0}));
 }
 
+TEST(EnginePlan, EqualCardsFormEqualCopiesThatUseThemAll) {
+  const std::vector<uint64_t> four = {85, 84, 85, 85}, eight(8, 85);
+  const CardGroups halves = {{0, 1, 2, 3}, {4, 5, 6, 7}};
+  EXPECT_EQ(copies_for(141, four, 32768), (CardGroups{{0, 1, 2, 3}}));
+  EXPECT_EQ(copies_for(141, eight, 32768), halves);
+  EXPECT_EQ(copies_for(200, eight, 0), halves);
+  EXPECT_EQ(copies_for(200, eight, 0, 2), halves);
+  EXPECT_EQ(copies_for(200, eight, 0, 3), (CardGroups{{0, 1, 2}, {3, 4, 5}}));
+  EXPECT_EQ(copies_for(141, {85, 85, 85, 10}, 32768), (CardGroups{{0, 1, 2}}));
+}
+
 TEST(EnginePlan, APackedCopyHasRoomForOneLongText) {
   const auto copies = [](uint32_t text_tokens, uint32_t window_tokens) {
     pb::Engine cards;

@@ -162,6 +162,22 @@ TEST(RunComparison, MainMetricsThatDifferOnlyInTheirFilterAreComparedWithANote) 
       << "a metric that the user named is not replaced";
 }
 
+TEST(RunComparison, SaysWhenTheThinkingDiffers) {
+  const auto run_with = [](const std::string& mode) {
+    RunItems run = run_of({{"t", "101"}});
+    pb::Note& note = *task_of(run).add_notes();
+    note.set_kind(pb::Note::MODEL);
+    note.set_is_detail(true);
+    note.set_text("thinking: " + mode);
+    return run;
+  };
+  const RunItems off = run_with("off");
+  EXPECT_EQ(compare_runs(off, run_with("on, at low effort")).at(0).settings_difference,
+            "Thinking differs: in A it was off; in B it was on, at low effort.");
+  EXPECT_EQ(compare_runs(off, off).at(0).settings_difference, "");
+  EXPECT_EQ(compare_runs(off, run_of({{"t", "101"}})).at(0).settings_difference, "");
+}
+
 TEST(RunComparison, TheSameQuestionsWithOtherTargetsAreComparedWithARemark) {
   RunItems a = run_of({{"t", "101"}}), b = run_of({{"t", "110"}});
   task_of(a).set_documents_digest("a");

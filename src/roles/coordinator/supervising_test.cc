@@ -322,6 +322,39 @@ TEST_F(SupervisingTest, NativeOnlyMachinesCannotFailAJobThatTransformersMayRun) 
   }
 }
 
+class SmallCacheTest : public SupervisingTest {
+ protected:
+  SmallCacheTest() : SupervisingTest(4, 9000) {}
+  void has_room(const std::string& machine, uint64_t tokens) {
+    pb::TextCapacity capacity;
+    capacity.set_texts(8);
+    capacity.set_cache_tokens(tokens);
+    machines.speeds.note_capacity(machine, capacity);
+  }
+};
+
+TEST_F(SmallCacheTest, TwoSmallMachinesLeaveATextToALargerOne) {
+  ready({"a1", "b1", "c1", "d1"});
+  for (const char* small : {"a1", "b1"}) has_room(small, 4100);
+  for (const char* large : {"c1", "d1"}) has_room(large, 50'000);
+  for (const char* machine : {"a1", "b1", "c1"})
+    EXPECT_EQ(fails(machine, hold(machine, {0}), 0, true), "") << machine;
+  EXPECT_EQ(fails("d1", hold("d1", {0}), 0, true), "too long");
+}
+
+TEST_F(SmallCacheTest, ASmallMachineIsNotBlamedForTextsThatOthersAnswer) {
+  ready({"a1", "b1", "c1"});
+  has_room("a1", 4100);
+  has_room("b1", 1);
+  for (uint32_t i = 0; i < 3; ++i) {
+    vote(i, "c1");
+    for (const char* machine : {"a1", "b1"}) fails(machine, hold(machine, {i}), i, true);
+  }
+  supervising.prepare_machines(now, effects);
+  EXPECT_TRUE(machines.may_serve("a1") && machines.is_reliable("a1"));
+  EXPECT_FALSE(machines.may_serve("b1"));
+}
+
 class BrokenMachineTest : public SupervisingTest {
  protected:
   BrokenMachineTest() : SupervisingTest(3) {}

@@ -67,6 +67,8 @@ TEST(GenerationNeeds, TextsReachTheirLimitWithinTheContext) {
   EXPECT_EQ(text_tokens_of(request), 3048u);
   request.set_gen_kwargs(R"({"max_gen_toks": 39000})");
   EXPECT_EQ(text_tokens_of(request), 40'000u);
+  request.mutable_directory_pin()->clear_text_tokens();
+  EXPECT_EQ(text_tokens_of(request), 41'048u);
 }
 
 }  // namespace

@@ -8,11 +8,15 @@
 #include "eval/thinking.h"
 #include "wire/results/finished_task.h"
 #include "wire/results/notes.h"
+#include "wire/results/sampling_notes.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::wire {
 namespace {
 
+using testing::Each;
 using testing::HasSubstr;
+using testing::Not;
 
 struct OneItemTask {
   eval::Request request;
@@ -48,6 +52,40 @@ TEST(ThinkingNotes, OnlyThinkingThatBeganIsUnfinished) {
   EXPECT_EQ(unfinished(generating("A:<think>", "</think>"), "70"), 1);
   EXPECT_EQ(unfinished(generating("A:"), "<think>70"), 1);
   EXPECT_EQ(result_of_one_item({generating("A:"), "<think>3</think>70", "</think>"}).note(), "");
+}
+
+TEST(ThinkingNotes, AChatTaskStatesItsMode) {
+  const std::string harmony =
+      "<|start|>system<|message|>Hi\n\nReasoning: medium\n\n<|end|><|start|>assistant";
+  const struct {
+    std::string prompt, text;
+    uint32_t answer_offset;  // 0: the engine found no end of thinking.
+    const char *arguments, *line;
+  } cases[] = {
+      {"A:", "70", 0, "", "Thinking: off."},
+      {"A:<think>\n\n</think>\n\n", "70", 0, R"({"reasoning_effort":"low"})", "Thinking: off."},
+      {"A:", "<think>\n\n</think>70", 17, "", "Thinking: off."},
+      {"A:", "<think>Add 30 and 40.</think>70", 29, "", "Thinking: on."},
+      {"A:", "<think>Add", 0, R"({"reasoning_effort":"low"})", "Thinking: on, at low effort."},
+      {"A:", "70", 0, R"({"enable_thinking":true})", "Thinking: on."},
+      {"A:<think>", "Add", 0, "", "Thinking: on."},
+      {"<|think|>A:", "70", 0, "", "Thinking: on."},
+      {harmony, "70", 0, "", "Thinking: on, at medium effort."}};
+  for (const auto& one : cases) {
+    pb::JobRow row;
+    row.set_state(pb::JOB_STATE_DONE);
+    row.mutable_request()->mutable_lm_eval()->set_template_args(one.arguments);
+    eval::TaskData task{.task = "muster_aime25"};
+    task.items.push_back({.requests = {generating(one.prompt, "</think>")}});
+    pb::ItemResult answer;
+    answer.add_responses()->set_text(one.text);
+    answer.mutable_responses(0)->set_ending(pb::ENDING_END_TOKEN);
+    if (one.answer_offset > 0) answer.mutable_responses(0)->set_answer_offset(one.answer_offset);
+    pb::TaskResult& result = *row.mutable_result()->add_tasks() = describe_task(task);
+    finish_task(row, task, view_of_answers(task.items, {&answer}), result);
+    EXPECT_EQ(protocol_lines(row).back(), one.line) << one.prompt << one.text;
+    EXPECT_THAT(note_lines(result_notes(row.result())), Each(Not(HasSubstr("thinking: "))));
+  }
 }
 
 TEST(ThinkingNotes, NameTheMarkerThatARunLacks) {

@@ -63,6 +63,7 @@ class ChatSet(ChatPoolTest, PagesTest):
             self.assertIn("4 for muster_gpqa_diamond; 16 for muster_aime24, muster_aime25.\n", done["table"])
         self.assertIn("Sampling: temperature=0.6, top_k=20, top_p=0.95 (the model's own).", first["table"])
         self.assertIn("Sampling: temperature=1, top_k=50 (transformers' default", second["table"])
+        self.assertIn("Thinking: on.", first["table"])
         self.assertRegex(second["table"], r"Token limit: 32768 .*\[/THINK\]")
 
         self.open_website()
@@ -72,6 +73,14 @@ class ChatSet(ChatPoolTest, PagesTest):
         self.assertEqual([column["metric"] for column in board["columns"]], ["muster_acc_avg@16"])
         ranked = [row["model"]["name"] for row in board["items"] if row["rank"]]
         self.assertCountEqual(ranked, ["lab/first", "lab/second"])
+
+    def test_a_template_that_reads_the_date_is_reported_before_any_answer(self) -> None:
+        self.write_splits(ROWS)
+        self.start_pool([["--role", "storage"]], env=self.env)
+        self.publish_model("lab/dated")
+        self.hub.others["lab/dated"]["chat_template.jinja"] = b"{{ strftime_now('%d') }}" + TEMPLATE.encode()
+        run = self.begin_run("--llm_name", "lab/dated", "--tasks", "muster_aime25", env=self.env)
+        run.wait_for("the chat template reads the date.*strftime_now")
 
 
 if __name__ == "__main__":
