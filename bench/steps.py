@@ -4,6 +4,8 @@ It runs on a CPU, with a GPU's block sizes. The time omits the model and the ten
 code between them. The steps run twice: with these operations, and with their recorded results. Only the first run
 suffers from the CPU's kernels evicting its caches.
 
+Every step waits once to read its tokens, which vLLM does only after it has queued the next step.
+
 Each text has a prompt of 150 tokens and 500 generated ones, and the stop strings of gsm8k.
 """
 

@@ -10,8 +10,8 @@ import torch
 from muster.engine.base.requests import Decoding
 from muster.engine.generation import sampling
 from muster.engine.generation.choice import Choice
-from muster.engine.generation.sampling import History, choose, matches_reference
-from tests.support.step_meter import as_on_gpu
+from muster.engine.generation.sampling import UNDECIDED, History, choose, matches_reference
+from tests.support.step_meter import Meter, as_on_gpu
 
 
 def random_decoding(source: random.Random) -> Decoding:
@@ -64,3 +64,37 @@ def test_the_self_check_finds_wrong_noise(monkeypatch: pytest.MonkeyPatch) -> No
     assert matches_reference(logits)
     monkeypatch.setattr(sampling, "GOLDEN_GAMMA", 12345)
     assert not matches_reference(logits)
+
+
+@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
+def test_top_k_without_waiting_equals_the_plain_rule(dtype: torch.dtype, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Coarse logits tie at the border, in some rows beyond the candidates."""
+    monkeypatch.setattr(sampling, "_SPARE_CANDIDATES", 6)
+    source, generator = random.Random(3), torch.manual_seed(3)
+    settings = [replace(random_decoding(source), top_k=source.choice([1, 3, 20, 148, 299])) for _ in range(150)] * 8
+    steps = [
+        History(replace(one, noise_seed=source.getrandbits(63)), [1, 2], source.choices(range(300), k=9))
+        for one in settings
+    ]
+    scales = torch.tensor([source.choice([0.1, 0.5, 3, 50]) for _ in steps])[:, None]
+    logits = ((scales * torch.randn(len(steps), 300, generator=generator)).round() / 4).to(dtype)
+    with as_on_gpu(), Meter() as meter:
+        chosen = choose(steps, logits)
+    assert meter.cost.waits == 0
+    undecided = 0
+    for step, row, token in zip(steps, logits, chosen.tolist(), strict=True):
+        reference = step.reference(row)
+        if token == UNDECIDED:
+            undecided += 1
+            assert (reference._scores >= reference._border(0)[0]).sum() >= 2 * step.decoding.top_k + 6
+        else:
+            assert token == reference.best()
+    assert 20 < undecided < len(steps) / 4
+
+
+def test_the_self_check_covers_the_choice_without_waiting(monkeypatch: pytest.MonkeyPatch) -> None:
+    logits, topk = torch.randn(4, 500, generator=torch.manual_seed(2)), torch.Tensor.topk
+    with as_on_gpu():
+        assert matches_reference(logits)
+        monkeypatch.setattr(torch.Tensor, "topk", lambda rows, k, **how: topk(-rows if k > 99 else rows, k, **how))
+        assert not matches_reference(logits)

@@ -18,7 +18,7 @@ from sampling_test import random_decoding
 
 from muster.engine.base.requests import CheckLimits, Decoding, Generate
 from muster.engine.generation import sampling, stop_rule
-from muster.engine.generation.continuation import Continuation
+from muster.engine.generation.continuation import Continuation, advance
 from muster.engine.generation.sampling import History
 from muster.engine.generation.slack import relative_slacks
 from muster.engine.generation.stop_rule import StopRule
@@ -37,7 +37,7 @@ def engine(tmp_path_factory: pytest.TempPathFactory) -> Any:
 
 
 @pytest.mark.parametrize("measure", [transformers_steps, vllm_steps])
-@pytest.mark.parametrize(("decoding", "waits"), [(Decoding(), 1), (Decoding(temperature=1), 2), (NUCLEUS, 3)])
+@pytest.mark.parametrize(("decoding", "waits"), [(Decoding(), 1), (Decoding(temperature=1), 2), (NUCLEUS, 1)])
 def test_waits_per_step(engine: Any, measure: Any, decoding: Decoding, waits: int) -> None:
     def logits() -> torch.Tensor:
         return torch.randn(80, engine.vocabulary).index_fill_(1, torch.tensor([tiny.END]), -math.inf)
@@ -47,7 +47,43 @@ def test_waits_per_step(engine: Any, measure: Any, decoding: Decoding, waits: in
     assert [cost.waits for cost in measure(engine, requests, logits, 3, Meter())] == [waits] * 3
 
 
-@pytest.mark.parametrize(("decoding", "waits"), [(Decoding(suppressed_tokens=(tiny.END,)), 2), (NUCLEUS, 5)])
+def tied_texts() -> tuple[list[Continuation], torch.Tensor, list[list[int]]]:
+    """Two texts of four tokens, their logits at each step, and the plain rule's tokens. The first text's all tie."""
+    logits = torch.stack([torch.zeros(len(TOKENIZER)), torch.randn(len(TOKENIZER), generator=torch.manual_seed(0))])
+    decoding = Decoding(temperature=0.6, top_k=20, top_p=0.95, suppressed_tokens=(tiny.END,), noise_seed=5)
+    rows = [Continuation(TOKENIZER, Prompt((9, 9), (), 4, decoding, ()), len(TOKENIZER)) for _ in logits]
+    return rows, logits, [[History(decoding, (), [9] * at).reference(row).best() for at in range(4)] for row in logits]
+
+
+def test_more_ties_than_candidates_change_no_token(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sampling, "_SPARE_CANDIDATES", 1)
+    rows, logits, expected = tied_texts()
+    with as_on_gpu():
+        steps = [advance(rows, logits) for _ in range(4)]
+    assert [row.tokens for row in rows] == expected == [list(text) for text in zip(*steps, strict=True)]
+    assert [row._history.may_wait for row in rows] == [True, False]
+
+
+def test_vllms_hooks_start_a_text_again_after_an_undecided_token(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sampling, "_SPARE_CANDIDATES", 1)
+    (row, _), logits, (expected, _) = tied_texts()
+    passes = OpenPasses()
+    passes.add(7, TextReader(row))
+    first = passes.take_events()
+
+    def step(request: str, position: int, length: int = 1) -> int:
+        passes.observe([(request, position, length)], logits[:1], lambda hidden: hidden)
+        with as_on_gpu():
+            return int(passes.force_tokens(logits[:1].clone()).argmax())
+
+    step("7-0", 0, 2)
+    step("7-0", 2)  # vLLM has queued this step with a wrong token.
+    assert (passes.take_events(), passes.generated_tokens) == (first, 0)
+    assert [step("7-1", 0, 2), step("7-1", 2), step("7-1", 3), step("7-1", 4)] == expected
+    assert passes.take_events(finished=[7])[7].token_ids == tuple(expected)
+
+
+@pytest.mark.parametrize(("decoding", "waits"), [(Decoding(suppressed_tokens=(tiny.END,)), 2), (NUCLEUS, 4)])
 def test_waits_of_a_check_do_not_depend_on_the_differing_tokens(decoding: Decoding, waits: int) -> None:
     limits = CheckLimits(refute=2)
     row = Continuation(TOKENIZER, Prompt((9,), (), 50, decoding, ((40,) * 50,), check=limits), len(TOKENIZER), 100)

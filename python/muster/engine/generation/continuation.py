@@ -10,7 +10,7 @@ from muster.engine.base.errors import NOT_FINITE, Code, EngineError
 from muster.engine.base.requests import Decoding, PoolGeneration
 from muster.engine.base.transfers import Download, to_device
 from muster.engine.generation.draft_check import DraftCheck
-from muster.engine.generation.sampling import History, block_rows, choose
+from muster.engine.generation.sampling import UNDECIDED, History, block_rows, choose
 from muster.engine.generation.slack import relative_slacks
 from muster.engine.generation.stop_rule import StopRule
 from muster.engine.scoring.encoding import Prompt
@@ -155,26 +155,38 @@ class NextTokens:
 
     def __init__(self, rows: Sequence[Continuation], logits: torch.Tensor) -> None:
         self._rows = rows
-        self.on_device = choose([row._history for row in rows], logits)
-        self._download = _with_logprobs(logits, self.on_device[:, None])
+        chosen = choose([row._history for row in rows], logits)
+        self.on_device = chosen.clamp(min=0)
+        self._download = _with_logprobs(logits, chosen[:, None])
 
     def append(self) -> list[int]:
-        """Waits for the tokens. A row whose logits are not finite ends, and its `result` raises an EngineError."""
+        """Waits for the tokens. A row whose logits are not finite ends, and its `result` raises an EngineError.
+
+        An UNDECIDED row gets no token, and its place in `on_device` is wrong. Its later choices are never undecided.
+        """
         ids, logprobs = self._download.wait()
         tokens = list(map(int, ids))
         for row, token, logprob in zip(self._rows, tokens, logprobs, strict=True):
-            row._append(token, logprob)
+            if token == UNDECIDED:
+                row._history.may_wait = True
+            else:
+                row._append(token, logprob)
         return tokens
 
 
 def advance(rows: Sequence[Continuation], logits: torch.Tensor) -> list[int]:
     """Appends one token to each row, and returns these tokens."""
-    return NextTokens(rows, logits).append()
+    tokens = NextTokens(rows, logits).append()
+    if undecided := [row for row, token in enumerate(tokens) if token == UNDECIDED]:
+        again = advance([rows[row] for row in undecided], logits[to_device(undecided, logits.device)])
+        for row, token in zip(undecided, again, strict=True):
+            tokens[row] = token
+    return tokens
 
 
 def _with_logprobs(logits: torch.Tensor, tokens: torch.Tensor) -> Download:
     """The columns of `tokens` and then their log-probabilities, as floats in a single copy."""
     size = block_rows(logits)
-    blocks = zip(torch.split(logits, size), torch.split(tokens, size), strict=True)
+    blocks = zip(torch.split(logits, size), torch.split(tokens.clamp(min=0), size), strict=True)
     logprobs = torch.cat([rows.float().log_softmax(1).gather(1, ids) for rows, ids in blocks])
     return Download(torch.cat([tokens.T.double(), logprobs.T.double()]))

@@ -1,6 +1,6 @@
 """Chooses tokens for a batch on the device of its logits. `choice.py` is the plain version of the same rule.
 
-Nothing is sorted, and noise is computed only for tokens that can still win.
+The vocabulary is never sorted, and noise is computed only for tokens that can still win.
 """
 
 import array
@@ -22,7 +22,11 @@ _GROUP = 64  # Adjacent tokens that are dropped together, by their highest score
 # Logits that are processed at once. On a CPU they should stay in the cache.
 _CPU_BLOCK, _GPU_BLOCK = 1 << 18, 1 << 24
 _GPU_BLOCKS_PER_WAIT = 4  # Finding the candidates needs less memory than their noise.
-_GPU_ROUNDS_PER_WAIT = 4  # Of top-p.
+_GPU_ROUNDS_PER_WAIT = 4  # Of top-p without top-k.
+# Top-k keeps all tokens that tie with the k-th, and 16-bit logits often tie. Counting them would make the host wait,
+# so a GPU takes 2 k and this many more candidates.
+_SPARE_CANDIDATES = 256
+UNDECIDED = -1
 
 
 @dataclass(eq=False, slots=True)
@@ -30,7 +34,7 @@ class Step:
     """All that one choice depends on besides the logits.
 
     Steps with the same `settings` differ only in their seed. `seen` are the distinct earlier tokens if a penalty
-    applies, and `counts` says how often each was generated.
+    applies, and `counts` says how often each was generated. With top-k, `choose` waits for a GPU only if `may_wait`.
     """
 
     decoding: Decoding
@@ -38,6 +42,7 @@ class Step:
     position: int
     seen: "array.array[int]"
     counts: "array.array[int]"
+    may_wait: bool = True
 
     def reference(self, logits: torch.Tensor) -> Choice:
         """Copies `logits`, of shape (vocabulary,), to the CPU."""
@@ -55,7 +60,7 @@ class History(Step):
         counts.update(collections.Counter(generated if decoding.has_penalty else ()))
         settings = _identity(replace(decoding, noise_seed=0))
         super().__init__(
-            decoding, settings, len(generated), array.array("i", counts), array.array("i", counts.values())
+            decoding, settings, len(generated), array.array("i", counts), array.array("i", counts.values()), False
         )
         self._slots = {token: slot for slot, token in enumerate(counts)} if decoding.has_penalty else None
 
@@ -71,7 +76,7 @@ class History(Step):
         self.counts.append(1)
 
     def step(self) -> Step:
-        """A copy that later calls of `append` do not change."""
+        """A copy that may wait, and that later calls of `append` do not change."""
         return Step(self.decoding, self.settings, self.position, self.seen[:], self.counts[:])
 
 
@@ -92,10 +97,13 @@ def block_rows(logits: torch.Tensor) -> int:
 
 
 def choose(steps: Sequence[Step], logits: torch.Tensor) -> torch.Tensor:
-    """One token per row of `logits`, of shape (steps, vocabulary). A row with NaN gets an arbitrary token."""
+    """One token per row of `logits`, of shape (steps, vocabulary). A row with NaN gets an arbitrary token.
+
+    A step that may not wait gets UNDECIDED if hundreds of tokens tie at the border of its filters.
+    """
     groups = collections.defaultdict(list)
     for row, step in enumerate(steps):
-        groups[step.settings].append(row)
+        groups[step.settings, step.may_wait].append(row)
     settings = (steps[rows[0]].decoding for rows in groups.values())
     if not any(one.temperature or one.has_penalty or one.suppressed_tokens for one in settings):
         return logits.max(1).indices
@@ -121,11 +129,14 @@ def matches_reference(logits: torch.Tensor) -> bool:
     ]
     leaders = logits.topk(2).indices.tolist()
     for decoding in settings:
-        steps = [
-            History(replace(decoding, noise_seed=(1 << 63) - 1 - row), [second], [first] * (row % 3)).step()
+        texts = [
+            History(replace(decoding, noise_seed=(1 << 63) - 1 - row), [second], [first] * (row % 3))
             for row, (first, second) in enumerate(leaders)
         ]
-        if choose(steps, logits).tolist() != [step.reference(logits[row]).best() for row, step in enumerate(steps)]:
+        expected = [text.reference(logits[row]).best() for row, text in enumerate(texts)]
+        if choose([text.step() for text in texts], logits).tolist() != expected:
+            return False
+        if any(token not in (expected[row], UNDECIDED) for row, token in enumerate(choose(texts, logits).tolist())):
             return False
     return True
 
@@ -190,10 +201,17 @@ def _best(decoding: Decoding, steps: list[Step], every: torch.Tensor) -> torch.T
     if not decoding.temperature:
         return every.max(1).indices
     top_k = decoding.top_k if decoding.top_k < every.shape[1] else 0
-    tokens = candidates(every, math.inf if top_k else filter_depth(decoding, every.shape[1]), top_k)
+    if _has_fixed_candidates(top_k, steps, every):
+        tokens = every.topk(min(2 * top_k + _SPARE_CANDIDATES, every.shape[1]), sorted=False).indices.sort().values
+    else:
+        tokens = candidates(every, math.inf if top_k else filter_depth(decoding, every.shape[1]), top_k)
     size = block_rows(tokens)
     blocks = (slice(begin, begin + size) for begin in range(0, len(steps), size))
     return torch.cat([_sample(decoding, top_k, steps[rows], every[rows], tokens[rows]) for rows in blocks])
+
+
+def _has_fixed_candidates(top_k: int, steps: list[Step], every: torch.Tensor) -> bool:
+    return top_k > 0 and not steps[0].may_wait and is_gpu(every)
 
 
 def _sample(
@@ -202,18 +220,36 @@ def _sample(
     temperature, top_p, depth = decoding.temperature, decoding.top_p, filter_depth(decoding, every.shape[1])
     scores = (every if tokens.shape == every.shape else every.gather(1, tokens)).double()
     top = scores.amax(1, keepdim=True)
-    leaders = scores.topk(min(top_k, tokens.shape[1])).values if top_k else every
-    floor = leaders[:, -1:].maximum(top - depth) if top_k else top - depth
-    noisy = gumbel_noise(steps, tokens).mul_(temperature).add_(scores).masked_fill_(scores < floor, -math.inf)
-    if top_p == 1:
-        return tokens.gather(1, noisy.max(1, keepdim=True).indices)[:, 0]
+    floor = top - depth
+    if top_k:
+        floor = floor.maximum(_lowest_inside(decoding, scores.topk(min(top_k, tokens.shape[1])).values))
+    is_outside = scores < floor
+    noisy = gumbel_noise(steps, tokens).mul_(temperature).add_(scores).masked_fill_(is_outside, -math.inf)
+    if top_k or top_p == 1:
+        chosen = tokens.gather(1, noisy.max(1, keepdim=True).indices)[:, 0]
+        if tokens.shape != every.shape and _has_fixed_candidates(top_k, steps, every):
+            # The other tokens are no better than any candidate, so they are outside if one candidate is.
+            return torch.where(is_outside.any(1), chosen, UNDECIDED)
+        return chosen
 
     @functools.cache
     def needed() -> torch.Tensor:
-        odds = top_p / (1 - top_p)  # Rounds as `Choice` does.
-        return (leaders - top).div_(temperature).exp_().sum(1, keepdim=True) * (1 - 1 / (1 + odds))
+        return (every - top).div_(temperature).exp_().sum(1, keepdim=True) * _needed_share(top_p)
 
     return tokens.gather(1, _best_in_nucleus(noisy, scores, (scores - top).div_(temperature).exp_(), needed))[:, 0]
+
+
+def _needed_share(top_p: float) -> float:
+    """`top_p`, rounded as in `Choice`."""
+    return 1 - 1 / (1 + top_p / (1 - top_p))
+
+
+def _lowest_inside(decoding: Decoding, leaders: torch.Tensor) -> torch.Tensor:
+    """The lowest score that top-p keeps of each row's top-k, which are in descending order."""
+    if decoding.top_p == 1:
+        return leaders[:, -1:]
+    masses = (leaders - leaders[:, :1]).div_(decoding.temperature).exp_().cumsum(1)
+    return leaders.gather(1, (masses < masses[:, -1:] * _needed_share(decoding.top_p)).sum(1, keepdim=True))
 
 
 def _best_in_nucleus(

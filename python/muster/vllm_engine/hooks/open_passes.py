@@ -7,6 +7,7 @@ import torch
 
 from muster.engine.base.transfers import to_device
 from muster.engine.generation.continuation import Continuation, NextTokens
+from muster.engine.generation.sampling import UNDECIDED
 from muster.vllm_engine.hooks.readers import Reader, TextReader
 
 _HEAD_ROWS = 128  # Positions whose logits exist at once.
@@ -31,7 +32,8 @@ class OpenPasses:
     until the driver has received the event.
 
     A step's tokens stay on the device, and are read once the next forward pass has been queued. The stop rules
-    therefore run while the device computes, and a text that has ended takes part in one more pass.
+    therefore run while the device computes, and a text that has ended takes part in one more pass. So does a
+    text whose token was undecided, which then starts a new request.
     """
 
     def __init__(self) -> None:
@@ -104,9 +106,10 @@ class OpenPasses:
         if self._unread is None:
             return
         (texts, chosen), self._unread = self._unread, None
-        self.generated_tokens += len(chosen.append())
-        for key, text in texts.items():
-            if text.has_ended and key in self._open:
+        tokens = chosen.append()
+        self.generated_tokens += len(tokens) - tokens.count(UNDECIDED)
+        for (key, text), token in zip(texts.items(), tokens, strict=True):
+            if (text.has_ended or token == UNDECIDED) and key in self._open:
                 self._end_pass(key)
 
     def _start_pass(self, key: int, reader: Reader, number: int) -> object:
