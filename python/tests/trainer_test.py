@@ -139,7 +139,7 @@ def test_jobs_name_the_real_checkpoints_and_a_crash_loses_no_score(loopback, tmp
 def test_eval_on_start_adds_the_untrained_model_as_step_0(loopback, tmp_path):
     loopback.start_pool([[]])
     trainer, callback, logger = make_trainer(tmp_path, steps=2)
-    trainer.args.eval_on_start, trainer.eval_dataset = True, trainer.train_dataset
+    trainer.args.eval_on_start = True
     trainer.save_model(tmp_path / "untrained")
     trainer.train()
     assert list(logger.scores) == [0, 2], callback.errors
@@ -148,9 +148,19 @@ def test_eval_on_start_adds_the_untrained_model_as_step_0(loopback, tmp_path):
     assert f"pretrained={tmp_path}/run/checkpoint-0," in str(callback.results[0])
     assert os.listdir(tmp_path / "run") == ["checkpoint-2"]
     trainer, _, logger = make_trainer(tmp_path, steps=4)
-    trainer.args.eval_on_start, trainer.eval_dataset = True, trainer.train_dataset
+    trainer.args.eval_on_start = True
     trainer.train(resume_from_checkpoint=True)
     assert list(logger.scores) == [4]
+
+
+@pytest.mark.parametrize("has_data", [False, True])
+def test_the_trainers_own_evaluation_on_start_runs_if_it_has_data(has_data, loopback, tmp_path):
+    trainer, callback, _ = make_trainer(tmp_path, steps=2, final_wait=0)
+    trainer.args.eval_on_start, trainer.eval_dataset = True, trainer.train_dataset if has_data else None
+    trainer.train()
+    assert list(callback.errors) == [0, 2]  # No pool is running.
+    assert any("eval_loss" in entry for entry in trainer.state.log_history) == has_data
+    assert torch.load(tmp_path / "run/checkpoint-2/training_args.bin", weights_only=False).eval_on_start
 
 
 def test_step_0_of_an_earlier_training_is_not_evaluated(loopback, tmp_path):

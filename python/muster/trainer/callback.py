@@ -29,7 +29,7 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
     The options are those of `muster.run`. After the last step, training waits up to `final_wait` seconds for the
     remaining scores. At most `max_kept` checkpoints that the trainer has deleted are kept for evaluation.
     `results` and `errors` have the outcomes by step, on rank 0. No error of an evaluation stops the training.
-    With the trainer's `eval_on_start`, the untrained model is evaluated too, as step 0.
+    With the trainer's `eval_on_start`, the untrained model is evaluated too, as step 0. It needs no `eval_dataset`.
     With `local=True`, a training on GPUs is evaluated on the CPU unless `device` names a GPU.
     """
 
@@ -66,9 +66,14 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         self._evaluator: Evaluator | None = None
         self._pending: dict[int, float | None] = {}  # The epoch of each step that has no outcome yet.
         self._shown_notes: set[str] = set()
+        self._hides_eval_on_start = False
 
     def on_train_begin(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
+        self._restore_eval_on_start(args)
         evaluates_start = args.eval_on_start and state.global_step == 0
+        # The trainer starts its own evaluation next, also when it resumes, and that would fail without a data set.
+        if args.eval_on_start and self._trainer.eval_dataset is None:
+            args.eval_on_start, self._hides_eval_on_start = False, True
         if not state.is_world_process_zero:
             if evaluates_start:  # All ranks must take part in gathering sharded weights. Rank 0 reports errors.
                 with contextlib.suppress(Exception):
@@ -105,6 +110,9 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         if evaluates_start:
             self._evaluate_start(self._evaluator)
 
+    def on_epoch_begin(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
+        self._restore_eval_on_start(args)
+
     def on_save(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
         step = state.global_step
         if self._evaluator is None or step in self._pending or step in self.results:
@@ -122,6 +130,7 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         self._collect()
 
     def on_train_end(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
+        self._restore_eval_on_start(args)
         if self._evaluator is None:
             return
         self._collect()
@@ -136,6 +145,10 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
             error = MusterError(f"training ended before checkpoints {list(self._pending)} had scores; {advice}")
             self.errors |= dict.fromkeys(self._pending, error)
             _log.warning("muster: %s", error)
+
+    def _restore_eval_on_start(self, args: TrainingArguments) -> None:
+        if self._hides_eval_on_start:
+            args.eval_on_start, self._hides_eval_on_start = True, False
 
     def _other_callbacks(self) -> list[TrainerCallback]:
         return [other for other in self._trainer.callback_handler.callbacks if other is not self]
