@@ -159,7 +159,7 @@ if(MUSTER_WHOLE)
   endfunction()
   add_models_test(architectures architectures sharing generation batching cards LABELS long)
   add_models_test(native_engine native_families native_engine text_rules sampling steps gpu_use notes model_sources
-    transformers_import)
+    transformers_import vllm_limits)
   add_models_test(files bad_input convert digest formats LABELS long)
   add_models_test(lm_eval lm_eval plugin chat_faults gguf_metadata tasks_faults math_step)
   add_models_test(lm_eval_tasks tasks tasks_bad_input chat_tasks unsupported_settings)

@@ -22,7 +22,6 @@ from muster.vllm_engine.hooks.budget import Budget
 from muster.vllm_engine.memory_share import list_cards
 
 _PROBE_TOKENS = 320
-_NO_REFERENCE = "vLLM was not compared with transformers, which could not load these quantized weights"
 
 
 def load(options: Options, tick: Callable[[], None]) -> Backend:
@@ -123,8 +122,7 @@ class VllmEngine(Backend):
         if self._driver.max_input < self.max_input:
             self.room_tokens = self._driver.max_input
             log(room)
-        self._driver.tolerance = reference.checked_tolerance(self._driver, model, text, expected)
-        notes = expected.notes if expected else [*model.notes, _NO_REFERENCE]
+        self._driver.tolerance, notes = reference.checked_tolerance(self._driver, model, text, expected)
         self.note = "; ".join(notes + arguments.notes(model) + devices.dtype_notes(model.dtype, self.device))
 
     def _start_driver(self, texts: int) -> Driver:

@@ -1,6 +1,7 @@
 """Compares vLLM's version of a model with transformers' own, and measures the tolerance."""
 
 import math
+import os
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
@@ -25,6 +26,7 @@ _MAX_SHARE_OF_GUESSING = 0.75  # Of the loss of a uniform guess. Trained models 
 # A noisy kernel must not widen its own tolerance without bound.
 _MAX_MULTIPLE_OF_REFERENCE, _MAX_TOLERANCE_WITHOUT_REFERENCE = 3.0, 1.0
 _MAX_CHECKED_WINDOW = 8192
+_NO_REFERENCE = "vLLM was not compared with transformers, which could not load these quantized weights"
 
 
 @dataclass(frozen=True)
@@ -73,8 +75,10 @@ def _score(network: Network, text: Sequence) -> TokenScores:
     return network.score([text.tokens], rows, np.array(text.targets))[0]
 
 
-def checked_tolerance(driver: "Driver", model: Description, text: Sequence, reference: Reference | None) -> float:
-    """Raises an EngineError if vLLM's scores of `text` are wrong."""
+def checked_tolerance(
+    driver: "Driver", model: Description, text: Sequence, reference: Reference | None
+) -> tuple[float, list[str]]:
+    """The tolerance, and the notes for the job. Raises an EngineError if vLLM's scores of `text` are wrong."""
     branch = Branch(text.tokens, [text])
     scores = driver.run(branch)
     with driver.perturbed_embeddings(text.tokens):
@@ -83,12 +87,11 @@ def checked_tolerance(driver: "Driver", model: Description, text: Sequence, refe
         raise failure(NOT_FINITE)
     tolerance = tolerance_for(noise, getattr(torch, model.dtype))
     if reference is None:
-        guessing = math.log(model.config.get_text_config().vocab_size)
-        if -scores[:, LOG_PROBABILITY].mean() > _MAX_SHARE_OF_GUESSING * guessing:
-            raise failure("in vLLM, the quantized model predicts plain English hardly better than chance")
-        if tolerance > (limit := _MAX_TOLERANCE_WITHOUT_REFERENCE):
-            raise failure(f"vLLM's rounding noise needs a tolerance of {tolerance:.2g}; the limit is {limit:.2g}")
-        return tolerance
+        doubts = _doubts(scores, model, tolerance)
+        # Sound models can exceed both limits, and where nobody votes, no other machine can suffer from that.
+        if doubts and os.environ.get("MUSTER_NO_CROSS_CHECK") != "1":
+            raise failure(f"{doubts[0]}; 'muster run --local' runs it with a warning")
+        return tolerance, [*doubts, _NO_REFERENCE, *model.notes]
     # The pool may use transformers' tolerance, so this also applies to kernels that quantize the activations.
     limit = _MAX_SHARE_OF_TOLERANCE * reference.tolerance
     for one, expected in reference.scores.items():
@@ -97,7 +100,17 @@ def checked_tolerance(driver: "Driver", model: Description, text: Sequence, refe
         found = scores if one.tokens == text.tokens else driver.run(Branch(one.tokens, [one]))
         if not (error := _difference(found, expected)) <= limit:
             raise failure(f"vLLM's scores differ from transformers' by {error:.2g} per token; the limit is {limit:.2g}")
-    return min(max(tolerance, reference.tolerance), _MAX_MULTIPLE_OF_REFERENCE * reference.tolerance)
+    return min(max(tolerance, reference.tolerance), _MAX_MULTIPLE_OF_REFERENCE * reference.tolerance), reference.notes
+
+
+def _doubts(scores: TokenScores, model: Description, tolerance: float) -> list[str]:
+    """The signs of a fault that need no reference."""
+    doubts, guessing = [], math.log(model.config.get_text_config().vocab_size)
+    if -scores[:, LOG_PROBABILITY].mean() > _MAX_SHARE_OF_GUESSING * guessing:
+        doubts.append("in vLLM, the quantized model predicts plain English hardly better than chance")
+    if tolerance > (limit := _MAX_TOLERANCE_WITHOUT_REFERENCE):
+        doubts.append(f"vLLM's rounding noise needs a tolerance of {tolerance:.3g}, above the limit of {limit:.2g}")
+    return doubts
 
 
 def _difference(first: TokenScores, second: TokenScores) -> float:

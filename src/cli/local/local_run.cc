@@ -139,6 +139,8 @@ Status submit_to_own_pool(LocalPool::Options options,
     options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
     options.coordinator_flags.emplace_back("--cache_replies");
   }
+  // vLLM then runs a model that is too noisy to vote with.
+  if (computes_alone()) options.worker_variables["MUSTER_NO_CROSS_CHECK"] = "1";
   const bool uses_slurm = options.uses_slurm;
   // It starts Python to find the engines, which takes as long as the pool's start.
   const auto setup = std::async(std::launch::async, [&] {

@@ -168,6 +168,16 @@ class Cards(PoolTest):
         self.assertNotIn("no effect", done.stderr)
         self.assertLessEqual({"cards 0.6", "serve 0.6"}, set(seen.read_text().splitlines()))
 
+    def test_only_a_local_runs_engine_is_told_that_nobody_checks_it(self) -> None:
+        self.lend([{}])
+        program, log = Path(self.cards.env["MUSTER_TRANSFORMERS_ENGINE"]), Path(self.path("told"))
+        logging = f'[ "$1" != serve ] || echo "${{MUSTER_NO_CROSS_CHECK:-0}}" >> {log}\nexec'
+        Path(self.write("logging", program.read_text().replace("exec", logging, 1))).chmod(0o755)
+        os.replace(self.path("logging"), program)
+        self.ask(1)
+        done = self.muster("ask", "--local", "--llm_name", NEOX, typed=items_text(1), env=self.cards.env)
+        self.assertEqual((done.returncode, log.read_text().split()), (0, ["0", "1"]), done.stderr)
+
     def test_a_device_number_counts_the_visible_cards(self) -> None:
         cards = StandInCards(self.path("cards"), [{}] * 4)
         env = cards.env | {"CUDA_VISIBLE_DEVICES": "2,3"}
