@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 #: bench parity        muster-engine against transformers on the reference items of two tiny tasks; --device cuda
 #: bench engine        the engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
-#: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
+#: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG --device cuda
 #: bench agreement     honest engines that compute differently, and cheats: [choices | texts | gguf] --model NAME --dtype D --items N --texts N
 #: bench divergence    the task kl_divergence against all logits, its CPU time and storage, and its votes: [accuracy | time | votes] --texts N
 #: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE --judge MODEL
@@ -20,6 +20,8 @@
 #: bench served        asking a server: rate, rate limits, kill -9, and parity with lm-eval on llama-server; --cases A,B --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
 source tools/dev/lib/test_needs.sh
+source tools/dev/lib/vllm.sh
+source tools/dev/install.sh  # For usable_cuda.
 
 large_gguf() {  # FOLDER NAME
   download_model "$1/original" "$2" "${PRETRAINED_FILES[@]}"
@@ -41,15 +43,27 @@ measure() {
   MUSTER_BIN=$BIN run "$1" -m "bench.$2" "${@:3}"
 }
 
+wants_cuda() { [[ " $* " =~ \ --device[\ =]cuda\  ]]; }  # FLAG...
+
+setup_command_bench() {  # FLAG...
+  setup_tests
+  setup_transformers
+  tools matplotlib
+  if wants_cuda "$@"; then setup_vllm; else hub_model $DEPS/bench-models HuggingFaceTB/SmolLM2-135M "${PRETRAINED_FILES[@]}"; fi
+}
+
 cmd_bench() {
   local name=${1:-} transformers=$DEPS/transformers/bin/python tools=$DEPS/tools/bin/python model
   grep -q "^#: bench $name " tools/dev/bench.sh || usage_error
   shift
+  if [ "$name" = command ] && wants_cuda "$@" && [ -z "$DRY" ] && [ "$(usable_cuda)" != 13 ]; then
+    die "--device cuda needs an NVIDIA card with compute capability 7.5 and driver 580, and nvidia-smi shows none"
+  fi
   setup_build
   case "$name" in
     agreement) setup_tests; setup_transformers; setup_llama_tests; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
     answers) setup_transformers; measure $transformers answers "$@" ;;
-    command) setup_tests; setup_transformers; tools matplotlib; measure $tools command $BIN "$@" ;;
+    command) setup_command_bench "$@"; measure $tools command $BIN "$@" ;;
     divergence) setup_tests; setup_transformers; setup_llama_tests; measure $transformers divergence "$@" ;;
     engine) setup_tests; setup_transformers; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
     large) setup_tests; setup_transformers; measure $transformers full_size.cases "$@" ;;
