@@ -174,7 +174,7 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
   for (const SweepJob& job : jobs)
     largest[job.part] = std::max(largest[job.part], job.row.total_items());
   pb::JobRow sum;
-  bool all_wait = true;
+  bool all_wait = true, is_time_known = true;
   for (const SweepJob& job : jobs) {
     if (job.error || !(job.has_run || job.is_unsubmitted())) continue;
     const int64_t total = job.row.total_items() > 0 ? job.row.total_items() : largest[job.part];
@@ -195,13 +195,16 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     if (!job.is_running()) continue;
     activity.set_items_per_second(activity.items_per_second() +
                                   job.row.activity().items_per_second());
+    // A coordinator withholds the time when its rate says little about the rest.
+    is_time_known &=
+        job.row.activity().items_per_second() <= 0 || job.row.activity().has_seconds_left();
     all_wait = all_wait && !job.row.reason().empty();
     if (!sum.reason().empty()) continue;
     sum.set_reason(job.row.reason());
     sum.set_cause(job.row.cause());
     sum.set_coordinator(job.row.coordinator());
   }
-  if (const double rate = sum.activity().items_per_second(); rate > 0) {
+  if (const double rate = sum.activity().items_per_second(); rate > 0 && is_time_known) {
     sum.mutable_activity()->set_seconds_left(
         (static_cast<double>(sum.total_items()) - sum.activity().items_done()) / rate);
   }

@@ -1,8 +1,41 @@
 #include "roles/coordinator/results/work_log.h"
 
+#include <algorithm>
+#include <limits>
+
 #include "roles/coordinator/results/job_result.h"
+#include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
+namespace {
+
+// How long one text may still take if it runs to its token limit. 0 if no text lacks an answer, and
+// infinite until a machine has been measured.
+double longest_text_seconds(const Situation& s) {
+  uint32_t tokens = 0;
+  const auto consider = [&](const Item& item) {
+    if (item.is_open() && item.votes.size() == 0)
+      tokens = std::max(tokens, item.facts->max_tokens - item.segment * wire::kSegmentTokens);
+  };
+  for (const auto& [id, lease] : s.leases.all()) {
+    if (!lease.generates()) continue;
+    for (const uint32_t index : lease.items) consider(s.items[index]);
+  }
+  if (const auto& open = s.items.demand().text_positions(); !open.empty()) {
+    consider(s.items.at_position(*open.begin()));
+    consider(s.items.at_position(*open.rbegin()));
+  }
+  if (tokens == 0) return 0;
+  std::vector<double> token_seconds;
+  for (const auto& [name, lent] : s.machines.speeds.lent()) {
+    if (const double one = lent.meter.seconds_per_token(); one > 0) token_seconds.push_back(one);
+  }
+  if (token_seconds.empty()) return std::numeric_limits<double>::infinity();
+  std::ranges::sort(token_seconds);
+  return tokens * token_seconds[token_seconds.size() / 2];
+}
+
+}  // namespace
 
 void WorkLog::on_frozen(Instant now, bool needs_lm_eval) {
   task_times_.on_frozen(now);
@@ -42,8 +75,12 @@ pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& rele
   activity.set_items_done(items_done(situation_, redundancy_));
   activity.set_answered(items_answered(situation_));
   activity.set_items_per_second(forecast_.items_per_second);
-  if (forecast_.seconds_left) activity.set_seconds_left(*forecast_.seconds_left);
-  if (forecast_.seconds_to_answers) activity.set_seconds_to_answers(*forecast_.seconds_to_answers);
+  // The forecast assumes full batches, but a job ends with its longest text, whose length is
+  // unknown. A time is shown only if that text can at most double it.
+  const double shortest = longest_text_seconds(situation_);
+  if (forecast_.seconds_left >= shortest) activity.set_seconds_left(*forecast_.seconds_left);
+  if (forecast_.seconds_to_answers >= shortest)
+    activity.set_seconds_to_answers(*forecast_.seconds_to_answers);
   activity.set_tokens_per_second(
       token_rate_.update(now, situation_.machines.speeds.generated_tokens()));
   add_engine_load(situation_, now, activity);
