@@ -66,6 +66,7 @@ class ItemBuilder:
     may_think: bool = True
     turn_end: TurnEnd | None = None
     defaults: dict[str, Any] | None = None  # For the generation settings that a request lacks.
+    answer_end: TurnEnd | None = None
 
     def loglikelihood(self, instances: list[Instance]) -> list[Item]:
         """The items' requests, one item after the other, correspond to `instances`."""
@@ -95,8 +96,8 @@ class ItemBuilder:
             given = {"defaults": self.defaults} | instance.args[1] if self.defaults else instance.args[1]
             settings = pool_settings(given, instance.task_name)
             if settings["do_sample"] or position == 0 or instance is not instances[position - 1]:
-                if self.turn_end:
-                    self.turn_end.add_to(settings)
+                for end in filter(None, (self.turn_end, self.answer_end)):
+                    end.add_to(settings)
                 stop_bytes = sum(map(_size, settings["until"]))
                 context = _fitting_context(instance, instance.args[0], stop_bytes, self.shorten)
                 request = {"kind": "generate_until", "context": context, **settings}

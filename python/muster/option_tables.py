@@ -80,10 +80,18 @@ THINKING_FORMATS = {
     "</think>": ["<think>","</think>"],
     "</seed:think>": ["<seed:think>","</seed:think>"],
     "</mm:think>": ["<mm:think>","</mm:think>"],
+    "[BEGIN FINAL RESPONSE]": ["<|begin_assistant|>\nHere are my reasoning steps:",""],
     "</thinking>": ["<thinking>","</thinking>"],
     "<|end_of_thought|>": ["<|begin_of_thought|>","<|end_of_thought|>"],
     "</thought>": ["<thought>","</thought>"],
     "◁/think▷": ["◁think▷","◁/think▷"],
+    "<|content_text|>": ["<|content_thinking|>",""],
+    "<|END_THINKING|>": ["<|START_THINKING|>",""],
+    "<|inner_suffix|>": ["<|inner_prefix|>",""],
+    "</think:opensource>": ["<think:opensource>","</think:opensource>"],
+    "</ifm|think>": ["<ifm|think>","</ifm|think>"],
+    "</ifm|think_fast>": ["<ifm|think_fast>","</ifm|think_fast>"],
+    "</ifm|think_faster>": ["<ifm|think_faster>","</ifm|think_faster>"],
 }
 
 UNSUPPORTED_SETTING = "'{}' is not supported; the pool applies until, max_gen_toks, suppress_tokens, do_sample, temperature, top_k, top_p, repetition_penalty, min_p, presence_penalty and frequency_penalty"

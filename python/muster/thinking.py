@@ -10,11 +10,13 @@ from dataclasses import dataclass
 from muster.option_tables import THINKING_FORMATS
 
 HARMONY_ANSWER, GLIMMER_ANSWER, SOLAR_ANSWER = "<|channel|>final<|message|>", "to=user<|message|>", "<|content|>"
+_INKLING_ANSWER = "<|content_text|>"
 # These families think in a message of its own, and their end markers already open the answer.
 _CLOSINGS = {
     HARMONY_ANSWER: "<|end|><|start|>assistant",
     GLIMMER_ANSWER: "<|eom|><|start|>assistant",
     SOLAR_ANSWER: "<|end|><|begin|>assistant",
+    _INKLING_ANSWER: "<|end_message|><|message_model|>",
 }
 
 
@@ -58,13 +60,20 @@ def thinking_that_ends_at(marker: str) -> Thinking:
     return Thinking(marker.replace("/", "") if "/" in marker else "", marker)
 
 
+_KNOWN = [Thinking(opening, end) for end, (opening, _) in THINKING_FORMATS.items()]
+
+
 def thinking_named_in(source: Container[str]) -> Thinking | None:
     """`source` is a chat template or a set of tokens."""
-    known = (Thinking(opening, end) for end, (opening, _) in THINKING_FORMATS.items())
-    return next((one for one in known if _is_named(one, source)), None)
+    return next((one for one in _KNOWN if _is_named(one, source)), None)
+
+
+def thinking_left_open(prompt: str) -> Thinking | None:
+    """A template can name several formats. That of K2-Horizon has one for each effort."""
+    return next((one for one in _KNOWN if one.is_left_open(prompt)), None)
 
 
 def _is_named(thinking: Thinking, source: Container[str]) -> bool:
-    # Other families have one of Solar Open's two tokens, with another meaning.
-    holds = all if thinking.end == SOLAR_ANSWER else any
+    # Other families have one of Solar Open's two tokens, with another meaning. Inkling's is as general.
+    holds = all if thinking.end in (SOLAR_ANSWER, _INKLING_ANSWER) else any
     return holds(marker in source for marker in (thinking.opening, thinking.end))

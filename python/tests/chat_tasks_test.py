@@ -2,6 +2,7 @@
 
 import hashlib
 import shutil
+from pathlib import Path
 
 import pytest
 import stock_tasks
@@ -25,6 +26,7 @@ FROZEN = {
     "muster_mmlu_pro.yaml": "ccaf62b664643d2a",
     "reply_code.py": "0045644e523bcc06",
 }
+REAL_TEMPLATES = Path(__file__).parents[2] / "build/deps/llama-source/models/templates"
 CHAT_SET = [name for name in CHAT_TASKS if name != "muster_humaneval"]
 
 
@@ -86,6 +88,31 @@ def test_they_read_the_rows_that_lm_evals_own_tasks_read(child):
 def test_the_end_of_thinking_is_found(child, request_, marker):
     (item,) = child.build(tasks=["muster_aime25"], limit=1, **request_)[1]
     assert item["requests"][0].get("think_end_token") == marker
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments", "marker", "until"),
+    [
+        ("Cohere2MoE", {}, "<|END_THINKING|>", []),
+        ("Cohere2MoE", {"reasoning": False}, None, []),
+        ("thinkingmachines-Inkling", {}, "<|content_text|>", []),
+        ("Apertus-8B-Instruct", {"enable_thinking": True}, "<|inner_suffix|>", []),
+        ("IFM-K2-Horizon", {}, "</ifm|think>", []),
+        ("IFM-K2-Horizon", {"reasoning_effort": "low"}, "</ifm|think_faster>", []),
+        ("tencent-Hy3", {"reasoning_effort": "high"}, "</think:opensource>", []),
+        ("Apriel-1.6-15b-Thinker-fixed", {}, "[BEGIN FINAL RESPONSE]", []),
+        ("unsloth-Apriel-1.5", {}, "[BEGIN FINAL RESPONSE]", ["[END FINAL RESPONSE]"]),
+        ("Kimi-K3", {}, "<|close|>think<|sep|><|open|>response<|sep|>", []),
+    ],
+)
+def test_the_markers_of_real_templates(child, name, arguments, marker, until):
+    template = (REAL_TEMPLATES / f"{name}.jinja").read_text()
+    model = chat(template, pad_token="<pad>")
+    (task,), (item,) = child.build(tasks=["muster_aime25"], limit=1, template_args=arguments, **model)
+    request = item["requests"][0]
+    assert request.get("think_end_token") == marker
+    assert [stop for stop in request["until"] if not stop.startswith("<")] == until
+    assert ("thinking is unknown" in str(task)) == (name == "Kimi-K3")
 
 
 @pytest.mark.parametrize("given", [{"repeats": 2}, {"single_sample": True}, {"gen_kwargs": {"temperature": 0}}])

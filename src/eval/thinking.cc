@@ -10,7 +10,7 @@
 namespace muster::eval {
 namespace {
 
-constexpr std::array<ThinkingFormat, 12> kThinkingFormats{{
+constexpr std::array<ThinkingFormat, 20> kThinkingFormats{{
     {"<|channel|>analysis<|message|>", "<|channel|>final<|message|>", "analysis", "assistantfinal"},
     {"[THINK]", "[/THINK]", "", ""},
     {"<|channel>thought", "<channel|>", "thought\n", ""},
@@ -19,16 +19,27 @@ constexpr std::array<ThinkingFormat, 12> kThinkingFormats{{
     {"<think>", "</think>", "<think>", "</think>"},
     {"<seed:think>", "</seed:think>", "<seed:think>", "</seed:think>"},
     {"<mm:think>", "</mm:think>", "<mm:think>", "</mm:think>"},
+    // Apriel's templates also name the next format. Without the header, any model's answer could
+    // begin like this thinking.
+    {"<|begin_assistant|>\nHere are my reasoning steps:", "[BEGIN FINAL RESPONSE]", "", ""},
     {"<thinking>", "</thinking>", "<thinking>", "</thinking>"},
     {"<|begin_of_thought|>", "<|end_of_thought|>", "<|begin_of_thought|>", "<|end_of_thought|>"},
     {"<thought>", "</thought>", "<thought>", "</thought>"},
     {"◁think▷", "◁/think▷", "◁think▷", "◁/think▷"},
+    {"<|content_thinking|>", "<|content_text|>", "", ""},
+    {"<|START_THINKING|>", "<|END_THINKING|>", "", ""},
+    {"<|inner_prefix|>", "<|inner_suffix|>", "", ""},
+    {"<think:opensource>", "</think:opensource>", "<think:opensource>", "</think:opensource>"},
+    {"<ifm|think>", "</ifm|think>", "<ifm|think>", "</ifm|think>"},
+    {"<ifm|think_fast>", "</ifm|think_fast>", "<ifm|think_fast>", "</ifm|think_fast>"},
+    {"<ifm|think_faster>", "</ifm|think_faster>", "<ifm|think_faster>", "</ifm|think_faster>"},
 }};
 constexpr const ThinkingFormat* kGptOssFormat = &std::get<0>(kThinkingFormats);
 constexpr const ThinkingFormat* kMagistralFormat = &std::get<1>(kThinkingFormats);
 constexpr const ThinkingFormat* kGemmaFormat = &std::get<2>(kThinkingFormats);
 constexpr const ThinkingFormat* kGlimmerFormat = &std::get<3>(kThinkingFormats);
 constexpr const ThinkingFormat* kSolarFormat = &std::get<4>(kThinkingFormats);
+constexpr const ThinkingFormat* kInklingFormat = &std::get<13>(kThinkingFormats);
 
 constexpr std::string_view kThinkingBlanks = " \t\r\n";
 constexpr size_t kNotInText = std::string_view::npos;
@@ -169,6 +180,7 @@ PromptThinking thinking_in_prompt(std::string_view prompt, std::string_view mark
   if (prompt.ends_with("<|eot|><|start|>assistant")) return {kGlimmerFormat};
   if (prompt.ends_with("<|start|>assistant")) return {kGptOssFormat};
   if (prompt.ends_with("<|end|><|begin|>assistant")) return {kSolarFormat};
+  if (prompt.ends_with("<|message_model|>")) return {kInklingFormat};
   // The system prompts of these two ask for thinking.
   if (prompt.find(kMagistralFormat->opening) != kNotInText) return {kMagistralFormat};
   return {prompt.find("<|think|>") != kNotInText ? kGemmaFormat : nullptr};
@@ -179,7 +191,7 @@ const ThinkingFormat* format_before_answer(std::string_view prompt) {
   const PromptThinking found =
       thinking_in_prompt(prompt.substr(prompt.size() - std::min(prompt.size(), kEndBytes)), "");
   const bool needs_header = found.format == kGptOssFormat || found.format == kGlimmerFormat ||
-                            found.format == kSolarFormat;
+                            found.format == kSolarFormat || found.format == kInklingFormat;
   return found.is_open || needs_header ? found.format : nullptr;
 }
 

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "eval/tasks/evaluate.h"
@@ -95,6 +96,24 @@ TEST(Thinking, MuseGlimmerAndSolarOpenThinkInAMessageOfItsOwn) {
   }
   expect_answers({{solar, "<|content|>", "Hm.assistant70", kEnded, "70", 12},
                   {solar, "<|content|>", "Maybe 70", kCut, kUnfinished}});
+}
+
+TEST(Thinking, APromptShowsTheFormatOfItsFamily) {
+  const std::vector<std::pair<std::string, std::string>> families{
+      {"<|CHATBOT_TOKEN|><|START_THINKING|>", "<|END_THINKING|>"},
+      {"Hi<|end_message|><|message_model|>", "<|content_text|>"},
+      {"assistant\n<ifm|think>\n", "</ifm|think>"},
+      {"assistant\n<ifm|think_faster>\n", "</ifm|think_faster>"},
+      {"<|begin_assistant|>\nHere are my reasoning steps:\n", "[BEGIN FINAL RESPONSE]"}};
+  for (const auto& [prompt, marker] : families) {
+    const ThinkingFormat* format = format_before_answer(prompt);
+    ASSERT_NE(format, nullptr) << prompt;
+    EXPECT_EQ(format->end, marker);
+    expect_answers({{prompt, marker, "Maybe 70", kCut, kUnfinished},
+                    {prompt, marker, "Hm.70", kEnded, "70", 3}});
+  }
+  const std::string steps = "Here are my reasoning steps: 70";
+  expect_answers({{kPlainTurn, "</think>", steps, kEnded, steps}});
 }
 
 TEST(Thinking, ACutTextMayHideASpecialOpening) {

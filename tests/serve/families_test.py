@@ -103,6 +103,10 @@ class Thinking(unittest.TestCase):
             (GPT_OSS, "<|channel|>analysis<|message|>", "<|end|><|start|>assistant<|channel|>final<|message|>"),
             (GLIMMER, " to=self<|message|>", "<|eom|><|start|>assistant to=user<|message|>"),
             (SOLAR, "<|think|>", "<|end|><|begin|>assistant<|content|>"),
+            ("thinkingmachines-Inkling", "<|content_thinking|>", "<|end_message|><|message_model|><|content_text|>"),
+            ("Cohere2MoE", "", "<|END_THINKING|>"),
+            ("IFM-K2-Horizon", "", "</ifm|think>"),
+            ("Apriel-1.6-15b-Thinker-fixed", "", "[BEGIN FINAL RESPONSE]"),
         ]:
             with self.subTest(template):
                 self.assertTrue(end.endswith(prepare(model(template)).request["think_end_token"]))

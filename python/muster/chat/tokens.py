@@ -12,6 +12,7 @@ from muster.chat.prompt import Messages
 TOKEN = re.compile(r"<[^<>\s]{1,40}>|\[/?[A-Z_|]{3,40}\]|\[\|\w{1,40}\|\]")
 _TOKENS_IN_A_ROW = re.compile(rf"(?:\s*(?:{TOKEN.pattern})){{0,8}}")
 _ANSWER, _REASONING = "Answer7x", "Reason7x"
+_MAX_MARKER_BYTES = 100  # As in src/wire/generation_limits.h.
 _EXCHANGE = [{"role": "user", "content": "Question"}, {"role": "assistant", "content": _ANSWER}]
 
 
@@ -75,6 +76,12 @@ def find_turn_end(
     return TurnEnd(known[first], first)
 
 
+def find_thinking_end(render: Callable[[Messages], str]) -> str:
+    """What the template writes between a reply's thinking and its answer. Empty if it shows no thinking."""
+    _, found, between = _before_answer_with_thinking(render).rpartition(_REASONING)
+    return between.strip().encode()[-_MAX_MARKER_BYTES:].decode(errors="ignore") if found else ""
+
+
 def end_tokens_in(generation_config: Mapping[str, Any], config: Callable[[], Mapping[str, Any]]) -> set[int]:
     """As src/host/model/generation_config.cc reads them. `generation_config` is empty if the model has no such file."""
     settings = generation_config or config()
@@ -111,10 +118,14 @@ def _around_answer(render: Callable[[Messages], str], messages: Messages) -> tup
     return before, after if found else ""
 
 
+def _before_answer_with_thinking(render: Callable[[Messages], str]) -> str:
+    thought = dict.fromkeys(("reasoning", "reasoning_content", "thinking"), _REASONING)
+    return _around_answer(render, [_EXCHANGE[0], _EXCHANGE[1] | thought])[0]
+
+
 def _between_thinking_and_answer(render: Callable[[Messages], str]) -> str:
     """A text that stopped at a token of this part would have no answer, as with Solar Open and Kimi K3."""
-    thought = dict.fromkeys(("reasoning", "reasoning_content", "thinking"), _REASONING)
-    before = _around_answer(render, [_EXCHANGE[0], _EXCHANGE[1] | thought])[0]
+    before = _before_answer_with_thinking(render)
     if _REASONING in before:
         return before.rpartition(_REASONING)[2]
     return "<|end|>" if "<|start|>assistant" in before else ""  # Harmony's analysis, which a template may omit.

@@ -11,7 +11,6 @@ from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
 from muster.chat.prompt import Messages
 from muster.chat.tasks import is_chat_task, parent_settings
-from muster.chat.tokens import TurnEnd
 from muster.tasks import sandbox
 from muster.tasks.answers import is_sampled
 from muster.tasks.errors import Code, TaskError, python_command
@@ -45,15 +44,18 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
     with items_file.open("wb") as output:
         for name, task in tasks:
             with selection.failures_of(name):
-                settings, turn_end, think_end = selection.tasks[name].settings, None, None
+                settings, turn_end, think_end, answer_end = selection.tasks[name].settings, None, None, None
                 if template and any(one.request_type == "generate_until" for one in task.instances):
                     turn_end = template.turn_end
                     selection.notes[name] += template.generation_notes()
                 if is_chat_task(settings) and template and not request.think_end_token:
-                    think_end = template.think_end_token()
+                    think_end, answer_end = template.think_end_token(selection.notes[name].append), template.answer_end
                 if is_chat_task(settings) and not request.apply_chat_template:
                     selection.notes[name].append("it is written for chat models, and ran without the chat template")
-                output.writelines(item.line for item in _items(task, request.sampling_seed, turn_end, think_end))
+                builder = items.ItemBuilder(
+                    {task.config.task: task}, lambda *_: None, think_end, turn_end=turn_end, answer_end=answer_end
+                )
+                output.writelines(item.line for item in _items(task, request.sampling_seed, builder))
                 if "punkt_tab" in selection.code[name].words:
                     _check_sentence_data(name, task)
                 descriptions.append(_describe(name, task, selection))
@@ -79,9 +81,8 @@ def _describe(name: str, task: Any, selection: Selection) -> dict[str, Any]:
     return describe_task(task) | {"gated": gated, "group": group, "note": "; ".join(notes), "config": _config(task)}
 
 
-def _items(task: Any, seed: int, turn_end: TurnEnd | None, think_end: str | int | None) -> Iterator[items.Item]:
+def _items(task: Any, seed: int, builder: items.ItemBuilder) -> Iterator[items.Item]:
     """In the order of the task's instances."""
-    builder = items.ItemBuilder({task.config.task: task}, lambda *_: None, think_end_token=think_end, turn_end=turn_end)
     # Equal sampled requests are numbered across documents. Otherwise only one document's lines are in memory.
     samples = any(map(is_sampled, task.instances))
     for (kind, _), run in itertools.groupby(task.instances, key=lambda one: (one.request_type, samples or one.doc_id)):

@@ -18,13 +18,13 @@ from muster.chat.notes import TemplateNotes, hidden_thinking_end, notes_on_adapt
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.quick_import import import_only_chat_templates
 from muster.chat.tasks import CHAT_TASKS
-from muster.chat.tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
+from muster.chat.tokens import TokenLookup, TurnEnd, find_thinking_end, find_turn_end, lookup_in
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
 from muster.tasks.request import Request, TokenizerSource
 from muster.tasks.tokenizer_files import TokenizerFiles
-from muster.thinking import Thinking, thinking_named_in
+from muster.thinking import Thinking, thinking_left_open, thinking_named_in
 
 # For one conversation, and again for each full _LENGTH_UNIT of its characters.
 MAX_CPU_SECONDS = 3.0
@@ -33,6 +33,11 @@ MAX_TOTAL_CPU_SECONDS, _CPU_SECONDS_PER_PART = 30.0, 0.005
 _MAX_MEMORY_BYTES = 256 << 20
 _LENGTH_UNIT = 1 << 20
 _MAX_ADDED_CHARACTERS = 256 << 10
+_UNKNOWN_THINKING = (
+    "the format of this model's thinking is unknown, so its end was inferred from the chat template; "
+    "read a few answers, or pass think_end_token"
+)
+_APRIEL_ANSWER_END = "[END FINAL RESPONSE]"
 _STANDARD_TOKEN = re.compile(r"\b(?:bos|eos|unk|sep|pad|cls|mask)_token\b")
 _RESERVED_ARGUMENTS = {"add_generation_prompt", "continue_final_message", "conversation", "messages", "tokenize"}
 
@@ -97,13 +102,21 @@ class ChatTemplate:
             return named
         return thinking_named_in(TokenizerFiles(self._request.tokenizer, self._request.stock_only).added_tokens())
 
-    def think_end_token(self) -> str | int | None:
+    def think_end_token(self, note: Callable[[str], None]) -> str | int | None:
         """What ends the thinking after the last prompt, if the user has named nothing."""
-        if self.thinking:
-            hidden = hidden_thinking_end(self.thinking.end, self._last_prompt, self._look_up)
-            return self.thinking.end if hidden is None else hidden
+        thinking = thinking_left_open(self._last_prompt) or self.thinking
+        if end := thinking.end if thinking else find_thinking_end(self._render_finished):
+            if not thinking:
+                note(_UNKNOWN_THINKING)
+            hidden = hidden_thinking_end(end, self._last_prompt, self._look_up)
+            return end if hidden is None else hidden
         # A fine-tune can have learned to think in plain text. Awaiting that would suspend a stop string, though.
         return None if self.turn_end and self.turn_end.id is None else "</think>"
+
+    @property
+    def answer_end(self) -> TurnEnd | None:
+        """Plain text with which the template asks the model to close its answer."""
+        return TurnEnd(_APRIEL_ANSWER_END, None) if _APRIEL_ANSWER_END in self.text else None
 
     @functools.cached_property
     def turn_end(self) -> TurnEnd | None:
@@ -113,10 +126,10 @@ class ChatTemplate:
         def model_end_tokens() -> set[int]:
             return TokenizerFiles(request.model, request.stock_only).end_tokens() if request.model.name else set()
 
-        def render(messages: Messages) -> str:
-            return self._render(messages, None, request.template_args, lambda _: None)
+        return find_turn_end(self._render_finished, self._tokens.get("eos_token"), self._look_up, model_end_tokens)
 
-        return find_turn_end(render, self._tokens.get("eos_token"), self._look_up, model_end_tokens)
+    def _render_finished(self, messages: Messages) -> str:
+        return self._render(messages, None, self._request.template_args, lambda _: None)
 
     @functools.cached_property
     def _adapter_template(self) -> str | None:
