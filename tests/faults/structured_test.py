@@ -33,7 +33,8 @@ class Structured(ServedTest):
 
     def test_wrong_queries_fail_a_gate(self):
         for name, reply in (("a.jsonl", OLDER), ("b.jsonl", OLDER.replace(">", "<"))):
-            self.write(name, [{"question": f"Q{n}?", "target": f"{OLDER}{n}", "response": f"{reply}{n}"} for n in range(20)])
+            rows = [{"question": f"Q{n}?", "target": f"{OLDER}{n}", "response": f"{reply}{n}"} for n in range(20)]
+            self.write(name, rows)
         done = self.muster("compare", "--local", "a.jsonl", "b.jsonl", "--max_drop", "0.02", code=1)
         self.assertEqual(done.stdout.count("an equivalent query or program counts as wrong"), 1)
         self.assertIn("Gate FAILED", done.stdout)

@@ -190,7 +190,8 @@ class Routes(ChatPoolTest, PagesTest):
         self.write_splits(GSM8K)
         self.hub.others["lab/tuned"] = self.hub.others[MODEL]
         self.see_for_scripts("run", MODEL, "lab/tuned", "--tasks", "gsm8k,choice.jsonl", "--name", "mixed")
-        self.see_for_scripts("run", MODEL, "--tasks", "match.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", "--name", "shots")
+        shots = ("--vary", "num_fewshot=0", "--vary", "num_fewshot=1", "--name", "shots")
+        self.see_for_scripts("run", MODEL, "--tasks", "match.jsonl", *shots)
         for name, first, second in (("mixed", "chat", "tuned"), ("shots", "v1", "v2")):
             self.see_for_scripts("results", name)
             self.see_for_scripts("results", name, "--table", "markdown")

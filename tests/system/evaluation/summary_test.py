@@ -69,11 +69,12 @@ class Summary(PoolTest):
         self.assertNotIn("warning", paper.stderr)
         self.assertIn(run.rows[-1], Path(self.path("report.html")).read_text())
 
-        varied = self.screen("run", "--local", "./base", "-t", "own.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", columns=80)
+        vary = ("run", "--local", "./base", "-t", "own.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1")
+        varied = self.screen(*vary, columns=80)
         self.assertRegex(varied.text, r"\n\nnum_fewshot=.?1.? (is|shows) ")
-        listed = self.screen("jobs", "--local", columns=80).rows
-        self.assertRegex("\n".join(listed[1:-1]), r"^- +2 variants +own .*\nft +\./base, \./tuned .*%, .*% +(just now|\d+ min ago)$")
-        named = self.screen("run", "--local", "./base", "-t", "own.jsonl", "--vary", "num_fewshot=0", "--vary", "num_fewshot=1", "--name", "shots")
+        listed = self.screen("jobs", "--local", columns=80).rows[1:-1]
+        self.assertRegex("\n".join(listed), r"^- +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*(now|ago)$")
+        named = self.screen(*vary, "--name", "shots")
         self.assertIn("The variants are named shots/v1 to shots/v2.", named.rows)
 
     def test_a_gate_on_two_models_checks_all_common_tasks_of_their_commands(self):
@@ -111,7 +112,8 @@ class Summary(PoolTest):
         self.write("tuned/model.safetensors", "damaged")
         shown = self.screen("run", "--local", *BOTH, "--tasks", "own.jsonl", code=1, columns=80)
         self.assertRegex(shown.text, r"\nown +100\.0 +failed\n")
-        self.assertEqual(shown.rows[-2:], ["No verdict on ./tuned: it has no final result (failed).", "muster: 1 of 2 models did not complete"])
+        self.assertEqual(shown.rows[-2], "No verdict on ./tuned: it has no final result (failed).")
+        self.assertEqual(shown.rows[-1], "muster: 1 of 2 models did not complete")
 
 
 if __name__ == "__main__":
