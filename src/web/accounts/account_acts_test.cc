@@ -15,7 +15,14 @@ namespace {
 
 using testing::HasSubstr;
 
-class AccountActsTest : public AccountsStage {};
+class AccountActsTest : public AccountsStage {
+ protected:
+  // An estimate names the machines only once the website has read the pool.
+  void SetUp() override {
+    AccountsStage::SetUp();
+    while (ask("GET", "/pool", "").status == 503) std::this_thread::yield();
+  }
+};
 
 TEST_P(AccountActsTest, ARunIsOrderedInTheNameOfWhoeverAsks) {
   add("Ada");
