@@ -313,6 +313,8 @@ class ComparisonReport {
       out["overall"] = overall->json();
     out["warnings"] = results::compared_warnings(a_, b_, leading_.tasks);
     out["summary"] = results::summary_json(models_, summary());
+    // A typed name may be a folder's whole path, which this JSON never has.
+    for (Json& model : out["summary"]["models"]) model.erase("model");
     for (const std::string& warning : gate_ ? gate_->warnings : std::vector<std::string>())
       print_run_note("warning: " + warning);
     std::printf("%s\n", out.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
