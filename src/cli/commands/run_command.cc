@@ -121,8 +121,8 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   add_local_flag(*command);
   add_slurm_run_flags(*command, options->slurm);
   command->footer(
-      "Models that come first need no --llm_name. Examples:\n  muster run EleutherAI/pythia-14m "
-      "--tasks tinyMMLU,tinyHellaswag\n  muster run --local ./base ./tuned --tasks questions.csv");
+      "Models that come first need no --llm_name. Example:\n  muster run --local "
+      "EleutherAI/pythia-14m ./tuned --tasks tinyMMLU,questions.csv");
   commands["run"] = [options, command] {
     options->command = recorded_command(*command);
     const LocalRunTarget target{.server = options->server,
