@@ -18,7 +18,7 @@ class Structured(ServedTest):
 
     def verdicts(self, pairs, *flags):
         name = self.write("predictions.jsonl", [{"label": target, "predict": reply} for target, reply in pairs])
-        lines = self.muster("score", name, "--rows", *flags).stdout.splitlines()
+        lines = self.muster("score", name, "--json", *flags).stdout.splitlines()
         return [json.loads(line)["cause"] == "right" for line in lines]
 
     def test_the_whole_answer_counts(self):

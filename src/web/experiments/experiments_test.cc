@@ -96,8 +96,15 @@ TEST_P(ExperimentPagesTest, AnExperimentSaysWhichPartsHaveNoScore) {
 }
 
 TEST_P(ExperimentPagesTest, TwoRunsHaveTheSummaryOfTheirExperimentAndOthersSeeNoPath) {
-  save(checkpoint('1', "plan/a"), {graded_sums(std::vector(8, pb::MISS_NONE))});
-  save(checkpoint('2', "plan/b"), {graded_sums(std::vector(8, pb::MISS_NO_ANSWER))});
+  std::vector questions(8, secret_sum());
+  for (size_t i = 0; i < questions.size(); ++i) questions[i].context += std::to_string(i);
+  const auto answered = [&](pb::Miss miss) {
+    Answered sums = graded_sums(std::vector(questions.size(), miss));
+    sums.task = task_with("gsm8k", questions);
+    return sums;
+  };
+  save(checkpoint('1', "plan/a"), {answered(pb::MISS_NONE)});
+  save(checkpoint('2', "plan/b"), {answered(pb::MISS_NO_ANSWER)});
   save_experiment('e', "x", {{"./base", '1'}, {"./lora", '2'}});
   const std::string whole = "/summary?verdict=leading&experiment=" + id_of('e');
   const std::string pair = "/summary?verdict=leading&a=" + id_of('1') + ".1&b=" + id_of('2') + ".1";

@@ -154,7 +154,8 @@ class ChatRuns(PoolTest):
         Path(self.model, "chat_template.jinja").write_text("{{ messages }}")
         self.assertIn("add --apply_chat_template", self.done(*job, "--force")["table"])
         sweep = self.attempt("--llm_name", shutil.copytree(self.model, self.path("copy")), *job)
-        self.assertRegex(sweep.stdout, "and 1 more: .*add --apply_chat_template")
+        self.assertRegex(sweep.stdout, "\nwarning: the model has a chat template.*add --apply_chat_template")
+        self.assertEqual(sweep.stdout.count("add --apply_chat_template"), 1)
         self.assertNotIn("add --apply", self.done(*job, "--apply_chat_template", env=CHILD)["table"])
 
 

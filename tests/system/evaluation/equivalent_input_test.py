@@ -43,7 +43,7 @@ class EquivalentInput(PoolTest):
         for pattern in (r"is (\d+)", r"#### (\S+)"):
             Path(self.path("sums.task.json")).write_text(json.dumps({"pattern": pattern, "target_format": "pattern"}))
             jobs.append(self.job(self.model, "--tasks", file, "--gen_kwargs", "max_gen_toks=2"))
-        compared = self.muster("compare", *jobs)
+        compared = self.muster("compare", *jobs, "--verbose")
         self.assertIn("On the same 2 items", compared.stdout)
         self.assertIn("each run is scored by its own targets", " ".join(compared.stdout.split()))
         Path(file).write_text(Path(file).read_text().replace("1+1", "2+0"))

@@ -127,7 +127,7 @@ class ScoreCommand(unittest.TestCase):
         self.assert_refused(self.score(self.write([good | {"target": " "}])), "line 1", "target is empty")
         partial = self.score(self.write([good, good | {"target": " "}]))
         self.assertEqual(partial.returncode, 0)
-        self.assertIn("leaves out 1 of 2 rows without a target, first line 2", partial.stderr)
+        self.assertIn("warning: the score leaves out 1 of 2 rows without a target, first line 2", partial.stdout)
         self.assert_refused(self.score(self.write([good | {"response": ["a", "b"]}])), "line 1", "response")
         name = self.write([good])
         self.assert_refused(self.score(name, "--scorer", "number"), "cannot use", "line 1")

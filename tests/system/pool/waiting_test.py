@@ -59,7 +59,7 @@ class Waiting(unittest.TestCase):
         self.addCleanup(os.close, main)
         self.addCleanup(os.close, side)
         fcntl.ioctl(side, termios.TIOCSWINSZ, struct.pack("4H", 50, 200, 0, 0))
-        env = {**os.environ, **self.pool.address()}
+        env = {**os.environ, **self.pool.address(), "CI": "", "TERM": "xterm", "NO_COLOR": "1"}
         subprocess.run([self.pool.program, *arguments], stdout=side, env=env, check=True, timeout=WAIT_S)
         os.write(side, b"\0")
         printed = b""
