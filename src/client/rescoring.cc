@@ -136,8 +136,7 @@ Result<pb::ItemScores> regrade_stored_answers(wire::ItemCursor answers, const ev
     };
   }
   MUSTER_TRY(const GradedTask graded,
-             grade_stored_task(std::move(answers), task, run.request().repeats(), grading, result,
-                               scores));
+             grade_stored_task(std::move(answers), task, run, grading, result, scores));
   if (graded.applied.failure) return fail(*graded.applied.failure);
   if (!graded.applied.info || scores.items_size() != stored->items())
     return fail(Code::kUnsupported, "some items have no generated text");
@@ -195,7 +194,7 @@ Result<std::vector<roles::Responses>> read_settled(wire::ItemCursor answers,
 }
 
 Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskData& task,
-                                     uint32_t repeats, const host::Grading& grading,
+                                     const pb::JobRow& run, const host::Grading& grading,
                                      pb::TaskResult& result, pb::ItemScores& scores) {
   GradedTask graded;
   if (!may_have_texts(result)) return graded;
@@ -203,7 +202,7 @@ Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskD
   MUSTER_TRY(const auto settled,
              read_settled(std::move(answers), task, scores.items().empty() ? &scores : nullptr));
   const host::AnsweredPart part(task, settled);
-  MUSTER_TRY(host::AnsweredTask answered, host::final_answers(part, settled, repeats));
+  MUSTER_TRY(host::AnsweredTask answered, host::final_answers(part, settled, run));
   if (!answered.has_only_texts() || std::cmp_not_equal(scores.items_size(), settled.size()))
     return graded;
   const eval::TaskData& answered_task = *answered.data;
@@ -257,8 +256,7 @@ Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGr
     pb::TaskResult result = wire::with_item_metrics(stored);
     pb::ItemScores scores;
     MUSTER_TRY(const GradedTask graded,
-               grade_stored_task(run.answers(task.task), task, row.request().repeats(), grading,
-                                 result, scores));
+               grade_stored_task(run.answers(task.task), task, row, grading, result, scores));
     if (asked.on_task) MUSTER_TRY_STATUS(asked.on_task(graded));
     if (!asked.grading.is_automatic())
       MUSTER_TRY_STATUS(collected.add(graded, std::move(result), std::move(scores)));

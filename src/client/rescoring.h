@@ -43,7 +43,7 @@ struct GradedTask {
 // If `scores` has no items, it first gets the stored ones. Documents with a failed item are removed
 // from it, with a note.
 Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskData& task,
-                                     uint32_t repeats, const host::Grading& grading,
+                                     const pb::JobRow& run, const host::Grading& grading,
                                      pb::TaskResult& result, pb::ItemScores& scores);
 
 struct RunGrading {

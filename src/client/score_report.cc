@@ -144,8 +144,7 @@ Status grade_reported_tasks(PoolClient& pool, const pb::JobRow& row,
     const auto is_mean = [](const pb::Metric& metric) { return metric.traits().is_mean(); };
     if (std::ranges::none_of(result.metrics(), is_mean)) continue;
     const eval::TaskData& task = *std::ranges::find(tasks, scores.task(), &eval::TaskData::task);
-    MUSTER_TRY_STATUS(grade_stored_task(run.answers(task.task), task, row.request().repeats(), {},
-                                        result, scores));
+    MUSTER_TRY_STATUS(grade_stored_task(run.answers(task.task), task, row, {}, result, scores));
   }
   host::add_group_grades(evaluation.result);
   return {};

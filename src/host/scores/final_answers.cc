@@ -6,6 +6,7 @@
 #include "eval/tasks/evaluate.h"
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
+#include "wire/route.h"
 #include "wire/segments.h"
 
 namespace muster::host {
@@ -20,7 +21,7 @@ pb::Miss obstacle_of(const eval::Request& request, const eval::Response& answer,
 
 // A served text lacks its stop string, so it may have been any of them.
 std::string ending_stop_string(const eval::Generation& generation, const eval::Response& answer,
-                               pb::Ending ending) {
+                               pb::Ending ending, bool is_private) {
   if (ending != pb::ENDING_STOP_STRING) return "";
   const std::string text(eval::split_thinking(generation, answer).answer);
   size_t first = std::string::npos;
@@ -29,8 +30,10 @@ std::string ending_stop_string(const eval::Generation& generation, const eval::R
     const size_t at = text.find(stop);
     if (at > first) continue;
     if (std::exchange(first, at) != at) found.clear();
+    const bool is_shown = !is_private || stop.find_first_not_of(" \t\r\n") == std::string::npos;
     found.append(found.empty() ? "" : " or ")
-        .append(Json(stop).dump(-1, ' ', false, Json::error_handler_t::replace));
+        .append(is_shown ? Json(stop).dump(-1, ' ', false, Json::error_handler_t::replace)
+                         : "of the task");
   }
   return found;
 }
@@ -38,9 +41,14 @@ std::string ending_stop_string(const eval::Generation& generation, const eval::R
 }  // namespace
 
 Result<AnsweredTask> final_answers(const AnsweredPart& part,
-                                   const std::vector<roles::Responses>& settled, uint32_t repeats) {
+                                   const std::vector<roles::Responses>& settled,
+                                   const pb::JobRow& run) {
   const eval::TaskData& task = part.data();
-  AnsweredTask answered{.data = &task, .rounds = eval::samples_per_document(task, repeats)};
+  AnsweredTask answered{.data = &task,
+                        .rounds = eval::samples_per_document(task, run.request().repeats())};
+  // On a pool, a result's notes have more readers than an upload's texts.
+  const wire::Route route = wire::route_of(run);
+  const bool are_stops_private = route.is_upload() && route.answered_by == wire::AnsweredBy::kPool;
   if (task.items.size() % answered.rounds != 0)
     return fail(Code::kDataLoss, task.task + ": the items do not match --repeats");
   for (size_t i = 0; i < task.items.size(); ++i) {
@@ -54,8 +62,8 @@ Result<AnsweredTask> final_answers(const AnsweredPart& part,
     if (requests.size() == 1 && requests.front().kind == eval::Kind::kGenerate) {
       answered.obstacles.push_back(
           obstacle_of(requests.front(), answers.front(), whole.front().ending()));
-      answered.stops.push_back(
-          ending_stop_string(requests.front().generation, answers.front(), whole.front().ending()));
+      answered.stops.push_back(ending_stop_string(requests.front().generation, answers.front(),
+                                                  whole.front().ending(), are_stops_private));
     }
     for (size_t j = 0; j < answers.size(); ++j) {
       answers[j].text = eval::answer_text(requests[j].generation, answers[j]);

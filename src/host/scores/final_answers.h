@@ -11,8 +11,9 @@
 namespace muster::host {
 
 // The answers to the items of `part`, without thinking and stop strings. `settled` has those of the
-// whole task, and `repeats` is the job's. kDataLoss if they do not match the items.
+// whole task. kDataLoss if they do not match the items.
 Result<AnsweredTask> final_answers(const AnsweredPart& part,
-                                   const std::vector<roles::Responses>& settled, uint32_t repeats);
+                                   const std::vector<roles::Responses>& settled,
+                                   const pb::JobRow& run);
 
 }  // namespace muster::host

@@ -242,7 +242,6 @@ Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& sc
   if (command.responses->size() != tasks.size()) {
     return fail(Code::kDataLoss, "the answers do not match the job's tasks");
   }
-  const uint32_t repeats = command.row.request().repeats();
   std::map<size_t, AnsweredPart> parts;
   std::vector<AnsweredTask> answered;
   for (size_t i = 0; i < tasks.size(); ++i) {
@@ -252,7 +251,7 @@ Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& sc
       return fail(Code::kDataLoss, tasks[i].task + ": the answers do not match the requests");
     const AnsweredPart& part = parts.try_emplace(i, tasks[i], responses).first->second;
     if (part.has_failures() && part.indices().empty()) continue;
-    MUSTER_TRY(answered.emplace_back(), final_answers(part, responses, repeats));
+    MUSTER_TRY(answered.emplace_back(), final_answers(part, responses, command.row));
   }
   MUSTER_TRY(ScorerOutcome outcome, call_scorer(scorer, std::move(answered), tasks));
   JobEvaluation evaluation;
