@@ -13,8 +13,8 @@
 
   const kMaxJobs = 50;
   const done = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], limit: kMaxJobs } }, signal }));
-  // Unless the reader has asked for this tab, the one that has ranks opens instead.
-  const may_leave = $derived(place.query.size === 0 && (session.user !== null || session.is_local));
+  // Unless the reader has asked for this tab, the one that has ranks opens instead. The page itself may add `show`.
+  const may_leave = $derived([...place.query.keys()].every((key) => key === 'show') && (session.user !== null || session.is_local));
   const own = resource((signal) => GET('/boards', { params: { query: { limit: 1, verdict: 'leading' } }, signal }), { when: () => may_leave });
   $effect(() => {
     if (may_leave && own.data?.items.length) go(kOwnBoards, { replace: true });
