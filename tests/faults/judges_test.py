@@ -101,7 +101,7 @@ class Judges(ChatPoolTest):
         self.assertEqual(written["muster"]["grading"]["capitals"]["rules_score"], 0.25)
         del written["muster"]["grading"]["capitals"]["rules_edition"]
         results.write_text(json.dumps(written))
-        self.assertIn("another edition of the rules scored run A", self.succeed(*gate).stderr)
+        self.assertIn("Another edition of the rules scored out,", self.succeed(*gate).stderr)
 
         def answer(document, text):
             """Changes a text but not its verdict, as if earlier rules had read it otherwise."""
