@@ -221,12 +221,10 @@ Status apply_other_served_args(const std::vector<std::string>& words, LmEvalFlag
   flags.model_args.clear();
   std::vector<std::string> unknown;
   for (const KeyValue& pair : pairs) {
-    if (pair.key == "seed") {
-      flags.model_args.push_back(pair.word());
-    } else if (pair.key == "max_gen_toks") {
+    if (pair.key == "max_gen_toks") {
       flags.gen_kwargs.insert(flags.gen_kwargs.begin(), pair.word());
-    } else if (pair.key == "think_end_token" || pair.key == "enable_thinking" ||
-               pair.key == "chat_template_args") {
+    } else if (pair.key == "seed" || pair.key == "think_end_token" ||
+               pair.key == "enable_thinking" || pair.key == "chat_template_args") {
       flags.model_args.push_back(pair.word());
     } else {
       unknown.push_back(pair.key);

@@ -98,7 +98,7 @@ Parts unfenced_code(Syntax syntax, std::string_view text) {
       if (line.ends_with('.') && !line.ends_with(" .")) line.remove_suffix(1);
       parts.push_back(line);
     } else if (is_open) {
-      parts.back() = {parts.back().data(), line.data() + line.size()};
+      parts.back() = std::string_view(parts.back().begin(), line.end());
     } else {
       parts.push_back(line);
       is_open = true;

@@ -52,8 +52,7 @@ TEST(StructuredTargets, QueriesCompareByTokens) {
        "Use `SELECT name FROM pets WHERE age > 3` on `pets`.",
        "SELECT name FROM pets WHERE age > 3\n```\nThat is all.",
        "Sure! Here it is:\n\nSELECT name FROM pets WHERE age > 3\n\nIt lists them.",
-       "Try:\n```sql\n-- Old pets\nSELECT name FROM pets WHERE age > "
-       "3\n```\nOutput:\n```\nRex\n```"},
+       "So:\n```sql\n-- Old\nSELECT name FROM pets WHERE age > 3\n```\nOutput:\n```\nRex\n```"},
       {"SELECT name FROM pets WHERE age < 3", "SELECT name FROM pets WHERE age >= 3",
        "SELECT name FROM pets WHERE age > 3.5", "SELECT name FROM pets WHERE age > -3"});
   expect_verdicts("select name from pets", {},
@@ -105,7 +104,7 @@ TEST(StructuredTargets, JsonComparesByValueAndSaysWhatDiffers) {
 }
 
 TEST(StructuredTargets, SpacingNeverCountsAndAValueAlwaysDoes) {
-  std::mt19937 random(7);
+  std::mt19937 random(7);  // NOLINT(bugprone-random-generator-seed): a failure must repeat.
   // A token with a slash has a right and a wrong form.
   for (const char* pattern :
        {"SELECT |a/b|,|COUNT/SUM|(|*|)| FROM |t/u| WHERE |n|>=/>|3/30| AND / OR |s|=/<>|'x y'/'xy'",

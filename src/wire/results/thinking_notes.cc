@@ -148,7 +148,7 @@ std::string reasoning_effort_of(const Json& asked, std::string_view prompt) {
   if (const size_t label = system.find(kLabel);
       label != std::string_view::npos && system.starts_with("<|start|>system")) {
     const std::string_view rest = system.substr(label + kLabel.size());
-    return printable(std::string(rest.substr(0, rest.find('\n'))), kMaxEffortBytes);
+    return printable(rest.substr(0, rest.find('\n')), kMaxEffortBytes);
   }
   return asked.is_string() ? printable(asked.get<std::string>(), kMaxEffortBytes) : "";
 }
