@@ -24,7 +24,7 @@ class Readme(ChatPoolTest):
     def test_the_command_for_a_pool(self) -> None:
         command = re.findall(r"^    (muster run (?!--local).*)", (ROOT / "README.md").read_text(), re.MULTILINE)[0]
         words = shlex.split(command, comments=True)[1:]
-        self.publish_model(words[words.index("--llm_name") + 1])
+        self.publish_model(words[1])
         self.write_splits(GSM8K | {"google/IFEval/train": IFEVAL})
         (self.data / "tokenizers/punkt_tab").mkdir(parents=True)  # Otherwise ifeval would download it.
         self.start_hub_pool()
