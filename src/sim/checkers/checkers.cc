@@ -52,6 +52,7 @@ std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger,
   add_checkers_of_trust(all);
   add_checkers_of_lone_answers(all);
   add_checkers_of_shares(all);
+  add_checkers_of_progress(all);
   add_checkers_of_mail(all);
   return std::move(all.list);
 }

@@ -73,6 +73,7 @@ void add_checkers_of_open_jobs(AllCheckers& all);
 void add_checkers_of_trust(AllCheckers& all);
 void add_checkers_of_lone_answers(AllCheckers& all);
 void add_checkers_of_shares(AllCheckers& all);
+void add_checkers_of_progress(AllCheckers& all);
 void add_checkers_of_mail(AllCheckers& all);
 
 // Every checker there is.

@@ -34,9 +34,10 @@ bool has_swapper(const Plan& plan) {
 
 // Liars who say the same, or one vote an item: then a wrong value may win, of what they were
 // asked.
-bool only_liars_voted(const pb::Settled& settled, World& world, Ledger& ledger) {
+bool only_liars_voted(const pb::Record& verdict, World& world, Ledger& ledger) {
+  const pb::Settled& settled = verdict.settled();
   return std::all_of(settled.votes().begin(), settled.votes().end(), [&](const auto& vote) {
-    const KnownRecord* known = ledger.find_vote(vote, settled.item());
+    const KnownRecord* known = ledger.find_vote(verdict, vote);
     const Node* voter = known == nullptr ? nullptr : world.find(known->author);
     const bool lies = voter != nullptr && (!voter->engine.lie.empty() || voter->insider);
     return lies && ledger.was_asked(*known);
@@ -135,7 +136,7 @@ class VotesAreSound final : public Checker {
     const ItemKey key = item_key(known.record, settled.item());
     std::set<std::string> machines, owners, models;
     for (const std::string& bytes : settled.votes()) {
-      const KnownRecord* vote = ledger_.find_vote(bytes, settled.item());
+      const KnownRecord* vote = ledger_.find_vote(known.record, bytes);
       const bool is_vote = vote != nullptr && vote->record.job() == known.record.job() &&
                            vote->record.run() == known.record.run();
       if (!is_vote) return wrong(name_of(key) + " counts something that is no vote on it");
@@ -309,7 +310,7 @@ class NumbersAreRight final : public Checker {
       // Other checkers follow a long text. It never equals its target, nor does its first segment.
       if (!is_long_text(items.item(i).requests.front()) &&
           !is_allowed(settled.numeric_class(), value, items.item(i).requests, noise) &&
-          !only_liars_voted(settled, world_, ledger_)) {
+          !only_liars_voted(found->second.back()->record, world_, ledger_)) {
         return wrong(name_of(key) + " has a value that no honest machine of its class gives");
       }
       if (items.task(i) >= answers.size()) return wrong("the result lacks a task");
@@ -353,7 +354,7 @@ class NoWrongTextIsSettled final : public Checker {
     const pb::Settled& settled = known.record.settled();
     const auto asked =
         asked_.find({item_key(known.record, settled.item()), settled.request_digest()});
-    if (asked == asked_.end() || only_liars_voted(settled, world_, ledger_)) return;
+    if (asked == asked_.end() || only_liars_voted(known.record, world_, ledger_)) return;
     const auto& [question, prefix] = asked->second;
     if (is_long_text(question) ? !is_possible_segment(settled.responses(0), question, prefix)
                                : !is_possible_text(settled.responses(0), question)) {
@@ -393,7 +394,7 @@ class NoiseIsNotExploited final : public Checker {
     if (world_.now() - first > seconds(4)) return;  // The shortest quorum wait is 5 s.
     std::set<int> choices;
     for (const std::string& bytes : settled.votes()) {
-      const KnownRecord* vote = ledger_.find_vote(bytes, settled.item());
+      const KnownRecord* vote = ledger_.find_vote(record, bytes);
       if (vote != nullptr) choices.insert(best_choice(vote->record.answer()));
     }
     if (choices.size() > 1) wrong(name_of(key) + " is a near tie and got no third vote");

@@ -51,7 +51,7 @@ class LoneAnswersAreTrusted final : public Checker {
     // A late vote may precede the one that counts.
     bool has_trusted_vote = false;
     for (const std::string& digest : record.settled().votes()) {
-      const KnownRecord* vote = ledger_.find_vote(digest, record.settled().item());
+      const KnownRecord* vote = ledger_.find_vote(record, digest);
       has_trusted_vote |= vote != nullptr && may_stand_alone(record, vote->author);
     }
     if (!has_trusted_vote) wrong(item + " stands on the answer of a machine that is not trusted");

@@ -117,7 +117,7 @@ class UncheckedRepliesAreHeld final : public Checker {
     const pb::Settled& settled = known.record.settled();
     if (std::cmp_greater_equal(settled.votes_size(), row->request().redundancy())) return;
     for (const std::string& digest : settled.votes()) {
-      const KnownRecord* vote = ledger_.find_vote(digest, settled.item());
+      const KnownRecord* vote = ledger_.find_vote(known.record, digest);
       if (vote != nullptr && vote->owner == row->researcher()) return;
     }
     wrong(name_of_reply({row->job(), settled.item()}) + " is settled with too few votes");

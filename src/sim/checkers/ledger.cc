@@ -184,7 +184,8 @@ KnownRecord* Ledger::find(const Digest& digest) {
   return found == records_.end() ? nullptr : &found->second;
 }
 
-const KnownRecord* Ledger::find_vote(const std::string& digest, uint32_t item) {
+const KnownRecord* Ledger::find_vote(const pb::Record& verdict, const std::string& digest) {
+  const uint32_t item = verdict.settled().item();
   const auto parsed = Digest::from_bytes(digest);
   const KnownRecord* known = parsed ? find(*parsed) : nullptr;
   if (known == nullptr) return nullptr;

@@ -48,8 +48,8 @@ class Ledger {
 
   [[nodiscard]] const pb::View& view() const { return view_; }
   KnownRecord* find(const Digest& digest);
-  // The answer to the item in the record with this digest; null if there is none.
-  const KnownRecord* find_vote(const std::string& digest, uint32_t item);
+  // The answer that the verdict on an item names by this digest; null if there is none.
+  const KnownRecord* find_vote(const pb::Record& verdict, const std::string& digest);
   // The same, without hashing it when it is just what was learnt under its signature.
   KnownRecord* find(const pb::SignedRecord& record);
   // The entries of the records that a change stores.

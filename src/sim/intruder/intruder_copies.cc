@@ -7,21 +7,24 @@
 namespace muster::sim {
 
 bool EndlessCopy::replaces(pb::Envelope& envelope) {
-  const bool is_joiner = voice_.does(Act::kDragsCopy), is_source = voice_.does(Act::kPadsCopy);
+  const bool is_joiner = voice_.does(Act::kDragsCopy) || voice_.does(Act::kFloodsSource);
+  const bool is_source = voice_.does(Act::kPadsCopy);
   if (envelope.has_copy_progress()) return is_joiner || is_source;
   return (is_joiner && drags(envelope)) || (is_source && pads(envelope));
 }
 
-bool EndlessCopy::drags(const pb::Envelope& envelope) {
-  // Every 2 s. That would keep a copy alive, and still fits on the slowest link.
-  constexpr uint32_t kRepeatedBytes = 26 << 10;
-  if (envelope.has_subscribe() && envelope.subscribe().digests().empty()) request_ = envelope;
+bool EndlessCopy::drags(pb::Envelope& envelope) {
+  const bool floods = voice_.does(Act::kFloodsSource);
+  if (envelope.subscribe().copying() && envelope.subscribe().digests().empty()) {
+    if (floods) envelope.mutable_subscribe()->set_max_bytes(UINT32_MAX);
+    request_ = envelope;
+  }
   if (!envelope.has_caught_up() && !envelope.has_subscribe()) return false;
   claim_progress();
   if (!envelope.has_caught_up()) return false;
   if (!request_) return true;
   request_->mutable_subscribe()->set_cursor(0);
-  request_->mutable_subscribe()->set_max_bytes(kRepeatedBytes);
+  request_->mutable_subscribe()->set_max_bytes(floods ? UINT32_MAX : 64 << 10);
   voice_.say_later({}, *request_);
   return true;
 }

@@ -18,7 +18,7 @@ class EndlessCopy {
   bool replaces(pb::Envelope& envelope);
 
  private:
-  bool drags(const pb::Envelope& envelope);
+  bool drags(pb::Envelope& envelope);
   bool pads(pb::Envelope& envelope);
   void claim_progress();
 

@@ -45,6 +45,7 @@ const std::vector<ActDraw>& all_acts() {
       {Act::kUnableForEver, "unable for ever"},
       {Act::kSaysCoordinator, "says coordinator"},
       {Act::kDragsCopy, "drags copy"},
+      {Act::kFloodsSource, "floods source"},
       {Act::kPadsCopy, "pads copy"},
   };
   return acts;
@@ -68,7 +69,7 @@ bool is_of_store(Act act) {
          act == Act::kAcknowledgesNothing || act == Act::kFeedsNothing || act == Act::kNeverAtEnd ||
          act == Act::kFeedsNonsense || act == Act::kRefuses || act == Act::kDrips ||
          act == Act::kTrickles || act == Act::kWithholds || act == Act::kDragsCopy ||
-         act == Act::kPadsCopy;
+         act == Act::kFloodsSource || act == Act::kPadsCopy;
 }
 
 bool is_of_worker(Act act) {

@@ -52,8 +52,9 @@ enum class Act {
   // Of another office.
   kSaysCoordinator,  // That it is one, in its Hello.
   // These need a copy that takes time, so they come last and are drawn with old runs.
-  kDragsCopy,  // A joiner that reports progress and asks for the same records for ever.
-  kPadsCopy,   // A member that reports progress and feeds a joiner the same records for ever.
+  kDragsCopy,     // A joiner that reports progress and asks for the same records for ever.
+  kFloodsSource,  // The same, and each of its requests is for as much as a source will send.
+  kPadsCopy,      // A member that reports progress and feeds a joiner the same records for ever.
 };
 
 struct ActDraw {

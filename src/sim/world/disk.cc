@@ -232,6 +232,23 @@ roles::FoundJobs ServerDisk::find(const roles::FindJobs& find) const {
   return found;
 }
 
+// The tasks of a simulated job have equally many items.
+std::map<uint32_t, const pb::ItemResult*> ServerDisk::answers_of(const pb::JobRow& row) const {
+  std::map<uint32_t, const pb::ItemResult*> answers;
+  const auto& tasks = row.request().tasks();
+  for (auto it = items.lower_bound({row.job(), row.run(), "", 0}); it != items.end(); ++it) {
+    const auto& [key, chunk] = *it;
+    if (std::get<0>(key) != row.job() || std::get<1>(key) != row.run()) break;
+    const auto task = std::find(tasks.begin(), tasks.end(), chunk.task()) - tasks.begin();
+    uint32_t index = static_cast<uint32_t>(task) * chunk.items() + chunk.first();
+    for (const pb::ItemResult& item : chunk.results()) {
+      if (!item.votes().empty()) answers[index] = &item;
+      ++index;
+    }
+  }
+  return answers;
+}
+
 pb::ItemChunk ServerDisk::chunk_of(const pb::JobRow& row, const std::string& task,
                                    uint32_t item) const {
   for (auto it = items.lower_bound({row.job(), row.run(), task, 0}); it != items.end(); ++it) {

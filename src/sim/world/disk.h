@@ -65,6 +65,8 @@ struct ServerDisk {
   void apply(const roles::Change& change);
   [[nodiscard]] roles::server::ServerState state() const;
   [[nodiscard]] roles::FoundJobs find(const roles::FindJobs& find) const;
+  // The run's items that have an answer, by their index in the job.
+  [[nodiscard]] std::map<uint32_t, const pb::ItemResult*> answers_of(const pb::JobRow& row) const;
 
  private:
   void revise(const roles::ReviseJob& revision);

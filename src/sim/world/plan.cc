@@ -4,6 +4,7 @@
 #include <array>
 #include <functional>
 
+#include "sim/world/churn.h"
 #include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_tasks.h"
 
@@ -711,6 +712,9 @@ constexpr NatureDraw kNatures[] = {
     {"old runs", 8, age_pool},
     {"dragged copy", 60, prolong_copy<Act::kDragsCopy>},
     {"padded copy", 60, prolong_copy<Act::kPadsCopy>},
+    {"flooded copy", 60, prolong_copy<Act::kFloodsSource>},
+    {"spot machines", 40, replace_workers_often},
+    {"night", 30, replace_workers_overnight},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {

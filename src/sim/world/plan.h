@@ -118,6 +118,7 @@ struct Plan {
   double noise = 0;                        // Of the models, as in ModelClass.
   Duration freezing{};                     // Building requests takes up to so much.
   bool take_overs = false;  // Most faults strike coordinators, of which there are two.
+  bool has_churn = false;   // See churn.h.
   Duration retain{};        // For which records of runs that are over are kept.
   Weather weather;          // While it hurts; afterwards nothing is lost.
   Instant healed{};         // From here on nothing goes wrong any more.
