@@ -1,5 +1,8 @@
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "roles/database.h"
 
 namespace muster::roles {
@@ -12,5 +15,20 @@ namespace muster::roles {
 // is new alone, a successor has yet to hear of what was settled before it, and a message may come
 // late.
 pb::ItemChunk kept_items(const pb::ItemChunk& before, const SaveItems& save);
+
+// A chunk as a database has it. Either part is empty if it has no such item.
+struct KeptChunkParts {
+  pb::ItemChunk results;  // Of the items that have settled or failed.
+  // The unfinished answers of the others (stored_answers.h). They are apart, because a machine that
+  // could read them could copy them.
+  pb::ItemChunk unfinished;
+};
+// Both parts once `save` is written. An open item whose result has a request digest replaces its
+// unfinished answer, perhaps by none. `revoked` is as in keep_own_votes().
+KeptChunkParts kept_chunk(const KeptChunkParts& before, const SaveItems& save,
+                          const std::set<std::string>& revoked);
+
+// Whether unfinished answers are all that the chunk reports, so that the results stay as they are.
+[[nodiscard]] bool reports_only_unfinished(const pb::ItemChunk& chunk);
 
 }  // namespace muster::roles

@@ -9,7 +9,7 @@ namespace {
 
 // The bytes never leave the process, so their order is the machine's.
 struct ReusableHeader {
-  uint32_t item, bytes, first_votes;
+  uint32_t item, bytes, first_votes, responses;
 };
 
 ReusableHeader reusable_header(std::string_view encoded) {
@@ -24,7 +24,8 @@ ReusableHeader reusable_header(std::string_view encoded) {
 
 std::string ReusableAnswers::encode(uint32_t item, const pb::ItemResult& result) {
   const ReusableHeader header{item, static_cast<uint32_t>(result.ByteSizeLong()),
-                              static_cast<uint32_t>(result.first_votes_size())};
+                              static_cast<uint32_t>(result.first_votes_size()),
+                              static_cast<uint32_t>(result.responses_size())};
   std::string encoded(reinterpret_cast<const char*>(&header), sizeof header);
   result.AppendToString(&encoded);
   return encoded;
@@ -57,12 +58,13 @@ ReusableAnswers ReusableAnswers::take_batch(size_t bytes) {
   return batch;
 }
 
-std::map<uint32_t, ReusableAnswers> ReusableAnswers::with_first_votes() const {
+std::map<uint32_t, ReusableAnswers> ReusableAnswers::with_first_votes(bool only_unfinished) const {
   std::map<uint32_t, ReusableAnswers> found;
   for (ReusableAnswers rest = *this; !rest.empty();) {
     ReusableAnswers next = rest.take_batch(1);
     const ReusableHeader header = reusable_header(next.rest_.view());
-    if (header.first_votes > 0) found[header.item] = std::move(next);
+    if (header.first_votes > 0 && !(only_unfinished && header.responses > 0))
+      found[header.item] = std::move(next);
   }
   return found;
 }

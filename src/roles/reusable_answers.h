@@ -33,7 +33,7 @@ class ReusableAnswers {
   // Splits off the next answers, until they have at least `bytes`.
   ReusableAnswers take_batch(size_t bytes);
   // Each answer that has ItemResult.first_votes, by item. None is parsed.
-  [[nodiscard]] std::map<uint32_t, ReusableAnswers> with_first_votes() const;
+  [[nodiscard]] std::map<uint32_t, ReusableAnswers> with_first_votes(bool only_unfinished) const;
 
  private:
   SharedBytes rest_;

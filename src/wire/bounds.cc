@@ -188,7 +188,8 @@ const std::vector<Bound> kListedBounds = {
     name("ItemVote.owner"),
     list("ItemResult.responses", kRequests),
     list("ItemResult.votes", kMaxVotersOfText),
-    list("ItemResult.first_votes", kMaxGeneratedTokens / kSegmentTokens),
+    // An unfinished answer has an entry for each response and for each voter of a segment.
+    list("ItemResult.first_votes", kRequests + kMaxVotersOfText),
     name("FirstVote.machine"),
     name("FirstVote.model_digest"),
     name("ItemVote.machine"),

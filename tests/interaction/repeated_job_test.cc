@@ -152,6 +152,36 @@ TEST_P(RepeatedJob, KeepsItsFirstVotesThroughATakeover) {
   EXPECT_GT(row().assignments_size(), 1);
 }
 
+TEST_P(RepeatedJob, GoesOnFromTheDatabaseWhenItLosesItsStoreAndItsCoordinator) {
+  join("second", "other lab");
+  for (const uint32_t votes : {2U, 1U}) {
+    submit(votes);
+    pass(seconds(*GetParam() == '\0' ? 29 : 59));
+    const auto stored = world_.server().database.answers_of(row());
+    ASSERT_FALSE(stored.empty());
+    std::set<std::pair<std::string, uint32_t>> answered;
+    for (const auto& [item, result] : stored) {
+      uint32_t segment = 0;
+      bool has_voter = false;
+      for (const pb::FirstVote& entry : result->first_votes()) {
+        if (entry.has_segment() && std::exchange(has_voter, false)) ++segment;
+        has_voter |= !entry.machine().empty();
+        if (!entry.machine().empty()) answered.emplace(entry.machine(), item + segment * kItems);
+      }
+      for (const pb::ItemVote& vote : result->votes()) answered.emplace(vote.machine(), item);
+    }
+    world_.kill(*store_);
+    store_->records.wipe("store " + std::to_string(votes));
+    world_.kill(*coordinator_);
+    granted_.clear();
+    world_.start(*store_);
+    world_.start(*coordinator_);
+    EXPECT_EQ(finish().least_votes(), votes);
+    for (const auto& vote : answered) EXPECT_FALSE(granted_.contains(vote)) << vote.second;
+    world_.server().database.items.clear();
+  }
+}
+
 TEST_P(RepeatedJob, LetsNoMachineConfirmItself) {
   submit(1);
   finish();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/disk/spool.h"
+#include "roles/stored_answers.h"
 
 namespace muster::io {
 namespace {
@@ -18,7 +19,10 @@ Error postponed_lookup(const Error& error) {
 Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items,
                                              const std::function<Digest(size_t)>& digest_of,
                                              PageServer& server, size_t from) {
-  if (row.request().force()) return roles::ReusableAnswers();
+  // Only a takeover finds answers of the run itself. Later, an open job would find those to earlier
+  // equal requests. An older server ignores --force.
+  const bool takes_own = from == 0, takes_others = !row.request().force();
+  if (!takes_others && (!takes_own || row.assignments_size() <= 1)) return roles::ReusableAnswers();
   pb::FindAnswers asked;
   asked.set_job(row.job());
   asked.set_run(row.run());
@@ -41,9 +45,11 @@ Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items
     auto found = reply->found().begin();
     for (int i = 0; i < looked_up && found != reply->found().end(); ++i) {
       if (found->request_digest() != digests[i]) continue;
+      const pb::ItemResult& answer = *found++;
+      if (!(roles::is_own_answer(answer) ? takes_own : takes_others)) continue;
       const auto item = static_cast<uint32_t>(first + i);
       MUSTER_TRY_STATUS(
-          spool.append(roles::ReusableAnswers::encode(item, *found++)).map_error(postponed_lookup));
+          spool.append(roles::ReusableAnswers::encode(item, answer)).map_error(postponed_lookup));
     }
     digests.DeleteSubrange(0, looked_up);
     first += looked_up;

@@ -248,6 +248,8 @@ TEST_F(FreezerTest, ReusableAnswersAreMatchedToTheirItems) {
   EXPECT_THAT(items, testing::ElementsAre(1, 2, 4));
   command.row.mutable_request()->set_force(true);
   EXPECT_TRUE(freeze(command).value().reusable.empty());
+  for (int i = 0; i < 2; ++i) command.row.add_assignments();
+  EXPECT_TRUE(freeze(command).value().reusable.empty()) << "an older server ignores --force";
 }
 
 TEST_F(FreezerTest, JobWaitsForABusyLookupButNotForAServerWithoutReuse) {

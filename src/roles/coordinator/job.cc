@@ -60,6 +60,8 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       started_(now),
       server_keeps_partial_(supports(server, needs_of(pb::FEATURE_PARTIAL_RESULTS))),
       server_keeps_unchecked_(supports(server, needs_of(pb::FEATURE_UNCHECKED_SCORES))),
+      // The feature stands for release 8. An older server would show these answers to everyone.
+      server_keeps_unfinished_(supports(server, needs_of(pb::FEATURE_STRUCTURED_TARGETS))),
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
       chunks_(key_, redundancy()),
@@ -267,6 +269,8 @@ void Job::advance(Instant now, Effects& effects) {
   supervising_.tell_refusals(now, effects);
   if (phase_ == Phase::kRunning || phase_ == Phase::kFlushing) {
     chunks_.note(items_.take_changed_results());
+    const ItemIndices answered = items_.take_changed_answers();
+    if (server_keeps_unfinished_ && !items_.can_grow()) chunks_.note_answers(answered);
     chunks_.send_due(now, items_, effects);
   }
   if (phase_ == Phase::kRunning && is_complete()) begin_evaluating(now, effects);

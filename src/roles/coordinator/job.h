@@ -156,7 +156,7 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
-  bool server_keeps_partial_, server_keeps_unchecked_;
+  bool server_keeps_partial_, server_keeps_unchecked_, server_keeps_unfinished_;
   bool is_closing_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;

@@ -189,7 +189,7 @@ void Settling::take_settled(const OpenedRecord& opened) {
 }
 
 void Settling::take_reusable(const ReusableAnswers& answers) {
-  if (redundancy_ > 1) first_votes_.add(answers);
+  first_votes_.add(answers, /*only_unfinished=*/redundancy_ == 1);
 }
 
 void Settling::take_appended(Instant now, uint32_t first, Effects& effects) {
@@ -202,10 +202,13 @@ void Settling::take_appended(Instant now, uint32_t first, Effects& effects) {
 
 // It follows the answers that were read, so it cannot displace one of this run.
 void Settling::add_first_vote(const Item& item) {
-  auto vote = first_votes_.find(item, parts_.items.frozen().stride());
-  if (!vote || parts_.standings.is_quarantined(vote->machine)) return;
-  (void)parts_.items.vote(item.index(), std::move(*vote));
-  recount(item);
+  for (Vote& vote : first_votes_.find(item, parts_.items.frozen().stride())) {
+    // The later votes have the first one's numbers, so they fall with it.
+    if (parts_.standings.is_quarantined(vote.machine)) return;
+    MUSTER_PROBE("a stored vote is used");
+    (void)parts_.items.vote(item.index(), std::move(vote));
+    recount(item);
+  }
 }
 
 void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {

@@ -53,8 +53,8 @@ class Settling {
   void take_settled(const OpenedRecord& opened);
   // The class of such a value that may give none, as far as the rules know; null: there is none.
   [[nodiscard]] const std::string* unknown_class() const;
-  // The answers of earlier runs, of which those with one vote become first votes. Call it before
-  // begin(), or before the take_appended() of their items.
+  // The stored answers, of which those that lack votes become first votes. Call it before begin(),
+  // or before the take_appended() of their items.
   void take_reusable(const ReusableAnswers& answers);
   // Applies what was already read to the items from `first` on, which were just appended.
   void take_appended(Instant now, uint32_t first, Effects& effects);

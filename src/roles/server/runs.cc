@@ -65,17 +65,9 @@ void Runs::note_restart(Instant now, const std::optional<pb::Outage>& outage, Ef
 }
 
 void Runs::assign(Instant now, Effects& effects) {
-  std::erase_if(to_reread_,
-                [this](const std::string& id) { return !parts_.jobs.live().contains(id); });
   for (const std::string& id : parts_.jobs.live()) {
     const JobTable::Job& job = parts_.jobs.at(id);
     if (job.is_writing || job.is_queued()) continue;
-    if (to_reread_.erase(id) > 0 && !job.row.coordinator().empty()) {
-      MUSTER_PROBE("a run is read again because its records have returned");
-      note_event(now, job.row, "", "a storage node has returned with earlier answers", effects);
-      assign_to(now, job, job.row.coordinator(), job.row.epoch() + 1, effects);
-      continue;
-    }
     if (!job.row.coordinator().empty()) {
       if (!job.tenure.is_heard()) say_again(now, job, effects);
       continue;

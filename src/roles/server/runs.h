@@ -54,9 +54,6 @@ class Runs {
   void note_restart(Instant now, const std::optional<pb::Outage>& outage, Effects& effects);
   // Gives runs that nobody coordinates to somebody, and says so again until he speaks.
   void assign(Instant now, Effects& effects);
-  // The coordinators of these jobs are to read their records again, under a new epoch. A
-  // coordinator adopts settled items only when it begins.
-  void reread(std::set<std::string> jobs) { to_reread_.merge(jobs); }
   // This process is on a new line.
   void on_coordinator_back(const std::string& machine, const std::string& instance);
   // The line of this process has closed. It may have coordinated nothing.
@@ -114,7 +111,6 @@ class Runs {
   const Start& start_;
   Parts parts_;
   ItemWrites items_;
-  std::set<std::string> to_reread_;
 };
 
 }  // namespace muster::roles::server

@@ -46,7 +46,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
     : options_(std::move(options)),
       start_{started, options_.started_at_ms,
              state.view.number() == 0 ? started : started + kServerGrace},
-      tokens_(options_.local_tokens, write_ids_),
+      tokens_(options_.insecure ? std::vector<LocalToken>() : options_.local_tokens, write_ids_),
       limits_(options_.limits),
       nodes_(state.pool_epoch),
       standings_(options_.quarantine_after, write_ids_),
@@ -233,10 +233,7 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
 void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
   effects.count(Count::What::kCommitOutcome, word_for(stored.outcome));
   const auto written = view_.settle(now, stored, effects);
-  if (written == StorageView::Written::kNewView) {
-    mark_all_stale();
-    runs_.reread(view_.take_recovered());
-  }
+  if (written == StorageView::Written::kNewView) mark_all_stale();
   if (written != StorageView::Written::kNotAView) return;
   if (coordinators_.settle(now, stored) || notices_.settle(now, stored) ||
       sightings_.settle(now, stored)) {

@@ -85,6 +85,34 @@ std::vector<pb::Response> whole_value(const pb::Settled& first, const JobItems& 
   return {};
 }
 
+// The items that a run's coordinator has last reported as taken from the database.
+class ReusedItems {
+ public:
+  void on_committed(const roles::Change& change, const ServerDisk& database) {
+    const auto* save = std::get_if<roles::SaveItems>(&change);
+    if (save == nullptr || !database.rows.contains(save->job)) return;
+    const auto& tasks = database.rows.at(save->job).request().tasks();
+    const auto task = std::find(tasks.begin(), tasks.end(), save->chunk.task()) - tasks.begin();
+    uint32_t index = static_cast<uint32_t>(task) * save->chunk.items() + save->chunk.first();
+    for (const pb::ItemResult& item : save->chunk.results()) {
+      const ItemKey key{save->job, save->run, index++};
+      if (item.has_reused_from()) {
+        values_[key] = item.responses(0);
+      } else if (wire::is_settled(item.marks())) {
+        values_.erase(key);
+      }
+    }
+  }
+  // Its first response. Null if the coordinator has settled the item itself.
+  [[nodiscard]] const pb::Response* find(const ItemKey& key) const {
+    const auto found = values_.find(key);
+    return found == values_.end() ? nullptr : &found->second;
+  }
+
+ private:
+  std::map<ItemKey, pb::Response> values_;
+};
+
 // A settled item never changes, neither value nor votes, while one store that acknowledged it
 // survives. Nobody is held to it once a database was lost: a run may have begun twice then, under
 // the same epochs, and the stores hold what came of both.
@@ -280,7 +308,8 @@ class NumbersAreRight final : public Checker {
     const pb::Settled& settled = known.record.settled();
     known_[item_key(known.record, settled.item())].push_back(&known);
   }
-  void on_committed(const Node&, const roles::Change& change) override {
+  void on_committed(const Node& server, const roles::Change& change) override {
+    reused_.on_committed(change, server.database);
     const auto* save = std::get_if<roles::SaveJob>(&change);
     if (save == nullptr || save->row.state() != pb::JOB_STATE_DONE) return;
     if (save->row.request().is_open()) return;
@@ -299,7 +328,8 @@ class NumbersAreRight final : public Checker {
         return wrong("the result counts " + name_of(key) +
                      ", which no acknowledged record settles");
       }
-      const pb::Settled& settled = found->second.back()->record.settled();
+      const pb::Record& verdict = verdict_that_counts(key, found->second);
+      const pb::Settled& settled = verdict.settled();
       const std::vector<pb::Response> value(settled.responses().begin(), settled.responses().end());
       const auto& classes = row.numeric_classes();
       if (std::find(classes.begin(), classes.end(), settled.numeric_class()) == classes.end()) {
@@ -310,7 +340,7 @@ class NumbersAreRight final : public Checker {
       // Other checkers follow a long text. It never equals its target, nor does its first segment.
       if (!is_long_text(items.item(i).requests.front()) &&
           !is_allowed(settled.numeric_class(), value, items.item(i).requests, noise) &&
-          !only_liars_voted(found->second.back()->record, world_, ledger_)) {
+          !only_liars_voted(verdict, world_, ledger_)) {
         return wrong(name_of(key) + " has a value that no honest machine of its class gives");
       }
       if (items.task(i) >= answers.size()) return wrong("the result lacks a task");
@@ -330,7 +360,20 @@ class NumbersAreRight final : public Checker {
   }
 
  private:
+  // The latest one, unless the value is that of an earlier one and came from the database.
+  [[nodiscard]] const pb::Record& verdict_that_counts(
+      const ItemKey& key, const std::vector<const KnownRecord*>& verdicts) const {
+    const pb::Response* reused = reused_.find(key);
+    const auto gives_it = [&](const KnownRecord* known) {
+      const pb::Response first = wire::without_voting_fields(known->record.settled().responses(0));
+      return reused != nullptr && first.SerializeAsString() == reused->SerializeAsString();
+    };
+    const auto found = std::find_if(verdicts.rbegin(), verdicts.rend(), gives_it);
+    return (found == verdicts.rend() ? verdicts.back() : *found)->record;
+  }
+
   std::map<ItemKey, std::vector<const KnownRecord*>> known_;
+  ReusedItems reused_;
 };
 
 // A settled text is one that an honest machine may accept, even in a job that never ends.
@@ -422,6 +465,7 @@ class ItemsAreKept final : public Checker {
     settled_[{known.record.epoch(), key}] = &known;
   }
   void on_committed(const Node& server, const roles::Change& change) override {
+    reused_.on_committed(change, server.database);
     const auto* save = std::get_if<roles::SaveJob>(&change);
     if (save == nullptr || save->row.state() != pb::JOB_STATE_DONE) return;
     if (save->row.request().is_open()) return;
@@ -440,7 +484,12 @@ class ItemsAreKept final : public Checker {
     for (size_t i = 0; i < items.size(); ++i) {
       const ItemKey key(save->row.job(), save->row.run(), static_cast<uint32_t>(i));
       const eval::Scoring& scoring = items.tasks()[items.task(i)].scoring;
-      if (!is_as_settled({save->row.epoch(), key}, *kept[i], items, scoring)) return;
+      uint64_t epoch = save->row.epoch();
+      std::string fault = fault_of({epoch, key}, *kept[i], items, scoring);
+      // A value from the database was settled under an earlier epoch.
+      while (!fault.empty() && reused_.find(key) != nullptr && --epoch > 0)
+        fault = fault_of({epoch, key}, *kept[i], items, scoring);
+      if (!fault.empty()) return wrong(name_of(key) + fault);
     }
   }
 
@@ -461,14 +510,11 @@ class ItemsAreKept final : public Checker {
     return kept;
   }
   using OfEpoch = std::pair<uint64_t, ItemKey>;
-  bool is_as_settled(const OfEpoch& by, const pb::ItemResult& kept, const JobItems& items,
-                     const eval::Scoring& scoring) {
-    const ItemKey& key = by.second;
+  // Empty if the item is kept as it was settled under that epoch.
+  std::string fault_of(const OfEpoch& by, const pb::ItemResult& kept, const JobItems& items,
+                       const eval::Scoring& scoring) {
     const auto found = settled_.find(by);
-    if (found == settled_.end()) {
-      wrong(name_of(key) + " is kept, and no acknowledged record settles it");
-      return false;
-    }
+    if (found == settled_.end()) return " is kept, and no acknowledged record settles it";
     const pb::Settled& settled = found->second->record.settled();
     const eval::Item& item = items.item(settled.item());
     const auto value = whole_value(
@@ -488,10 +534,10 @@ class ItemsAreKept final : public Checker {
     const uint32_t right = is_right ? wire::item_mark::kRight : 0;
     is_same &= (kept.marks() & (wire::item_mark::kSettled | wire::item_mark::kRight)) ==
                (wire::item_mark::kSettled | right);
-    if (!is_same) wrong(name_of(key) + " is kept otherwise than it was settled");
-    return is_same;
+    return is_same ? "" : " is kept otherwise than it was settled";
   }
   std::map<OfEpoch, const KnownRecord*> settled_;
+  ReusedItems reused_;
 };
 
 }  // namespace

@@ -178,7 +178,7 @@ class HonestStoresAreNotStruck final : public Checker {
     }
     return false;
   }
-  // Dead, or wiped: while all members are awaited it stays in the view long after its fault.
+  // Dead, or wiped: while no other machine can store, it stays in the view long after its fault.
   [[nodiscard]] bool is_gone(const Node& store) const {
     const auto& listed = world_.node("server").database.view.members();
     return !store.process || std::any_of(listed.begin(), listed.end(), [&](const pb::Member& it) {

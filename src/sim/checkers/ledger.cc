@@ -88,6 +88,10 @@ void Ledger::learn(const Digest& digest, const pb::SignedRecord& signed_record) 
     known.entries.push_back(
         {digest, {}, known.author, std::move(record), known.lease, known.owner});
   }
+  for (const KnownRecord& entry : known.entries) {
+    if (entry.record.has_answer())
+      answers_[{wire::run_key(entry.record), entry.record.answer().item()}].push_back(&entry);
+  }
 }
 
 void Ledger::on_records(const google::protobuf::RepeatedPtrField<pb::SignedRecord>& records) {
@@ -188,11 +192,21 @@ const KnownRecord* Ledger::find_vote(const pb::Record& verdict, const std::strin
   const uint32_t item = verdict.settled().item();
   const auto parsed = Digest::from_bytes(digest);
   const KnownRecord* known = parsed ? find(*parsed) : nullptr;
-  if (known == nullptr) return nullptr;
+  if (known == nullptr) return parsed ? find_stored_vote(verdict, *parsed) : nullptr;
   for (const KnownRecord& entry : known->entries) {
     if (entry.record.has_answer() && entry.record.answer().item() == item) return &entry;
   }
   return nullptr;
+}
+
+// A vote that came back from the database is named by its machine and its requests.
+const KnownRecord* Ledger::find_stored_vote(const pb::Record& verdict, const Digest& digest) {
+  const auto& answers = answers_[{wire::run_key(verdict), verdict.settled().item()}];
+  const auto found = std::find_if(answers.rbegin(), answers.rend(), [&](const KnownRecord* answer) {
+    return sha256(answer->author + answer->record.answer().request_digest()) == digest &&
+           was_asked(*answer);
+  });
+  return found == answers.rend() ? nullptr : *found;
 }
 
 std::vector<const KnownRecord*> Ledger::entries_of(const roles::RecordChange& change) {

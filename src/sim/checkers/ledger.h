@@ -83,6 +83,7 @@ class Ledger {
     }
   };
   KnownRecord* find_by_signature(const pb::SignedRecord& record);
+  const KnownRecord* find_stored_vote(const pb::Record& verdict, const Digest& digest);
   void note_view(const pb::View& view);
   void learn(const Digest& digest, const pb::SignedRecord& signed_record);
   bool database_lost_ = false;
@@ -90,6 +91,8 @@ class Ledger {
   std::map<uint64_t, std::set<std::string>> stores_of_view_;  // Members and joiners.
   std::unordered_map<Digest, KnownRecord, DigestHash> records_;
   std::unordered_map<uint64_t, KnownRecord*> by_signature_;  // Hashed; the first that had it.
+  std::map<std::pair<wire::RunKey, uint32_t>, std::vector<const KnownRecord*>>
+      answers_;  // By item.
   // By view number and record: the stores that have said that they have it.
   using Said = std::map<std::pair<uint64_t, Digest>, std::vector<const Node*>>;
   Said said_, said_before_;  // Since the last loss of a database; before it.

@@ -30,6 +30,9 @@ bool prepare_churn(Rng& rng, Plan& plan) {
   if (!job.model.ends_with(kLongTextModel) && rng.below(4) == 0) job.model += kLongTextModel;
   job.items = job.model.ends_with(kLongTextModel) ? 40 : 300;
   job.tasks.resize(1);
+  for (NodePlan& node : plan.nodes) {
+    if (node.name.starts_with('w')) node.per_item = milliseconds(1000) + node.per_item / 2;
+  }
   return true;
 }
 

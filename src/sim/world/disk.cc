@@ -7,6 +7,7 @@
 #include "roles/kept_items.h"
 #include "roles/revised_row.h"
 #include "roles/server/state/job_row.h"
+#include "roles/stored_answers.h"
 #include "wire/job_state.h"
 #include "wire/results/item_marks.h"
 
@@ -158,14 +159,18 @@ void ServerDisk::apply(const roles::Change& change) {
                  },
                  [&](const roles::SaveToken& save) { tokens[save.row.id()] = save.row; },
                  [&](const roles::DropToken& drop) { tokens.erase(drop.id); },
-                 [&](const roles::SaveItems& save) {
-                   pb::ItemChunk& kept =
-                       items[{save.job, save.run, save.chunk.task(), save.chunk.chunk()}];
-                   kept = roles::kept_items(kept, save);
-                 },
+                 [&](const roles::SaveItems& save) { keep_items(save); },
                  [&](const roles::ReviseJob& revision) { revise(revision); },
                  Ignores<roles::PostMail>{}},
       change);
+}
+
+void ServerDisk::keep_items(const roles::SaveItems& save) {
+  const std::tuple key{save.job, save.run, save.chunk.task(), save.chunk.chunk()};
+  roles::KeptChunkParts kept =
+      roles::kept_chunk({std::move(items[key]), std::move(unfinished[key])}, save, {});
+  kept.results.results().empty() ? void(items.erase(key)) : items[key].Swap(&kept.results);
+  unfinished[key].Swap(&kept.unfinished);
 }
 
 void ServerDisk::revise(const roles::ReviseJob& revision) {
@@ -236,14 +241,16 @@ roles::FoundJobs ServerDisk::find(const roles::FindJobs& find) const {
 std::map<uint32_t, const pb::ItemResult*> ServerDisk::answers_of(const pb::JobRow& row) const {
   std::map<uint32_t, const pb::ItemResult*> answers;
   const auto& tasks = row.request().tasks();
-  for (auto it = items.lower_bound({row.job(), row.run(), "", 0}); it != items.end(); ++it) {
-    const auto& [key, chunk] = *it;
-    if (std::get<0>(key) != row.job() || std::get<1>(key) != row.run()) break;
-    const auto task = std::find(tasks.begin(), tasks.end(), chunk.task()) - tasks.begin();
-    uint32_t index = static_cast<uint32_t>(task) * chunk.items() + chunk.first();
-    for (const pb::ItemResult& item : chunk.results()) {
-      if (!item.votes().empty()) answers[index] = &item;
-      ++index;
+  for (const auto* chunks : {&items, &unfinished}) {
+    for (auto it = chunks->lower_bound({row.job(), row.run(), "", 0}); it != chunks->end(); ++it) {
+      const auto& [key, chunk] = *it;
+      if (std::get<0>(key) != row.job() || std::get<1>(key) != row.run()) break;
+      const auto task = std::find(tasks.begin(), tasks.end(), chunk.task()) - tasks.begin();
+      uint32_t index = static_cast<uint32_t>(task) * chunk.items() + chunk.first();
+      for (const pb::ItemResult& item : chunk.results()) {
+        if (roles::is_new_answer(item) || roles::is_unfinished_answer(item)) answers[index] = &item;
+        ++index;
+      }
     }
   }
   return answers;

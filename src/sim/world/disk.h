@@ -60,7 +60,8 @@ struct ServerDisk {
   std::map<std::string, pb::TokenRow> tokens;
   std::map<std::pair<std::string, uint64_t>, pb::Reason> reasons;  // {job, number}
   // {job, run, task, number of the chunk}
-  std::map<std::tuple<std::string, uint32_t, std::string, uint32_t>, pb::ItemChunk> items;
+  std::map<std::tuple<std::string, uint32_t, std::string, uint32_t>, pb::ItemChunk> items,
+      unfinished;
 
   void apply(const roles::Change& change);
   [[nodiscard]] roles::server::ServerState state() const;
@@ -69,6 +70,7 @@ struct ServerDisk {
   [[nodiscard]] std::map<uint32_t, const pb::ItemResult*> answers_of(const pb::JobRow& row) const;
 
  private:
+  void keep_items(const roles::SaveItems& save);
   void revise(const roles::ReviseJob& revision);
   [[nodiscard]] roles::FoundJobs all() const;
   [[nodiscard]] roles::FoundJobs named(const std::string& prefix) const;

@@ -3,9 +3,31 @@
 #include "base/digest.h"
 #include "host/scores/built_in_scorer.h"
 #include "host/scores/score_job.h"
+#include "roles/stored_answers.h"
 #include "sim/world/process.h"
 
 namespace muster::sim {
+namespace {
+
+// What a lookup finds for the items in [first, end): what the world offers, and at a takeover the
+// run's own answers.
+roles::ReusableAnswers stored_answers(World& world, const pb::JobRow& row, size_t first,
+                                      size_t end) {
+  std::map<uint32_t, pb::ItemResult> by_item;
+  for (roles::ReusableAnswers all = world.reusable; auto answer = all.take();)
+    by_item[answer->item] = std::move(answer->result);
+  if (first == 0) {
+    for (const auto& [item, result] : world.server().database.answers_of(row))
+      by_item[item] = roles::reusable_part(*result, /*is_own=*/true);
+  }
+  std::vector<roles::ReusableAnswer> found;
+  for (auto& [item, result] : by_item) {
+    if (item >= first && item < end) found.push_back({item, std::move(result)});
+  }
+  return roles::ReusableAnswers(found);
+}
+
+}  // namespace
 
 void NodeNet::send(pb::Envelope envelope) {
   if (!node_.insider || node_.insider->may_say(envelope)) world_.send(node_, std::move(envelope));
@@ -18,9 +40,10 @@ void NodeCompute::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
         static_cast<int64_t>(world_.rng.below(static_cast<uint64_t>(world_.freezing.count()))));
   }
   world_.in_process_after(node_, takes, [this, owner, freeze](Process& process) {
-    process.driver().deliver(node_.local(world_.now()), owner,
-                             roles::RequestsFrozen{freeze.run, world_.freeze(freeze.row.request()),
-                                                   "", world_.reusable});
+    process.driver().deliver(
+        node_.local(world_.now()), owner,
+        roles::RequestsFrozen{freeze.run, world_.freeze(freeze.row.request()), "",
+                              stored_answers(world_, freeze.row, 0, SIZE_MAX)});
   });
 }
 
@@ -32,14 +55,11 @@ void NodeCompute::read_appended(pb::Role owner, const roles::ReadAppended& read)
     items.insert(items.end(), own.begin(), own.end());
   }
   const size_t first = read.earlier->size();
-  std::vector<roles::ReusableAnswer> found;
-  for (roles::ReusableAnswers all = world_.reusable; auto answer = all.take();) {
-    if (answer->item >= first && answer->item < first + items.size())
-      found.push_back(std::move(*answer));
-  }
+  const roles::ReusableAnswers found =
+      stored_answers(world_, read.row, first, first + items.size());
   roles::AppendedRead result{.run = read.run,
                              .items = std::make_shared<const eval::ItemList>(std::move(items)),
-                             .reusable = roles::ReusableAnswers(found),
+                             .reusable = found,
                              .call = read.call};
   Duration takes{};
   if (world_.freezing > Duration()) {

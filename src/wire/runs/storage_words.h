@@ -23,7 +23,7 @@ inline std::string loss_words(const pb::RecordLoss& loss) {
   };
   std::string words = "records were lost with the last storage node that had them";
   if (loss.live_runs() > 0)
-    words += "; missing answers of " + runs(loss.live_runs(), "unfinished") + " are computed again";
+    words += "; the answers of " + runs(loss.live_runs(), "unfinished") + " remain in the database";
   if (loss.finished_runs() > 0)
     words +=
         "; the results of " + runs(loss.finished_runs(), "finished") + " remain in the database";

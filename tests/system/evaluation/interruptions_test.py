@@ -128,6 +128,29 @@ class Interruptions(PoolTest):
         self.assertEqual(self.json_lines("run", *self.job, "--limit", "99", "--redundancy", "1")[-1]["type"], "done")
         self.assertLessEqual(self.computed(), ITEMS - stored, "the answers from before are still reusable")
 
+    def test_the_first_votes_of_a_cancelled_job_serve_its_next_run(self) -> None:
+        self.start_pool([[]], env=self.engine.env)
+        run, stored = self.run_partly("--quorum_wait", "600", "--json")
+        self.succeed("cancel", json.loads(run.printed[0])["job"])
+        self.release_engine()
+        lines = self.json_lines("run", *self.job, "--quorum_wait", "0.1")
+        self.assertLessEqual(self.computed(), ITEMS - stored)
+        votes = lines[-1]["results"]["muster"]["votes"]["quiz"]
+        self.assertEqual(votes["items_below"], ITEMS, "they are still unchecked")
+
+    def test_a_trusted_machine_that_left_before_a_restart_needs_no_check(self) -> None:
+        self.start_pool([["--role", "storage"], ["--role", "compute"]], env=self.engine.env)
+        run, stored = self.run_partly("--redundancy", "trusted", "--json")
+        for process in (*self.workers, self.server):
+            process.kill()
+        self.release_engine()
+        self.server = self.start("server", state=self.server.state)
+        self.server.wait_for("serving on")
+        self.start("worker", env=self.engine.env)
+        code, _, notes = run.end()
+        self.assertEqual(code, 0, notes)
+        self.assertLessEqual(self.computed(), ITEMS - stored)
+
 
 if __name__ == "__main__":
     unittest.main()

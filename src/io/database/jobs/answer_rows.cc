@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -10,11 +10,15 @@
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/chunk_rows.h"
+#include "io/database/jobs/recount.h"
 #include "io/database/jobs/voter_rows.h"
+#include "io/database/schema/message_text.h"
+#include "io/database/schema/rows.h"
+#include "roles/stored_answers.h"
+#include "wire/job_state.h"
 #include "wire/model/reuse_scope.h"
 #include "wire/model/text_cuts.h"
 #include "wire/results/item_marks.h"
-#include "wire/route.h"
 
 namespace muster::io {
 namespace {
@@ -22,18 +26,16 @@ namespace {
 constexpr int kAnswersPerQuery = 128;
 constexpr size_t kMaxChunksPerLookup = 128;  // Bounds the time and memory of one call.
 
-enum class AnswerKind { kNone, kSingleVote, kConfirmed, kCutByCache };
+enum class AnswerKind { kNone, kUnfinished, kSingleVote, kConfirmed, kCutByCache };
 
-bool supports_answer(const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); }
+using roles::supports_answer;
 
-// An item that only repeats an earlier run's vote is no new answer.
+// Each run lists its unfinished answers under an owner of its own, which begins with this.
+constexpr std::string_view kUnfinishedOwner = "0:";
+
 AnswerKind answer_kind(const pb::ItemResult& item) {
-  const auto is_new = [](const pb::ItemVote& vote) {
-    return supports_answer(vote) && !vote.reused();
-  };
-  if (!wire::is_settled(item.marks()) || !Digest::from_bytes(item.request_digest()) ||
-      std::ranges::none_of(item.votes(), is_new))
-    return AnswerKind::kNone;
+  if (roles::is_unfinished_answer(item)) return AnswerKind::kUnfinished;
+  if (!roles::is_new_answer(item)) return AnswerKind::kNone;
   if (std::ranges::any_of(item.responses(), wire::is_cut_by_cache)) return AnswerKind::kCutByCache;
   const bool is_confirmed =
       std::ranges::count_if(item.votes(), supports_answer) >= 2 && item.segment_votes() != 1;
@@ -53,24 +55,13 @@ std::string answers_of_run(soci::session& sql, const pb::JobRow& run) {
          " AND job = :job AND run = " + std::to_string(run.run());
 }
 
-// The settled responses with the votes that support them.
-pb::ItemResult reusable_part(const pb::ItemResult& result) {
-  pb::ItemResult kept;
-  for (const pb::ItemVote& vote : result.votes()) {
-    if (!supports_answer(vote)) continue;
-    pb::ItemVote& voter = *kept.add_votes();
-    voter.set_machine(vote.machine());
-    voter.set_owner(vote.owner());
-    if (kept.votes_size() == 1 || !result.first_votes().empty())
-      voter.set_numeric_class(vote.numeric_class());
-  }
-  kept.set_request_digest(result.request_digest());
-  *kept.mutable_responses() = result.responses();
-  *kept.mutable_first_votes() = result.first_votes();
-  kept.set_tolerance(result.tolerance());
-  kept.set_segment_votes(result.segment_votes());
-  kept.set_segment_owners(result.segment_owners());
-  return kept;
+// Empty if there is no such run.
+pb::JobRow read_abridged_run(soci::session& sql, const RunId& id) {
+  std::string text;
+  sql << "SELECT " << abridged_row_of("jobs") << " FROM jobs WHERE job = :job AND run = " << id.run,
+      soci::use(id.job), soci::into(text);
+  pb::JobRow row;
+  return sql.got_data() && from_text(text, row) ? row : pb::JobRow();
 }
 
 // The stored answers that are in a run's scope. It reads each chunk once.
@@ -80,11 +71,13 @@ class StoredAnswers {
     const pb::ItemResult* item = nullptr;  // Null if there is none. It lives as long as this class.
     bool has_revoked_vote = false;
     long long at_ms = 0;
+    bool is_own = false;
     [[nodiscard]] bool is_usable() const { return item != nullptr && !has_revoked_vote; }
   };
 
-  StoredAnswers(soci::session& sql, wire::ReuseScope scope, RunId skipped = {})
-      : sql_(sql), skipped_(std::move(skipped)), scope_(std::move(scope)) {}
+  // `own` is the run that asks.
+  StoredAnswers(soci::session& sql, wire::ReuseScope scope, RunId own = {}, bool only_own = false)
+      : sql_(sql), own_(std::move(own)), only_own_(only_own), scope_(std::move(scope)) {}
 
   // Prepares find() for these digests, of which there is at least one. Where both a public and a
   // private answer exist, the later one is taken.
@@ -96,21 +89,44 @@ class StoredAnswers {
     std::string digest, owner, job, task;
     long long run = 0, chunk = 0, at_ms = 0;
     soci::statement rows =
-        (sql_.prepare
-             << "SELECT " << hex_column(sql_, "request_digest")
-             << ", owner, job, run, task, chunk, at_ms FROM answers WHERE model_key = "
-             << model_key_literal(sql_, scope_) << " AND request_digest IN (" << list
-             << ") AND owner IN (:everyone, :submitter, :single) AND NOT (job = :job AND run = "
-             << skipped_.run << ") ORDER BY at_ms",
-         soci::use(everyone), soci::use(scope_.submitter), soci::use(single),
-         soci::use(skipped_.job), soci::into(digest), soci::into(owner), soci::into(job),
-         soci::into(run), soci::into(task), soci::into(chunk), soci::into(at_ms));
+        (sql_.prepare << "SELECT " << hex_column(sql_, "request_digest")
+                      << ", owner, job, run, task, chunk, at_ms FROM answers WHERE model_key = "
+                      << model_key_literal(sql_, scope_) << " AND request_digest IN (" << list
+                      << ") AND (owner IN (:everyone, :submitter, :single) OR owner LIKE '"
+                      << kUnfinishedOwner << "%') ORDER BY at_ms",
+         soci::use(everyone), soci::use(scope_.submitter), soci::use(single), soci::into(digest),
+         soci::into(owner), soci::into(job), soci::into(run), soci::into(task), soci::into(chunk),
+         soci::into(at_ms));
     rows.execute();
     while (rows.fetch()) {
+      const Location location{{job, static_cast<uint32_t>(run), task, static_cast<uint32_t>(chunk)},
+                              at_ms};
+      if (only_own_ && !is_own(location.chunk)) continue;
+      if (owner.starts_with(kUnfinishedOwner)) {
+        unfinished_[digest].push_back(location);
+        continue;
+      }
       const AnswerKind kind = owner == single ? AnswerKind::kSingleVote : AnswerKind::kConfirmed;
-      locations_[{digest, kind}] = {
-          {job, static_cast<uint32_t>(run), task, static_cast<uint32_t>(chunk)}, at_ms};
+      locations_[{digest, kind}] = location;
     }
+  }
+
+  // As find(), but the answer may be unfinished. The run's own has at least the votes that it has
+  // taken from other runs. Another run's comes last, and only once that run has ended.
+  Answer find_any(const std::string& digest) {
+    const Answer settled = find(digest, /*accepts_single_vote=*/true);
+    const auto listed = unfinished_.find(to_hex(digest));
+    if (listed == unfinished_.end()) return settled;
+    if (settled.is_usable() && answer_kind(*settled.item) == AnswerKind::kConfirmed) return settled;
+    Answer best = settled;
+    for (const Location& location : std::views::reverse(listed->second)) {
+      const bool is_wanted =
+          is_own(location.chunk) || (!best.is_usable() && may_take_unfinished(location.chunk));
+      if (!is_wanted) continue;
+      if (const Answer found = read(digest, AnswerKind::kUnfinished, location); found.is_usable())
+        best = found;
+    }
+    return best;
   }
 
   // A single vote stands in for a revoked answer only if it is newer, since it may have been
@@ -134,10 +150,27 @@ class StoredAnswers {
     std::set<std::string> revoked;
   };
 
+  [[nodiscard]] bool is_own(const ChunkId& id) const {
+    return id.job == own_.job && id.run == own_.run;
+  }
+
+  // Unchecked answers serve only their own researcher.
+  bool may_take_unfinished(const ChunkId& id) {
+    const auto [known, is_new] = may_take_.try_emplace({id.job, id.run});
+    if (is_new) {
+      const pb::JobRow row = read_abridged_run(sql_, {id.job, id.run});
+      known->second =
+          wire::is_over(row.state()) && wire::reuse_scope(row).submitter == scope_.submitter;
+    }
+    return known->second;
+  }
+
   Answer read(const std::string& digest, AnswerKind kind) {
     const auto location = locations_.find({to_hex(digest), kind});
-    if (location == locations_.end()) return {};
-    const ChunkId& id = location->second.chunk;
+    return location == locations_.end() ? Answer() : read(digest, kind, location->second);
+  }
+  Answer read(const std::string& digest, AnswerKind kind, const Location& location) {
+    const ChunkId& id = location.chunk;
     if (!chunks_.contains(id))
       chunks_[id] = {read_chunk(sql_, id), revoked_voters(sql_, id.job, id.run)};
     const Chunk& chunk = chunks_[id];
@@ -146,15 +179,18 @@ class StoredAnswers {
     };
     for (const pb::ItemResult& item : chunk.items.results()) {
       if (item.request_digest() != digest || answer_kind(item) < kind) continue;
-      return {&item, std::ranges::any_of(item.votes(), is_revoked), location->second.at_ms};
+      return {&item, std::ranges::any_of(item.votes(), is_revoked), location.at_ms, is_own(id)};
     }
     return {};
   }
 
   soci::session& sql_;
-  RunId skipped_;
+  RunId own_;
+  bool only_own_;
   wire::ReuseScope scope_;
   std::map<std::pair<std::string, AnswerKind>, Location> locations_;  // By hexadecimal digest.
+  std::map<std::string, std::vector<Location>> unfinished_;           // The same, earliest first.
+  std::map<std::pair<std::string, uint32_t>, bool> may_take_;         // By job and run.
   std::map<ChunkId, Chunk> chunks_;
 };
 
@@ -170,36 +206,16 @@ void write_answers_of_kind(soci::session& sql, const roles::SaveItems& save,
     values += (values.empty() ? "(" : ", (") + binary_literal(sql, item.request_digest()) + ")";
   }
   if (values.empty()) return;
+  const uint32_t number = save.chunk.chunk();
   sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
          "SELECT "
       << model_key_literal(sql, save.reuse) << ", column1, :owner, :job, " << save.run
-      << ", :task, " << save.chunk.chunk() << ", " << save.at_ms << " FROM (VALUES " << values
+      << ", :task, " << (kind == AnswerKind::kUnfinished ? unfinished_number(number) : number)
+      << ", " << save.at_ms << " FROM (VALUES " << values
       << ") AS settled WHERE TRUE ON CONFLICT (model_key, request_digest, owner) DO UPDATE SET "
          "job = excluded.job, run = excluded.run, task = excluded.task, chunk = excluded.chunk, "
          "at_ms = excluded.at_ms",
       soci::use(owner), soci::use(save.job), soci::use(save.chunk.task());
-}
-
-// Whether `reused` stands for nothing more than the votes that `own` already has.
-bool repeats_own_answer(const pb::ItemResult& reused, const pb::ItemResult& own,
-                        const std::set<std::string>& revoked) {
-  const auto is_same = [](const pb::Response& a, const pb::Response& b) {
-    return a.SerializeAsString() == b.SerializeAsString();
-  };
-  const std::vector<std::string> voters = supporters_of(own);
-  return std::ranges::equal(reused.responses(), own.responses(), is_same) &&
-         voters.size() >= reused.reused_from().votes() &&
-         std::ranges::none_of(voters, [&](const auto& one) { return revoked.contains(one); });
-}
-
-void restore_votes(const pb::ItemResult& own, pb::ItemResult& item) {
-  constexpr uint32_t kOfVotes = wire::item_mark::kDisagreed | wire::item_mark::kTrustedAlone;
-  item.clear_reused_from();
-  item.set_marks(item.marks() | (own.marks() & kOfVotes));
-  *item.mutable_votes() = own.votes();
-  *item.mutable_first_votes() = own.first_votes();
-  item.set_segment_votes(own.segment_votes());
-  item.set_segment_owners(own.segment_owners());
 }
 
 }  // namespace
@@ -211,6 +227,35 @@ void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::I
   write_answers_of_kind(sql, save, before, AnswerKind::kCutByCache, kOwnerOfCutTexts);
 }
 
+void write_unfinished_answers(soci::session& sql, const roles::SaveItems& save,
+                              const pb::ItemChunk& before) {
+  if (save.reuse.model.empty()) return;
+  const std::string owner =
+      std::string(kUnfinishedOwner) + save.job + ":" + std::to_string(save.run);
+  std::string gone;
+  for (int i = 0; i < before.results_size(); ++i) {
+    const bool stays =
+        i < save.chunk.results_size() && roles::is_unfinished_answer(save.chunk.results(i));
+    if (stays || !roles::is_unfinished_answer(before.results(i))) continue;
+    gone += (gone.empty() ? "" : ", ") + binary_literal(sql, before.results(i).request_digest());
+  }
+  if (!gone.empty()) {
+    sql << "DELETE FROM answers WHERE model_key = " << model_key_literal(sql, save.reuse)
+        << " AND request_digest IN (" << gone << ") AND owner = :owner",
+        soci::use(owner);
+  }
+  write_answers_of_kind(sql, save, before, AnswerKind::kUnfinished, owner);
+}
+
+void erase_unfinished_answers(soci::session& sql, int64_t ended_before_ms) {
+  for (const ChunkId& id : runs_with_unfinished(sql, ended_before_ms)) {
+    const pb::JobRow run = lock_run(sql, {id.job, id.run});
+    sql << "DELETE" << answers_of_run(sql, run) << " AND owner LIKE '" << kUnfinishedOwner << "%'",
+        soci::use(run.job());
+    erase_unfinished(sql, id.job, id.run);
+  }
+}
+
 void erase_answers(soci::session& sql, const pb::JobRow& run) {
   sql << "DELETE" << answers_of_run(sql, run), soci::use(run.job());
 }
@@ -218,34 +263,16 @@ void erase_answers(soci::session& sql, const pb::JobRow& run) {
 void restrict_answers(soci::session& sql, const pb::JobRow& run) {
   const wire::ReuseScope scope = wire::reuse_scope(run);
   const std::string single = single_vote_owner(scope);
+  // Cut texts serve nobody, and the run's row says whom its unfinished answers serve.
+  const std::string settled = answers_of_run(sql, run) + " AND owner <> '" + kOwnerOfCutTexts +
+                              "' AND owner NOT LIKE '" + std::string(kUnfinishedOwner) + "%'";
   sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
          "SELECT model_key, request_digest, CASE WHEN owner LIKE '1%' THEN :single ELSE :audience "
          "END, job, run, task, chunk, at_ms"
-      << answers_of_run(sql, run) << " AND owner <> '" << kOwnerOfCutTexts
-      << "' ON CONFLICT DO NOTHING",
+      << settled << " ON CONFLICT DO NOTHING",
       soci::use(single), soci::use(scope.audience), soci::use(run.job());
-  sql << "DELETE" << answers_of_run(sql, run) << " AND owner NOT IN (:single, :audience, '"
-      << kOwnerOfCutTexts << "')",
-      soci::use(run.job()), soci::use(single), soci::use(scope.audience);
-}
-
-void keep_own_votes(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {
-  std::optional<std::set<std::string>> revoked;
-  for (int i = 0; i < std::min(before.results_size(), save.chunk.results_size()); ++i) {
-    const pb::ItemResult& own = before.results(i);
-    pb::ItemResult& item = *save.chunk.mutable_results(i);
-    if (answer_kind(own) == AnswerKind::kNone || own.request_digest() != item.request_digest())
-      continue;
-    for (pb::ItemVote& vote : *item.mutable_votes()) {
-      const auto was_own = [&](const pb::ItemVote& earlier) {
-        return earlier.machine() == vote.machine() && !earlier.reused();
-      };
-      if (vote.reused() && std::ranges::any_of(own.votes(), was_own)) vote.set_reused(false);
-    }
-    if (!item.has_reused_from()) continue;
-    if (!revoked) revoked = revoked_voters(sql, save.job, save.run);
-    if (repeats_own_answer(item, own, *revoked)) restore_votes(own, item);
-  }
+  sql << "DELETE" << settled << " AND owner NOT IN (:single, :audience)", soci::use(run.job()),
+      soci::use(single), soci::use(scope.audience);
 }
 
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {
@@ -274,13 +301,12 @@ void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::S
 }
 
 Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
-                                          const pb::FindAnswers& asked) {
+                                          const pb::FindAnswers& asked, AnswerSource source) {
   const auto& digests = asked.request_digests();
   for (const std::string& digest : digests) MUSTER_TRY_STATUS(Digest::from_bytes(digest));
-  // An open job looks up every appended request, and a repeated one is asked again.
-  const bool skips_own = wire::route_of(row.request()).takes_appends();
-  StoredAnswers answers(sql, wire::reuse_scope(row),
-                        skips_own ? RunId{row.job(), row.run()} : RunId{});
+  const RunId own = source == AnswerSource::kOtherDatabase ? RunId() : RunId{row.job(), row.run()};
+  StoredAnswers answers(sql, wire::reuse_scope(row), own,
+                        source == AnswerSource::kOwnRun || row.request().force());
   pb::FindAnswersReply reply;
   size_t bytes = 0;
   for (int i = 0; i < digests.size() && answers.chunks_read() < kMaxChunksPerLookup; ++i) {
@@ -288,9 +314,10 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
       const int end = std::min(digests.size(), i + kAnswersPerQuery);
       answers.locate({digests.begin() + i, digests.begin() + end});
     }
-    if (const auto answer = answers.find(digests[i], asked.accepts_single_votes());
-        answer.is_usable()) {
-      pb::ItemResult found = reusable_part(*answer.item);
+    const auto answer = asked.accepts_single_votes() ? answers.find_any(digests[i])
+                                                     : answers.find(digests[i], false);
+    if (answer.is_usable()) {
+      pb::ItemResult found = roles::reusable_part(*answer.item, answer.is_own);
       bytes += found.ByteSizeLong();
       if (bytes > kMostAnswerReplyBytes && !reply.found().empty()) return reply;
       *reply.add_found() = std::move(found);

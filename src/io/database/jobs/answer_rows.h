@@ -20,21 +20,31 @@ inline constexpr char kOwnerOfCutTexts[] = "cut";
 // vote are kept apart. `before` is the chunk as it was stored until now.
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before);
 
+// The same for the unfinished answers of a chunk, of which it also unlists those that are gone.
+void write_unfinished_answers(soci::session& sql, const roles::SaveItems& save,
+                              const pb::ItemChunk& before);
+// Deletes the unfinished answers of the runs that ended before this Unix time.
+void erase_unfinished_answers(soci::session& sql, int64_t ended_before_ms);
+
 // Later jobs no longer find the run's answers.
 void erase_answers(soci::session& sql, const pb::JobRow& run);
 // The run has become private, so its answers now serve only its owner's private runs.
 void restrict_answers(soci::session& sql, const pb::JobRow& run);
 
-// A coordinator that takes over a run reports the run's own answers as reused. This gives them back
-// their votes, so that they stay reusable and their machines keep the credit.
-void keep_own_votes(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save);
-
 // Names the original voters in the chunk's reused items, so that revoking a vote reaches this run.
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save);
 
-// The answers that the run may reuse, its own too: not unreadable ones or those with a revoked
-// vote. The reply stays below the size limit of a message; `looked_up` says where to continue.
+// Whose answers a lookup may return. A run with --force never gets those of other runs.
+enum class AnswerSource {
+  kAnyRun,
+  kOwnRun,
+  kOtherDatabase,  // It does not have the run that asks, though one may have the same number.
+};
+
+// The answers that the run may reuse: not unreadable ones or those with a revoked vote. The reply
+// stays below the size limit of a message; `looked_up` says where to continue.
 Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
-                                          const pb::FindAnswers& asked);
+                                          const pb::FindAnswers& asked,
+                                          AnswerSource source = AnswerSource::kAnyRun);
 
 }  // namespace muster::io

@@ -6,6 +6,8 @@
 #include "io/database/connection/connection.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/schema/migrated_database_for_test.h"
+#include "io/database/schema/rows.h"
+#include "roles/stored_answers.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::io {
@@ -51,6 +53,29 @@ class AnswerRowsTest : public MigratedDatabaseTest {
       }
     }
     write_items(connection_->session(), save);
+  }
+  // Commits a chunk of two open items, each with a vote of m0.
+  void begin(pb::JobRow row, pb::JobState state = pb::JOB_STATE_RUNNING) {
+    row.set_state(state);
+    row.set_ended_at_ms(now_ms_);
+    write_row(connection_->session(), row);
+    roles::SaveItems save{row.job(), row.run(), ++now_ms_, {}, wire::reuse_scope(row)};
+    save.chunk.set_task("task");
+    save.chunk.set_items(2);
+    for (int i = 0; i < 2; ++i) {
+      pb::ItemResult& result = *save.chunk.add_results();
+      result.set_request_digest(digest_of_question(i));
+      result.add_first_votes()->mutable_segment()->set_loglikelihood(-1);
+      result.add_first_votes()->set_machine("m0");
+      result.add_votes()->set_machine("m0");
+      result.mutable_votes(0)->set_agrees(true);
+    }
+    write_items(connection_->session(), save);
+  }
+  long long rows_of(const std::string& table) {
+    long long count = 0;
+    connection_->session() << "SELECT COUNT(*) FROM " + table, soci::into(count);
+    return count;
   }
   pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3, bool single_votes = true) {
     pb::FindAnswers asked;
@@ -101,6 +126,67 @@ TEST_P(AnswerRowsTest, ARunReusesItsOwnAnswersAfterEachTakeoverAndKeepsTheirVote
   settle(run_of("b2", "first"), {2});
   take_over(computed);
   EXPECT_TRUE(stored().results(0).has_reused_from()) << "its answer is now that of b2";
+}
+
+TEST_P(AnswerRowsTest, AFirstVoteServesItsRunAndAfterThatOnlyItsResearcher) {
+  const pb::JobRow row = run_of("a1", "first");
+  pb::JobRow later = run_of("b2", "first");
+  begin(row);
+  ASSERT_EQ(find(row).found_size(), 2);
+  EXPECT_TRUE(roles::is_unfinished_answer(find(row).found(0)));
+  EXPECT_TRUE(roles::is_own_answer(find(row).found(0)));
+  EXPECT_EQ(find(later).found_size(), 0);
+  EXPECT_TRUE(read_chunks(connection_->session(), "a1", 1, "task", 0, 2)->empty());
+  EXPECT_TRUE(read_packed_chunks(connection_->session(), "a1", 1, "task", 0)->empty());
+
+  begin(row, pb::JOB_STATE_CANCELLED);
+  ASSERT_EQ(find(later).found_size(), 2);
+  EXPECT_FALSE(roles::is_own_answer(find(later).found(0)));
+  EXPECT_EQ(find(later, 3, false).found_size(), 0);
+  EXPECT_EQ(find(run_of("c3", "second")).found_size(), 0);
+  later.mutable_request()->set_force(true);
+  EXPECT_EQ(find(later).found_size(), 0);
+
+  pb::JobRow hidden = row;
+  hidden.mutable_request()->set_is_private(true);
+  hidden.set_state(pb::JOB_STATE_CANCELLED);
+  write_row(connection_->session(), hidden);
+  restrict_answers(connection_->session(), hidden);
+  EXPECT_EQ(find(run_of("b2", "first")).found_size(), 0);
+  hidden.set_job("d4");
+  EXPECT_EQ(find(hidden).found_size(), 2);
+  run_sql("UPDATE run_voters SET revoked = 1");
+  EXPECT_EQ(find(hidden).found_size(), 0);
+}
+
+TEST_P(AnswerRowsTest, AFirstVoteGoesWhenItsItemSettlesOrItsRunIsNoLongerRetained) {
+  begin(run_of("a1", "first"));
+  settle(run_of("a1", "first"), {2, 2});
+  EXPECT_EQ(rows_of("answers"), 2);
+  EXPECT_EQ(rows_of("item_blobs"), 1);
+
+  begin(run_of("b2", "first"));
+  begin(run_of("c3", "first"), pb::JOB_STATE_FAILED);
+  erase_unfinished_answers(connection_->session(), now_ms_ - 100);
+  EXPECT_EQ(rows_of("answers"), 6);
+  erase_unfinished_answers(connection_->session(), now_ms_);
+  EXPECT_EQ(rows_of("answers WHERE job <> 'c3'"), 4);
+  EXPECT_EQ(rows_of("answers"), 4);
+  EXPECT_EQ(rows_of("item_blobs"), 2);
+}
+
+TEST_P(AnswerRowsTest, ARunWithForceFindsOnlyItsOwnAnswers) {
+  settle(run_of("a1", "first"), {2, 2, 2});
+  pb::JobRow forced = run_of("a1", "first");
+  forced.set_run(2);
+  forced.mutable_request()->set_force(true);
+  settle(forced, {2});
+  EXPECT_EQ(find(forced).found_size(), 1);
+  pb::FindAnswers asked;
+  asked.add_request_digests(digest_of_question(0));
+  EXPECT_EQ(find_answers(connection_->session(), forced, asked, AnswerSource::kOtherDatabase)
+                ->found_size(),
+            0);
 }
 
 TEST_P(AnswerRowsTest, ASingleVoteServesOnlyItsResearcherThroughACurrentCoordinator) {

@@ -46,14 +46,24 @@ void write_marks(soci::session& sql, const roles::SaveItems& save) {
 }  // namespace
 
 void write_items(soci::session& sql, const roles::SaveItems& said) {
-  const pb::ItemChunk before =
-      read_chunk(sql, {said.job, said.run, said.chunk.task(), said.chunk.chunk()});
-  roles::SaveItems save{said.job, said.run, said.at_ms, roles::kept_items(before, said),
-                        said.reuse};
-  keep_own_votes(sql, before, save);
-  add_reused_voters(sql, before, save);
+  const ChunkId id{said.job, said.run, said.chunk.task(), said.chunk.chunk()};
+  const ChunkId apart{id.job, id.run, id.task, unfinished_number(id.number)};
+  const roles::KeptChunkParts before{read_chunk(sql, id), read_chunk(sql, apart)};
+  const bool may_repeat_own =
+      std::ranges::any_of(said.chunk.results(), &pb::ItemResult::has_reused_from);
+  roles::KeptChunkParts kept = roles::kept_chunk(
+      before, said, may_repeat_own ? revoked_voters(sql, id.job, id.run) : std::set<std::string>());
+  roles::SaveItems save{said.job, said.run, said.at_ms, std::move(kept.unfinished), said.reuse};
+  if (!save.chunk.results().empty() || !before.unfinished.results().empty()) {
+    write_voters(sql, save);
+    write_unfinished_answers(sql, save, before.unfinished);
+    write_unfinished(sql, apart, save.chunk);
+  }
+  if (roles::reports_only_unfinished(said.chunk)) return;
+  save.chunk = std::move(kept.results);
+  add_reused_voters(sql, before.results, save);
   write_voters(sql, save);
-  write_answers(sql, save, before);
+  write_answers(sql, save, before.results);
   write_marks(sql, save);
   write_shares(sql, save);
   write_chunk(sql, save);

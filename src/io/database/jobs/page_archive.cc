@@ -256,11 +256,11 @@ Result<pb::GetPageReply> PageArchive::get(const pb::Holder& caller, const pb::Ge
 
 Result<pb::FindAnswersReply> PageArchive::find(const pb::FindAnswers& asked) {
   MUSTER_TRY_STATUS(check_digest_list(asked.request_digests(), kMaxFindDigests));
-  if (!options_.reuse) return pb::FindAnswersReply();
   return reader_.read([&](soci::session& sql) -> Result<pb::FindAnswersReply> {
     MUSTER_TRY(const pb::JobRow row,
                read_named_run(sql, asked.job(), asked.run(), wire::JobViewer::all_seeing()));
-    return find_answers(sql, row, asked);
+    return find_answers(sql, row, asked,
+                        options_.reuse ? AnswerSource::kAnyRun : AnswerSource::kOwnRun);
   });
 }
 
@@ -367,6 +367,10 @@ Status PageArchive::sweep() {
   const std::chrono::milliseconds retain =
       std::max<std::chrono::milliseconds>(options_.retain, kMinRetention);
   const int64_t cutoff_ms = options_.now_ms() - retain.count();
+  MUSTER_TRY_STATUS(writer_.write([&](soci::session& sql) -> Status {
+    erase_unfinished_answers(sql, cutoff_ms);
+    return {};
+  }));
   const std::string unused = "SELECT owner, digest FROM pages WHERE used_ms < " +
                              std::to_string(cutoff_ms) + " LIMIT " +
                              std::to_string(kPagesPerStatement);

@@ -123,7 +123,9 @@ Result<pb::JobRow> KeptPages::read_own_run(const std::string& job, uint32_t run)
 Result<pb::FindAnswersReply> KeptPages::find(const pb::FindAnswers& asked) {
   MUSTER_TRY(pb::FindAnswersReply own, own_.find(asked));
   const auto kept = read_own_run(asked.job(), asked.run()).and_then([&](const pb::JobRow& row) {
-    return kept_reader_.read([&](soci::session& sql) { return find_answers(sql, row, asked); });
+    return kept_reader_.read([&](soci::session& sql) {
+      return find_answers(sql, row, asked, AnswerSource::kOtherDatabase);
+    });
   });
   if (!kept) return own;
   return merge_found_answers(asked, own, *kept);

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
+#include "roles/coordinator/state/first_votes.h"
 #include "wire/envelope.h"
 #include "wire/generation_limits.h"
 #include "wire/results/merge_scores.h"
@@ -33,6 +34,7 @@ size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
 
 void ItemChunks::cut(const Items& items) {
   changed_.assign(items.size(), 0);
+  answered_.assign(items.size(), 0);
   size_t bytes = 0;
   for (const Item& item : items) {
     const size_t own = most_bytes(item, items.frozen().tasks()[item.task].scoring);
@@ -61,6 +63,7 @@ void ItemChunks::extend(const Items& items) {
     by_name_[{items.frozen().tasks().front().task, i}] = i;
     chunks_.push_back({.number = i, .first = i, .begin = i, .end = i + 1, .open = 1});
     changed_.push_back(0);
+    answered_.push_back(0);
   }
 }
 
@@ -93,6 +96,16 @@ void ItemChunks::note(const ItemIndices& changed) {
   }
 }
 
+void ItemChunks::note_answers(const ItemIndices& changed) {
+  for (const uint32_t item : changed) {
+    if (changed_[item] > 0) continue;
+    Chunk& chunk = chunk_of(item);
+    if (chunk.said == chunk.revision) ++chunk.revision;
+    answered_[item] = chunk.revision;
+    index_news(chunk);
+  }
+}
+
 void ItemChunks::add_scores(const pb::ItemScores& scores) {
   pb::ItemScores& known = scores_[scores.task()];
   if (known.SerializeAsString() == scores.SerializeAsString()) return;
@@ -115,6 +128,7 @@ void ItemChunks::on_committed(const pb::ItemsCommitted& committed) {
   const uint64_t revision = committed.revision();
   if (revision <= std::max(chunk.from, chunk.committed) || revision > chunk.said) return;
   chunk.committed = revision;
+  begun_room_ = std::min(begun_room_ + 1, kMostBegun);
   chunk.hurry();
   index_news(chunk);
   if (chunk.is_kept()) ++kept_;
@@ -139,7 +153,7 @@ void ItemChunks::send_due(Instant now, const Items& items, Effects& effects) {
                    : fill(whole_news_.begin(), whole_news_.end());
   say_first(under_way_, now, items, effects);
   if (has_failed_) return say_first(begun_news_, now, items, effects);
-  if (!begun_news_.empty()) say_begun(now, items, effects);
+  begun_news_.empty() ? turns_.clear() : say_begun(now, items, effects);
 }
 
 void ItemChunks::say_first(const std::set<size_t>& news, Instant now, const Items& items,
@@ -154,16 +168,16 @@ void ItemChunks::say_begun(Instant now, const Items& items, Effects& effects) {
   if (!begun_due_) begun_due_ = now + kBegunEvery;
   if (*begun_due_ <= now) {
     begun_due_ = now + kBegunEvery;
-    size_t left = kMostBegun;
-    for (size_t looked = 0; looked < chunks_.size() && left > 0; ++looked) {
-      Chunk& chunk = chunks_[next_begun_];
-      next_begun_ = (next_begun_ + 1) % chunks_.size();
-      if (chunk.is_whole() || !chunk.has_news() || !chunk.saying.is_due(now)) continue;
-      say(chunk, items, effects);
-      const uint32_t doublings = std::min(chunk.times - 1, kMostDoublings);
-      chunk.saying.put_off(now + kBegunEvery * (1 << doublings));
-      --left;
-    }
+    begun_room_ = kMostBegun;
+    if (turns_.empty()) turns_ = begun_news_;
+  }
+  while (begun_room_ > 0 && !turns_.empty()) {
+    Chunk& chunk = chunks_[turns_.extract(turns_.begin()).value()];
+    if (chunk.is_whole() || !chunk.has_news() || !chunk.saying.is_due(now)) continue;
+    say(chunk, items, effects);
+    const uint32_t doublings = std::min(chunk.times - 1, kMostDoublings);
+    chunk.saying.put_off(now + kBegunEvery * (1 << doublings));
+    --begun_room_;
   }
   effects.wake_by(*begun_due_);
 }
@@ -195,6 +209,8 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;
     if (chunk.is_whole() || is_new) result = item_result(items.outcome(i), task.scoring, wanted_);
+    if (changed_[i] == 0 && answered_[i] > chunk.committed)
+      result = unfinished_answer(items, i, wanted_);
     if (const auto scores = scores_.find(task.task); scores != scores_.end()) {
       merge_scores(scores->second.items(static_cast<int>(chunk.first + i - chunk.begin)), result);
     }

@@ -20,11 +20,11 @@ namespace muster::roles::coordinator {
 // it. kMostAtOnce are under way. While the server writes a chunk it leaves out what else is said of
 // it, so a late vote waits for the answer.
 //
-// A chunk that has begun and has open items still is said as it goes, so that people see what
-// settles, and find it when the run fails: every kBegunEvery what is new in kMostBegun such chunks,
-// in turn. So an item is said twice, however long its chunk takes, and once in a run that is over
-// within kBegunEvery. The result does not wait for it. What is not answered is said less often: the
-// database may be slow, or the server of the release before, which leaves it out.
+// A chunk that still has open items is sent every kBegunEvery with what is new in it, which
+// includes their unfinished answers (roles/stored_answers.h). A job's progress thus outlasts its
+// storage nodes, and people see what has settled. kMostBegun such chunks are in flight. The result
+// does not wait for them. One that is not answered is sent less often, because the database may be
+// slow, or the server may be older than release 4.
 //
 // Where chunks are cut depends on the requests alone, so that what a successor says takes the place
 // of what this coordinator said. A chunk has kMostItems items, and fewer where all that their votes
@@ -50,6 +50,8 @@ class ItemChunks {
   void extend(const Items& items);
   // What came of the items of the job so named has changed (Items::take_changed_results).
   void note(const ItemIndices& changed);
+  // The votes on these items have changed (Items::take_changed_answers).
+  void note_answers(const ItemIndices& changed);
   // The scores of all items of a task, once they are settled. Its chunks are sent again if the
   // scores are new.
   void add_scores(const pb::ItemScores& scores);
@@ -102,15 +104,17 @@ class ItemChunks {
 
   pb::JobKey key_;
   size_t wanted_;
-  std::vector<Chunk> chunks_;      // In item order.
-  std::vector<uint64_t> changed_;  // By item: in which revision of its chunk; 0: it is open.
+  std::vector<Chunk> chunks_;       // In item order.
+  std::vector<uint64_t> changed_;   // By item: in which revision of its chunk; 0: it is open.
+  std::vector<uint64_t> answered_;  // The same for its unfinished answer; 0: it has had none.
   std::map<std::pair<std::string, uint32_t>, size_t> by_name_;  // By task and chunk number.
   std::set<size_t> whole_news_, begun_news_;                    // The chunks with news.
   std::map<std::string, pb::ItemScores> scores_;                // By task.
   std::set<size_t> under_way_;                                  // Of whole_news_.
   size_t kept_ = 0, max_in_flight_ = kMostAtOnce;
   std::optional<Instant> begun_due_;  // None: no chunk has begun yet.
-  size_t next_begun_ = 0;             // The chunk whose turn it is.
+  std::set<size_t> turns_;            // The begun chunks that this round has yet to send.
+  size_t begun_room_ = 0;             // How many more may be sent before one is answered.
   bool has_failed_ = false;           // The run.
 };
 

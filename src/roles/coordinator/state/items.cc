@@ -83,11 +83,14 @@ ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   progress_.note_answer(item.task);
   item.max_batch = UINT32_MAX;
   if (item.votes.disputed() && !item.is_settled()) {
-    const auto reused = std::ranges::find_if(item.votes.all(), &Vote::is_reused);
-    if (reused != item.votes.all().end())
-      item.votes.withdraw(std::string(reused->machine), rules_of(item));
+    std::vector<std::string> reused;
+    for (const Vote& one : item.votes.all()) {
+      if (one.is_reused) reused.push_back(one.machine);
+    }
+    for (const std::string& machine : reused) item.votes.withdraw(machine, rules_of(item));
   }
   if (!is_reused) progress_.note_class(numeric_class);
+  if (!is_reused) changed_answers_.insert(place_of(index));
   const Item& result = items_[place_of(index)];
   if (result.acknowledged && !result.is_settled_segment()) changed_results_.insert(place_of(index));
   if (item.is_ahead) item.earlier_tokens = std::vector<uint32_t>();
@@ -105,8 +108,10 @@ void Items::on_changed(Item& item) {
 bool Items::distrust(uint32_t index, const std::string& machine) {
   Item& item = at(index);
   const bool had_voted = item.votes.distrust(machine, rules_of(item));
-  if (had_voted) on_changed(item);
-  return had_voted;
+  if (!had_voted) return false;
+  changed_answers_.insert(place_of(index));
+  on_changed(item);
+  return true;
 }
 
 void Items::withdraw_votes(uint32_t index) {
@@ -114,6 +119,7 @@ void Items::withdraw_votes(uint32_t index) {
   while (item.votes.size() > 0)
     item.votes.withdraw(std::string(item.votes.all().front().machine), rules_of(item));
   item.first.clear();
+  changed_answers_.insert(place_of(index));
   on_changed(item);
 }
 

@@ -85,6 +85,9 @@ class Items {
   // What came of these is other than when it was last asked: they were acknowledged or have failed,
   // or somebody has voted since.
   [[nodiscard]] ItemIndices take_changed_results() { return std::exchange(changed_results_, {}); }
+  // The job's items that have gained or lost a vote since it was last asked. Stored votes are no
+  // gain.
+  [[nodiscard]] ItemIndices take_changed_answers() { return std::exchange(changed_answers_, {}); }
 
   // By the index in leases and records, which may be a segment's (see LongTexts).
   [[nodiscard]] bool has(uint32_t index) const;
@@ -130,7 +133,7 @@ class Items {
   VotingRules rules_, rules_by_machine_;  // The latter where every owner has voted.
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
-  ItemIndices changed_results_;
+  ItemIndices changed_results_, changed_answers_;
   ItemIndices changed_texts_;  // By place.
 };
 

@@ -164,7 +164,7 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   if (run.coordinator().empty()) return;
   pb::Envelope envelope = envelope_to(address(pb::ROLE_COORDINATOR, run.coordinator()));
   *envelope.mutable_lend() = lend_message(pool_, run);
-  trusted_voters_.add_to(pool_, run, *envelope.mutable_lend());
+  trusted_voters_.add_to(pool_, start_, run, *envelope.mutable_lend());
   std::erase_if(queued_until_, [now](const auto& entry) { return entry.second <= now; });
   // A researcher who sets --quorum_wait has said how long to wait.
   envelope.mutable_lend()->set_has_queued_workers(

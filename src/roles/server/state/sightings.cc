@@ -64,7 +64,9 @@ void Sightings::note_classes(const pb::ItemChunk& chunk) {
   for (const pb::ItemResult& result : chunk.results()) {
     for (const pb::ItemVote& vote : result.votes()) {
       const auto row = rows_.find(vote.machine());
-      if (row == rows_.end() || row->second.numeric_class() == vote.numeric_class()) continue;
+      if (vote.reused() || row == rows_.end() ||
+          row->second.numeric_class() == vote.numeric_class())
+        continue;
       row->second.set_numeric_class(vote.numeric_class());
       unwritten_.insert(vote.machine());
     }
@@ -77,6 +79,15 @@ std::vector<pb::Sighting> Sightings::missing() const {
     missing.push_back(rows_.at(next->second));
   }
   return missing;
+}
+
+std::vector<const pb::Sighting*> Sightings::voters_since(int64_t since_ms) const {
+  std::vector<const pb::Sighting*> voters;
+  for (auto last = left_.rbegin(); last != left_.rend() && last->first >= since_ms; ++last) {
+    const pb::Sighting& row = rows_.at(last->second);
+    if (!row.numeric_class().empty()) voters.push_back(&row);
+  }
+  return voters;
 }
 
 std::vector<std::string_view> Sightings::lately(int64_t now_ms) const {

@@ -51,6 +51,9 @@ class Sightings {
   // Who has left within kLatelyMs, or is missing: the last of them first, and no more than
   // kMostLately. Valid until something is seen.
   [[nodiscard]] std::vector<std::string_view> lately(int64_t now_ms) const;
+  // The machines that have ever answered, and have left since this Unix time or are missing. The
+  // latest comes first.
+  [[nodiscard]] std::vector<const pb::Sighting*> voters_since(int64_t since_ms) const;
   [[nodiscard]] size_t size() const { return rows_.size(); }
   // What is known of the machine that is named there.
   void describe(pb::Machine& machine) const;

@@ -143,13 +143,11 @@ bool StorageView::may_return(Instant now, const pb::Member& member) const {
          !is_sent_away(pool_.standings, machine);
 }
 
-// Since nobody else has what the members have.
+// Whether the last members, which are away, stay in the view for now.
 bool StorageView::awaits_members(Instant now, const pb::View& next, Effects& effects) {
-  const auto& members = view_.members();
-  const bool is_last = next.members().empty() &&
-                       std::any_of(members.begin(), members.end(),
-                                   [&](const auto& member) { return may_return(now, member); });
-  if (is_last && !next.joiners().empty() && pool_.jobs.live().empty() && pool_.kept.size() > 0) {
+  const auto can_return = [&](const pb::Member& member) { return may_return(now, member); };
+  if (!next.members().empty() || std::ranges::none_of(view_.members(), can_return)) return false;
+  if (!next.joiners().empty() && pool_.jobs.live().empty() && pool_.kept.size() > 0) {
     // The joiner lacks finished runs, and no job is waiting.
     for (const auto& [machine, since] : gone_since_) {
       if (since + kCopyWait <= now) continue;
@@ -157,12 +155,13 @@ bool StorageView::awaits_members(Instant now, const pb::View& next, Effects& eff
       return true;
     }
   }
-  if (is_last && !has_live_runs_on_joiner(next)) {
-    return last_copy_.is_awaited(
-        now, [&] { return may_be_replaced(now); }, effects);
+  if (now >= search_from_) {
+    if (may_be_replaced(now)) return false;
+    MUSTER_PROBE("stores that are all away are awaited");
+    search_from_ = now + kSearchEvery;
   }
-  members.empty() ? last_copy_.end() : last_copy_.note_back(now);
-  return false;
+  effects.wake_by(search_from_);
+  return true;
 }
 
 // Whoever is there, if only with another store than he had, could begin with nothing.
@@ -237,7 +236,6 @@ std::string StorageView::keep(Instant now, Effects& effects) {
   if (!may_change(now, effects)) return "";
   const std::string returned = returned_member(now);
   if (returned.empty() && is_whole(now)) {  // So it is at nearly every step.
-    last_copy_.note_back(now);
     short_since_.reset();
     retiring_.clear();
     return "";
@@ -322,9 +320,7 @@ void StorageView::add_joiner(const std::string& machine, pb::View next, Effects&
 // A member that was given up, is back with its store and has records that are missed. Empty if
 // there is none.
 std::string StorageView::returned_member(Instant now) const {
-  const auto is_live = [this](const std::string& job) { return pool_.jobs.live().contains(job); };
-  const bool misses_finished = view_.loss().finished_runs() > 0 && pool_.kept.size() > 0;
-  if (!misses_finished && std::none_of(lost_jobs_.begin(), lost_jobs_.end(), is_live)) return "";
+  if (view_.loss().finished_runs() == 0 || pool_.kept.size() == 0) return "";
   for (const auto& [member, last_view] : given_up_) {
     const std::string& machine = member.machine();
     const Nodes::Node* node = pool_.nodes.find(machine);
@@ -336,12 +332,10 @@ std::string StorageView::returned_member(Instant now) const {
   return "";
 }
 
-std::set<std::string> StorageView::jobs_with_records() const {
-  std::set<std::string> jobs;
-  for (const std::string& job : pool_.jobs.live()) {
-    if (!pool_.jobs.at(job).row.frozen_digest().empty()) jobs.insert(job);
-  }
-  return jobs;
+size_t StorageView::live_runs_with_records() const {
+  return static_cast<size_t>(std::ranges::count_if(pool_.jobs.live(), [this](const auto& job) {
+    return !pool_.jobs.at(job).row.frozen_digest().empty();
+  }));
 }
 
 bool StorageView::has_live_runs_on_joiner(const pb::View& next) const {
@@ -352,7 +346,7 @@ bool StorageView::has_live_runs_on_joiner(const pb::View& next) const {
 // `next` lacks a store of view_.
 void StorageView::note_loss(Instant now, pb::View& next, Effects& effects) {
   if (!next.members().empty()) return;
-  const size_t live = has_live_runs_on_joiner(next) ? 0 : jobs_with_records().size();
+  const size_t live = has_live_runs_on_joiner(next) ? 0 : live_runs_with_records();
   const size_t finished = view_.members().empty() && live == 0 ? 0 : pool_.kept.size();
   if (live + finished == 0) return;
   MUSTER_PROBE("the last copy of some records leaves the view");
@@ -372,7 +366,6 @@ void StorageView::track_lost_records(Instant now, const pb::View& next) {
   }
   if (next.members().empty() && !view_.members().empty()) {
     given_up_ = std::exchange(dropped_, {});
-    lost_jobs_ = jobs_with_records();
     earlier_loss_ = view_.loss();
   }
   for (const pb::Member& member : next.members()) {
@@ -392,7 +385,6 @@ void StorageView::note_new_member(const pb::Member& member) {
   const uint64_t last_view = found->last_view;
   std::erase_if(given_up_, [=](const auto& former) { return former.last_view <= last_view; });
   recovered_from_ = member.machine();
-  recovered_ = lost_jobs_;
 }
 
 // A node that is away has not shown that it cannot.

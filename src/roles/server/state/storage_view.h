@@ -10,7 +10,6 @@
 #include "roles/server/state/copy_watch.h"
 #include "roles/server/state/job_table.h"
 #include "roles/server/state/kept_runs.h"
-#include "roles/server/state/last_copy.h"
 #include "roles/server/state/loans.h"
 #include "roles/server/state/nodes.h"
 #include "roles/server/state/pending.h"
@@ -24,7 +23,7 @@ namespace muster::roles::server {
 // one whose outcome is unknown is written until it is there: nothing else may take its number.
 //
 // Whoever is down, has another store than it had, cannot be written or has not done its duty
-// leaves; who has just gone is waited for, and longer when nobody else has what it has (LastCopy).
+// leaves; who has just gone is waited for. The last members stay until another machine can store.
 // Places are filled one joiner at a time: by an idle machine, or by a lent one that is to work off
 // its leases first (retiring), and by whoever is there when there is no store at all. A joiner that
 // does not copy makes room for another.
@@ -34,8 +33,9 @@ namespace muster::roles::server {
 // A member that is leaving makes room once so many as are wanted besides it hold a copy.
 //
 // When the last member leaves, the view says which records may be lost. If a member that was given
-// up returns with its store while such runs are live or retained, it joins even a full view. Once
-// it is a member, another member makes room, and the live runs are read again.
+// up returns with its store while such runs are retained, it joins even a full view. Once it is a
+// member, another member makes room. Live runs do not need it, because the database has their
+// answers.
 //
 // Looks at the parts of the pool, which outlive it, and notes in the standings who lapses.
 //
@@ -64,8 +64,7 @@ class StorageView {
         wanted_(wanted),
         keep_from_(keep_from),
         view_(std::move(view)),
-        pending_(ids),
-        last_copy_(pool.start, pool.jobs) {}
+        pending_(ids) {}
 
   [[nodiscard]] const pb::View& view() const { return view_; }
   [[nodiscard]] bool contains(const std::string& machine) const;
@@ -112,8 +111,6 @@ class StorageView {
   [[nodiscard]] std::string keep(Instant now, Effects& effects);
   enum class Written { kNotAView, kNotYet, kNewView };
   [[nodiscard]] Written settle(Instant now, const Stored& stored, Effects& effects);
-  // The jobs whose records have returned to the view since the last call.
-  [[nodiscard]] std::set<std::string> take_recovered() { return std::exchange(recovered_, {}); }
   [[nodiscard]] size_t writing() const { return pending_.size(); }
 
   // Looks at all of it (checked).
@@ -140,7 +137,7 @@ class StorageView {
   void note_new_member(const pb::Member& member);
   [[nodiscard]] bool reports_copies(const pb::Member& store) const;
   [[nodiscard]] bool has_live_runs_on_joiner(const pb::View& next) const;
-  [[nodiscard]] std::set<std::string> jobs_with_records() const;
+  [[nodiscard]] size_t live_runs_with_records() const;
   void note_loss(Instant now, pb::View& next, Effects& effects);
   void add_joiner(const std::string& machine, pb::View next, Effects& effects);
   bool may_change(Instant now, Effects& effects);
@@ -153,7 +150,6 @@ class StorageView {
   Instant keep_from_;
   pb::View view_;  // As committed.
   Pending<pb::View> pending_;
-  LastCopy last_copy_;
   Instant due_{};                              // Of the next change, after one that failed.
   Instant search_from_{};                      // For another store, after one in vain.
   Instant has_successor_until_{};              // For a member that is leaving.
@@ -170,11 +166,9 @@ class StorageView {
   };
   // Members that have left since one last came. Nodes that fail together leave one by one.
   std::vector<FormerMember> dropped_;
-  // The same when the last member left, and the jobs whose records only they have.
-  std::vector<FormerMember> given_up_;
-  std::set<std::string> lost_jobs_, recovered_;
-  pb::RecordLoss earlier_loss_;  // The view's, before they were given up.
-  std::string recovered_from_;   // The member that brought them back. The others copy from it.
+  std::vector<FormerMember> given_up_;  // The same when the last member left.
+  pb::RecordLoss earlier_loss_;         // The view's, before they were given up.
+  std::string recovered_from_;  // The member that brought them back. The others copy from it.
 };
 
 }  // namespace muster::roles::server

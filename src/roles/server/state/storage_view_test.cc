@@ -482,7 +482,6 @@ TEST_F(StorageViewTest, WithoutAnyStoreWhoeverIsThereBecomesOne) {
   EXPECT_EQ(text(), "3: + a") << "though it has lapsed";
 }
 
-// A switch that started anew once cost all that had been answered.
 class StoresThatAreAllAway : public StorageViewTest {
  protected:
   void SetUp() override {
@@ -499,17 +498,11 @@ class StoresThatAreAllAway : public StorageViewTest {
   }
 };
 
-TEST_F(StoresThatAreAllAway, AreAwaitedForAsLongAsTheirCopyTook) {
+TEST_F(StoresThatAreAllAway, StayUntilAnotherMachineCanStore) {
   now_ += seconds(1000);
   step();
-  EXPECT_EQ(text(), "4: a b") << "nobody could take their place";
-  join("c");
-  now_ += LastCopy::kLookEvery;
-  step();
-  now_ += LastCopy::kLongest - kSilence - milliseconds(1);
-  step();
   EXPECT_EQ(text(), "4: a b");
-  now_ += milliseconds(1);
+  join("c");
   step();
   EXPECT_EQ(text(), "5:");
   step();
@@ -518,7 +511,6 @@ TEST_F(StoresThatAreAllAway, AreAwaitedForAsLongAsTheirCopyTook) {
 
 TEST_F(StoresThatAreAllAway, AreReplacedOnceOneIsBack) {
   join("c");
-  step();
   join("b");
   step();
   EXPECT_EQ(text(), "5: b");
@@ -526,21 +518,8 @@ TEST_F(StoresThatAreAllAway, AreReplacedOnceOneIsBack) {
   EXPECT_EQ(text(), "6: b + c");
 }
 
-TEST_F(StoresThatAreAllAway, AreNotAwaitedWhenTheyComeBackWithNothing) {
-  join("c");
-  join("a", "another store");
-  step();
-  EXPECT_EQ(text(), "4: a b") << "b may have it still";
-  join("b", "another store");
-  step();
-  EXPECT_EQ(text(), "5:");
-}
-
 TEST_F(StoresThatAreAllAway, AreGivenUpThoughOnlyOneIsThereAndHasNothing) {
   join("a", "another store");
-  step();
-  EXPECT_EQ(text(), "4: a b");
-  now_ += LastCopy::kLongest;
   step();
   step();
   EXPECT_EQ(text(), "6: + a");
@@ -550,9 +529,10 @@ class StoresThatWereGivenUp : public StoresThatAreAllAway {
  protected:
   void SetUp() override {
     StoresThatAreAllAway::SetUp();
+    pb::LiveJob over;
+    over.set_job("over");
+    kept_.add({1000, over});
     for (const char* machine : {"c", "d"}) join(machine);
-    step();
-    now_ += LastCopy::kLongest;
     step();
     for (const char* machine : {"c", "d"}) {
       step();
@@ -566,9 +546,7 @@ TEST_F(StoresThatWereGivenUp, OneThatReturnsBringsItsRecordsIntoAFullView) {
   for (const char* machine : {"a", "b"}) join(machine);
   step();
   EXPECT_EQ(text(), "10: c d + a");
-  EXPECT_TRUE(view_.take_recovered().empty()) << "a joiner serves no reads";
   copied("a");
-  EXPECT_EQ(view_.take_recovered(), std::set<std::string>{"j"});
   step();
   step();
   EXPECT_EQ(text(), "12: c a") << "a stays until c has copied from it, and b has nothing more";
@@ -583,8 +561,6 @@ TEST_F(StoresThatWereGivenUp, OneThatLeftBeforeTheLastOneCountsToo) {
   ASSERT_EQ(text(), "10: d");
   for (const char* machine : {"e", "f"}) join(machine);
   now_ += seconds(1);
-  step();
-  now_ += LastCopy::kLongest;
   step();
   for (const char* machine : {"e", "f"}) {
     step();
@@ -618,19 +594,15 @@ TEST_F(StoresThatAreAllAway, AreExcusedWhenTheyComeButNotEachTime) {
   EXPECT_TRUE(view_.has_just_come(now_, "a"));
 }
 
-TEST_F(StoresThatAreAllAway, LeaveAJoinerItsTime) {
-  join("b");
-  join("c");
-  step();
-  step();
-  ASSERT_EQ(text(), "6: b + c");
-  leave("b");
-  now_ += StorageView::kCopyWait;
-  step();
-  join("b");
+TEST_F(LongCopy, AJoinersDeadlineWaitsWhileItsSourceIsAway) {
+  begin("a", "b");
+  leave("a");
   now_ += StorageView::kCopyWait - milliseconds(1);
   step();
-  EXPECT_EQ(text(), "6: b + c");
+  join("a");
+  now_ += StorageView::kCopyWait - milliseconds(1);
+  step();
+  EXPECT_EQ(text(), "3: a + b");
 }
 
 class AfterAStart : public StorageViewTest {
