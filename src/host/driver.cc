@@ -177,7 +177,9 @@ void Driver::execute(pb::Role name, const roles::Command& command) {
 
 void Driver::send(Instant now, pb::Envelope envelope) {
   const pb::Address& to = envelope.to();
-  const bool here = to.machine() == machine_ && roles_.contains(to.role());
+  // A storage node measures its link with messages to itself (roles/storage/peer_replies.h).
+  const bool is_echo = to.role() == pb::ROLE_STORAGE && envelope.from().role() == to.role();
+  const bool here = to.machine() == machine_ && roles_.contains(to.role()) && !is_echo;
   here ? route_local(std::move(envelope)) : fragments_.send(now, std::move(envelope));
 }
 

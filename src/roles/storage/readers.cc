@@ -2,20 +2,6 @@
 
 namespace muster::roles::storage {
 
-bool Readers::begin_read(const pb::Address& reader) {
-  if (reader.role() != pb::ROLE_STORAGE) return true;
-  size_t& reads = reads_[reader.machine()];
-  if (reads >= kMostReads) return false;
-  ++reads;
-  return true;
-}
-
-void Readers::end_read(const pb::Address& reader) {
-  const auto found = reads_.find(reader.machine());
-  if (reader.role() != pb::ROLE_STORAGE || found == reads_.end()) return;
-  if (--found->second == 0) reads_.erase(found);
-}
-
 void Readers::wait(const pb::Address& reader, const pb::Subscribe& request) {
   if (waiting_.size() < kMost) waiting_.push_back({reader, request});
 }

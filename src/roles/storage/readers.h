@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,19 +11,11 @@
 
 namespace muster::roles::storage {
 
-// Who reads here: whose turn it is, and who waits for something new after his cursor.
-//
-// Another store has kMostReads reads under way, so that it cannot keep this one from everybody
-// else; what it asks beyond that it asks again. kMost may wait, each once for a run; who finds no
-// room asks again as well.
+// The readers that wait for something new after their cursors. kMost may wait, each once for a run.
+// One that finds no room asks again.
 class Readers {
  public:
   static constexpr size_t kMost = 4096;
-  static constexpr size_t kMostReads = 64;
-
-  // False: it has to wait for its turn.
-  [[nodiscard]] bool begin_read(const pb::Address& reader);
-  void end_read(const pb::Address& reader);
 
   // There is nothing after its cursor yet.
   void wait(const pb::Address& reader, const pb::Subscribe& request);
@@ -41,7 +32,6 @@ class Readers {
     pb::Address address;
     pb::Subscribe request;
   };
-  std::map<std::string, size_t> reads_;  // Under way, by the other store that asked.
   std::vector<Reader> waiting_;
 };
 

@@ -56,18 +56,6 @@ TEST(Readers, OfWhatIsOverNobodyWaits) {
   EXPECT_EQ(readers.waiting(), 1u);
 }
 
-TEST(Readers, AnotherStoreWaitsForItsTurn) {
-  Readers readers;
-  for (size_t i = 0; i < Readers::kMostReads; ++i) EXPECT_TRUE(readers.begin_read(kStore));
-  EXPECT_FALSE(readers.begin_read(kStore));
-  EXPECT_TRUE(readers.begin_read(address(pb::ROLE_STORAGE, "t"))) << "each of its own";
-  EXPECT_TRUE(readers.begin_read(address(pb::ROLE_COORDINATOR, "s"))) << "a coordinator always";
-  readers.end_read(address(pb::ROLE_COORDINATOR, "s"));
-  EXPECT_FALSE(readers.begin_read(kStore));
-  readers.end_read(kStore);
-  EXPECT_TRUE(readers.begin_read(kStore));
-}
-
 TEST(Readers, SoManyMayWait) {
   Readers readers;
   for (uint32_t run = 0; run < Readers::kMost + 2; ++run) readers.wait(kStore, of("j", run));

@@ -48,7 +48,10 @@ Effects Storage::step(Instant now, const Event& event) {
           [&](const Stored& stored) { on_stored(now, stored, effects); },
           [&](const RecordsRead& read) { on_read(now, read, effects); },
           [&](const DigestsRead& read) { on_digests(read, effects); },
-          [&](const LineUp&) { intake_.on_line_up(); },
+          [&](const LineUp&) {
+            intake_.on_line_up();
+            peer_replies_.on_line_up();
+          },
           [&](const Resumed&) {
             health_.note_answer();
             for (auto& [source, heard] : source_heard_) heard = now;
@@ -62,6 +65,7 @@ Effects Storage::step(Instant now, const Event& event) {
   advance_copies(now, effects);
   scrub(now, effects);
   compare(now, effects);
+  peer_replies_.advance(now, effects);
   health_.keep(now, next_write_, effects);
   if (place_ == Place::kOutside && pool_ == state_.pool)
     retention_.ask_for_list(now, pool_state_, effects);
@@ -72,8 +76,8 @@ Effects Storage::step(Instant now, const Event& event) {
 size_t Storage::pending() const {
   size_t copying = 0;
   for (const auto& [source, copies] : copies_) copying += copies.unfinished();
-  return writes_.size() + readers_.waiting() + copying + health_.pending() +
-         (retention_.is_dropping() ? 1 : 0) + (entering_ != 0 ? 1 : 0);
+  return writes_.size() + readers_.waiting() + peer_replies_.pending() + copying +
+         health_.pending() + (retention_.is_dropping() ? 1 : 0) + (entering_ != 0 ? 1 : 0);
 }
 
 void Storage::check() const {
@@ -92,15 +96,15 @@ void Storage::on_message(Instant now, const pb::Envelope& envelope, Effects& eff
     case pb::Envelope::kPut:
       return on_put(envelope.from(), envelope.put(), effects);
     case pb::Envelope::kSubscribe:
-      return on_subscribe(envelope.from(), envelope.subscribe(), effects);
+      return on_subscribe(now, envelope.from(), envelope.subscribe(), effects);
     case pb::Envelope::kFeed:
       if (envelope.feed().picked())
         return on_picked(now, envelope.from().machine(), envelope.feed(), effects);
       return on_copied_batch(now, envelope.from().machine(), envelope.feed(), effects);
     case pb::Envelope::kCompareRanges:
-      return on_compare(envelope, effects);
+      return on_compare(envelope);
     case pb::Envelope::kMissingDigests:
-      return on_missing(envelope, effects);
+      return on_missing(envelope);
     default:
       return;
   }
@@ -140,6 +144,7 @@ void Storage::take_in(Effects& effects) {
   if (state.view().number() < view_.number()) copies_.clear();  // The pool began anew from there.
   pool_ = state.pool();
   view_ = state.view();
+  peer_replies_.keep_only([this](const std::string& peer) { return in_view(peer); });
   const Place place = place_in(view_);
   if (place != Place::kOutside && !pool_.empty() && pool_ != state_.pool) {
     place_ = Place::kOutside;
@@ -367,15 +372,17 @@ void Storage::on_write_failed(Instant now, const std::string& why, Effects& effe
 // others answered, and whoever votes must not.
 bool Storage::may_read(const pb::Address& reader, const pb::Subscribe& request) const {
   if (reader.role() == pb::ROLE_STORAGE) {
-    return is_kept(run_key(request)) && in_view(reader.machine());
+    return request.copying() && is_kept(run_key(request)) && in_view(reader.machine());
   }
   const pb::LiveJob* run = live(run_key(request));
   return run != nullptr && !run->assignments().empty() &&
          run->assignments().rbegin()->coordinator() == reader.machine();
 }
 
-void Storage::on_subscribe(const pb::Address& from, const pb::Subscribe& request,
+void Storage::on_subscribe(Instant now, const pb::Address& from, const pb::Subscribe& request,
                            Effects& effects) {
+  if (from.role() == pb::ROLE_STORAGE && from.machine() == machine_)
+    return peer_replies_.on_echo(now, request);
   const bool well_formed =
       request.cursor() <= INT64_MAX &&
       std::all_of(request.digests().begin(), request.digests().end(),
@@ -390,25 +397,31 @@ void Storage::on_subscribe(const pb::Address& from, const pb::Subscribe& request
       (request.digests().empty() && request.copying() && request.view() > view_.number()) ||
       (from.role() == pb::ROLE_STORAGE && place_ == Place::kOutside);
   if (is_early) return;  // It asks again.
-  if (!request.digests().empty()) return read_for(from, request, effects);
+  if (!request.digests().empty()) return void(read_for(from, request, effects));
   readers_.forget(from, request);
   read_for(from, long_replies_.on_request(from, request), effects);
 }
 
-// A reader that has too many reads under way asks again.
-void Storage::read_for(const pb::Address& reader, std::optional<pb::Subscribe> request,
+// False: there is no request, or the reader has to ask again.
+bool Storage::read_for(const pb::Address& reader, std::optional<pb::Subscribe> request,
                        Effects& effects) {
-  if (request && readers_.begin_read(reader))
-    effects.run.push_back(ReadRecords{reader, std::move(*request)});
+  if (!request) return false;
+  ReadRecords read{reader, std::move(*request)};
+  if (reader.role() == pb::ROLE_STORAGE)
+    return in_view(reader.machine()) && peer_replies_.add(reader.machine(), std::move(read));
+  effects.run.emplace_back(std::move(read));
+  return true;
 }
 
 void Storage::on_read(Instant now, const RecordsRead& read, Effects& effects) {
-  readers_.end_read(read.reader);
+  const bool is_peer = read.reader.role() == pb::ROLE_STORAGE && read.reader.machine() != machine_;
+  const auto for_peer = is_peer ? peer_replies_.on_records(read) : std::nullopt;
   if (!read.feed) {
     effects.warn("storage: cannot read: " + read.feed.error().message);
     return;
   }
-  const pb::Feed& feed = *read.feed;
+  if (is_peer && !for_peer) return;
+  const pb::Feed& feed = is_peer ? *for_peer : *read.feed;
   if (!read.damaged.empty()) drop_damaged(now, read.damaged, effects);
   if (read.reader.machine() == machine_) {  // The scrub, which only wanted to look.
     scrub_.set_cursor(feed.at_end() ? 0 : feed.next());
@@ -432,8 +445,8 @@ void Storage::send_batch(const pb::Address& reader, const pb::Feed& feed, Effect
   size_t bytes = 0;
   for (const pb::SignedRecord& record : feed.records()) bytes += record.ByteSizeLong();
   const bool continues = bytes > 0 && feed.next_bytes() > 0 &&
-                         bytes + feed.next_bytes() <= allowed && readers_.begin_read(reader);
-  if (continues) effects.run.push_back(ReadRecords{reader, request_after(feed, allowed - bytes)});
+                         bytes + feed.next_bytes() <= allowed &&
+                         read_for(reader, request_after(feed, allowed - bytes), effects);
   const bool is_to_joiner = reader.role() == pb::ROLE_STORAGE && !view_.joiners().empty() &&
                             view_.joiners(0).machine() == reader.machine();
   if (is_to_joiner) sent_copy_.note(feed);
@@ -441,6 +454,7 @@ void Storage::send_batch(const pb::Address& reader, const pb::Feed& feed, Effect
   *answer.mutable_feed() = feed;
   answer.mutable_feed()->set_continues(continues);
   read_for(reader, long_replies_.on_batch(reader, answer.feed()), effects);
+  if (reader.role() == pb::ROLE_STORAGE) return peer_replies_.send(std::move(answer), effects);
   effects.send.push_back({std::move(answer)});
 }
 

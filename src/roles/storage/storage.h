@@ -14,6 +14,7 @@
 #include "roles/storage/disk_health.h"
 #include "roles/storage/long_replies.h"
 #include "roles/storage/one_answers.h"
+#include "roles/storage/peer_replies.h"
 #include "roles/storage/readers.h"
 #include "roles/storage/retention.h"
 #include "roles/storage/run_copies.h"
@@ -74,8 +75,9 @@ class Storage final : public Role {
   void on_put(const pb::Address& from, const pb::Put& put, Effects& effects);
   void refuse(const pb::Address& to, const StorageState::Seal* seal, const pb::Put& put,
               Effects& effects) const;
-  void on_subscribe(const pb::Address& from, const pb::Subscribe& request, Effects& effects);
-  void read_for(const pb::Address& reader, std::optional<pb::Subscribe> request, Effects& effects);
+  void on_subscribe(Instant now, const pb::Address& from, const pb::Subscribe& request,
+                    Effects& effects);
+  bool read_for(const pb::Address& reader, std::optional<pb::Subscribe> request, Effects& effects);
   void on_stored(Instant now, const Stored& stored, Effects& effects);
   void on_read(Instant now, const RecordsRead& read, Effects& effects);
   void send_batch(const pb::Address& reader, const pb::Feed& feed, Effects& effects);
@@ -97,8 +99,8 @@ class Storage final : public Role {
 
   // storage_comparing.cc
   void compare(Instant now, Effects& effects);
-  void on_compare(const pb::Envelope& envelope, Effects& effects);
-  void on_missing(const pb::Envelope& envelope, Effects& effects);
+  void on_compare(const pb::Envelope& envelope);
+  void on_missing(const pb::Envelope& envelope);
   void on_digests(const DigestsRead& read, Effects& effects);
   void fetch_missing(const DigestsRead& read, Effects& effects);
   void pick(const std::string& source, const RunKey& run, std::set<Digest> lacking,
@@ -133,6 +135,7 @@ class Storage final : public Role {
   OneAnswers one_answers_;
   DiskHealth health_;
   Readers readers_;
+  PeerReplies peer_replies_{machine_};
   LongReplies long_replies_;
   PoolStateIntake intake_;
   pb::View view_;

@@ -47,22 +47,22 @@ void Storage::compare(Instant now, Effects& effects) {
 }
 
 // From another store, or, without ranges, from this one.
-void Storage::on_compare(const pb::Envelope& envelope, Effects& effects) {
+void Storage::on_compare(const pb::Envelope& envelope) {
   const pb::CompareRanges& theirs = envelope.compare_ranges();
   if (place_ == Place::kOutside || !in_view(envelope.from().machine())) return;
-  if (!is_kept(run_key(theirs)) || !readers_.begin_read(envelope.from())) return;
-  effects.run.push_back(digests_for(theirs, envelope));
+  if (is_kept(run_key(theirs)))
+    peer_replies_.add(envelope.from().machine(), digests_for(theirs, envelope));
 }
 
-void Storage::on_missing(const pb::Envelope& envelope, Effects& effects) {
+void Storage::on_missing(const pb::Envelope& envelope) {
   const pb::MissingDigests& missing = envelope.missing_digests();
   if (place_ == Place::kOutside || !in_view(envelope.from().machine())) return;
-  if (!is_kept(run_key(missing)) || !readers_.begin_read(envelope.from())) return;
-  effects.run.push_back(digests_for(missing, envelope));
+  if (is_kept(run_key(missing)))
+    peer_replies_.add(envelope.from().machine(), digests_for(missing, envelope));
 }
 
 void Storage::on_digests(const DigestsRead& read, Effects& effects) {
-  readers_.end_read(read.about.from());
+  if (read.about.has_from()) peer_replies_.on_digests();
   if (!read.digests) return effects.warn("storage: cannot read: " + read.digests.error().message);
   if (read.about.has_missing_digests()) return fetch_missing(read, effects);
   if (!read.about.has_from()) {  // Our own turn: the ranges are what the other gets.
@@ -70,8 +70,8 @@ void Storage::on_digests(const DigestsRead& read, Effects& effects) {
     *ask.mutable_compare_ranges()->mutable_ranges() = to_ranges(*read.digests);
     return effects.send.push_back({std::move(ask)});
   }
-  const auto others =
-      in_other_ranges(*read.digests, read.about.compare_ranges().ranges(), kMostMissing);
+  const size_t most = std::min(kMostMissing, peer_replies_.batch_bytes() / sizeof(Digest));
+  const auto others = in_other_ranges(*read.digests, read.about.compare_ranges().ranges(), most);
   if (others.empty()) return;
   pb::Envelope answer = envelope_to(read.about.from());
   answer.mutable_missing_digests()->set_job(read.about.compare_ranges().job());
@@ -79,7 +79,7 @@ void Storage::on_digests(const DigestsRead& read, Effects& effects) {
   for (const Digest& digest : others) {
     answer.mutable_missing_digests()->add_digests(std::string(digest.view()));
   }
-  effects.send.push_back({std::move(answer)});
+  peer_replies_.send(std::move(answer), effects);
 }
 
 void Storage::fetch_missing(const DigestsRead& read, Effects& effects) {
@@ -107,7 +107,7 @@ void Storage::pick(const std::string& source, const RunKey& run, std::set<Digest
     if (static_cast<size_t>(request->digests_size()) * digest.bytes.size() >= kRepairBytes) break;
   }
   picked_[source] = std::move(lacking);
-  effects.send.push_back({std::move(ask)});
+  peer_replies_.send(std::move(ask), effects);
 }
 
 // Records that were asked for by digest; others are dropped. What had no room in a full batch is

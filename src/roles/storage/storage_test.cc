@@ -221,7 +221,7 @@ TEST_F(StorageTest, SendsAsManyBatchesAsTheRequestHasRoomFor) {
   *read.add_records() = seal(1);
   read.set_next_bytes(1000);
   const auto room = static_cast<uint32_t>(seal(1).ByteSizeLong() + 1000);
-  const pb::Address reader = address(pb::ROLE_STORAGE, "other");
+  const pb::Address reader = address(pb::ROLE_COORDINATOR, machine_id(keys.public_key()));
   read.set_max_bytes(room - 1);
   EXPECT_TRUE(storage.step(now, RecordsRead{reader, read, {}}).run.empty());
   read.set_max_bytes(room);
@@ -235,7 +235,7 @@ TEST_F(StorageTest, SendsAsManyBatchesAsTheRequestHasRoomFor) {
 TEST_F(StorageTest, ARequestFollowsTheEndOfALongReplyOnce) {
   using Cursors = std::vector<uint64_t>;
   settle(be_member(8, true));
-  const pb::Address reader = address(pb::ROLE_STORAGE, "other");
+  const pb::Address reader = address(pb::ROLE_COORDINATOR, machine_id(keys.public_key()));
   const auto reads_after = [&](const Event& event) {
     Cursors cursors;
     for (const Command& command : storage.step(now, event).run)
@@ -400,10 +400,10 @@ TEST_F(StorageTest, AnotherStoreHasItsReadsInTurn) {
   ask.mutable_compare_ranges()->set_run(1);
   size_t reads = 0;
   for (int n = 0; n < 1000; ++n) reads += storage.step(now, Received{ask}).run.size();
-  EXPECT_LE(reads, 100u);
-  EXPECT_TRUE(storage.step(now, Received{ask}).run.empty());
-  (void)storage.step(now, DigestsRead{ask, std::vector<Digest>()});
-  EXPECT_FALSE(storage.step(now, Received{ask}).run.empty()) << "one has been read";
+  EXPECT_EQ(reads, 1U);
+  for (int n = 0; n < 1000; ++n)
+    reads += storage.step(now, DigestsRead{ask, std::vector<Digest>()}).run.size();
+  EXPECT_EQ(reads, 1 + PeerReplies::kMaxWaiting);
 }
 
 }  // namespace
