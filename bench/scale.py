@@ -3,7 +3,7 @@
 Efficiency is the shortest possible time for two votes on all working machines, divided by the time of `muster run`.
 Dask gets two independent tasks per item on a running cluster. It compares and stores nothing.
 The jobs that generate text are in bench/batches/cases.py, and the pools with one strong machine in bench/lopsided.py.
-Far machines, shared weights and long queues are in bench/far.py.
+Far machines, shared weights and long queues are in bench/far.py, and machines that leave in bench/churn.py.
 """
 
 import argparse
@@ -20,7 +20,7 @@ from tests.support.programs import BIN, DATASETS, NEOX
 from tests.support.sleeping import FAILS, HANGS, SleepingPool
 from tests.support.status import metrics
 
-from . import far, lopsided
+from . import churn, far, lopsided
 from .batches import cases as batches
 
 FAST, NORMAL, SLOW = 0.025, 0.1, 0.4  # Seconds per item.
@@ -108,7 +108,7 @@ def computed_tokens(workers: int, limit: int, bin_dir: str) -> float:
 
 
 def main() -> None:
-    names = [*CASES, *batches.CASES, *lopsided.CASES, *far.CASES, "simulated", "prefixes"]
+    names = [*CASES, *batches.CASES, *lopsided.CASES, *far.CASES, *churn.CASES, "simulated", "prefixes"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--cases", type=lambda text: text.split(","), default=names, help=", ".join(names))
     parser.add_argument("--seconds", type=float, default=20, help="the work per machine")
@@ -135,6 +135,8 @@ def main() -> None:
         lopsided.print_cases(uneven, args.seconds, args.bin)
     for name in filter(far.CASES.get, args.cases):
         print(f"{name}: {far.CASES[name](args.bin, args.seconds)}", flush=True)
+    for name in filter(churn.CASES.get, args.cases):
+        print(f"{name}: {churn.CASES[name](args.bin, args.seconds, not args.no_dask)}", flush=True)
     if "simulated" in args.cases:
         # Exit code 1 is the simulator's verdict on the efficiency, which the test sim.scaling checks.
         if subprocess.call([os.path.join(args.bin, "muster"), "sim", "--scale", "1000"]) not in (0, 1):
