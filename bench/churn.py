@@ -101,12 +101,13 @@ def spot(bin_dir: str, seconds: float, with_dask: bool) -> str:
 
 
 def night(bin_dir: str, seconds: float, _: bool) -> str:
-    """The workers shut down during a long job, and the time runs from when they have gone."""
+    """The workers shut down during another researcher's long job, and the time runs from when they have gone."""
     with contextlib.closing(SleepingPool(bin_dir)) as pool:
         pool.serve()
         owners = (pool.token(f"owner-{number}") for number in itertools.count())
         workers = [pool.add(_ITEM_S, next(owners)) for _ in range(4)]
-        pool.begin_job(round(100 * seconds / _ITEM_S))
+        other = {"MUSTER_TOKEN": pool.token("other", "--role", "researcher"), "XDG_CONFIG_HOME": pool.path("other")}
+        pool.begin_job(round(100 * seconds / _ITEM_S), env=other)
         time.sleep(3 * seconds)
         for worker in workers:
             worker.send_signal(signal.SIGTERM)

@@ -69,7 +69,7 @@ class SleepingPool(Pool):
         self.workers[-1].wait_for("connected to the server")
         return self.workers[-1]
 
-    def begin_job(self, items, *flags, models=(NEOX,)):
+    def begin_job(self, items, *flags, models=(NEOX,), env=None):
         """`muster run` with new questions, so that no answer is reused."""
         self.jobs += 1
         path = self.path("questions.jsonl")
@@ -77,7 +77,7 @@ class SleepingPool(Pool):
             for item in range(items):
                 row = {"question": f"Question {item:06} of job {self.jobs}?", "choices": ["yes", "no"], "answer": "A"}
                 file.write(json.dumps(row) + "\n")
-        return self.begin_run("--llm_name", *models, "--tasks", path, *flags)
+        return self.begin_run("--llm_name", *models, "--tasks", path, *flags, env=env)
 
     def run_job(self, items, *flags, **more):
         """The same once it has succeeded. `job` is its id, and `seconds` its time."""

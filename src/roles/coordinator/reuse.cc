@@ -3,6 +3,8 @@
 #include <set>
 #include <string>
 
+#include "roles/stored_answers.h"
+
 namespace muster::roles::coordinator {
 namespace {
 
@@ -34,6 +36,7 @@ size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Sta
     value.numeric_class = result.votes(0).numeric_class();
     value.responses = {result.responses().begin(), result.responses().end()};
     value.tolerance = result.tolerance();
+    value.is_reused = !is_own_answer(result);
     items.reuse(index, std::move(value), votes);
     ++reused;
   }

@@ -132,7 +132,9 @@ class Interruptions(PoolTest):
         self.start_pool([[]], env=self.engine.env)
         run, stored = self.run_partly("--quorum_wait", "600", "--json")
         self.succeed("cancel", json.loads(run.printed[0])["job"])
+        self.workers[0].kill()
         self.release_engine()
+        self.start("worker", state=self.workers[0].state, env=self.engine.env)
         lines = self.json_lines("run", *self.job, "--quorum_wait", "0.1")
         self.assertLessEqual(self.computed(), ITEMS - stored)
         votes = lines[-1]["results"]["muster"]["votes"]["quiz"]
@@ -149,7 +151,7 @@ class Interruptions(PoolTest):
         self.start("worker", env=self.engine.env)
         code, _, notes = run.end()
         self.assertEqual(code, 0, notes)
-        self.assertLessEqual(self.computed(), ITEMS - stored)
+        self.assertLess(self.computed(), ITEMS - stored + 20, "only one answer in 20 is checked")
 
 
 if __name__ == "__main__":

@@ -184,7 +184,8 @@ void add_votes(std::span<const Item> items, const pb::JobRequest& request, pb::T
     if (votes < wanted) out.set_items_below(out.items_below() + 1);
     if (item.trusted_alone && request.trusted_alone())
       out.set_items_trusted_alone(out.items_trusted_alone() + 1);
-    if (item.is_reused) out.set_reused(out.reused() + 1);
+    // The value is not reused if the run itself had stored it before a takeover.
+    if (item.is_reused && item.value.is_reused) out.set_reused(out.reused() + 1);
   }
   out.set_wanted_votes(wanted);
   out.set_least_votes(least == UINT32_MAX ? 0 : least);
