@@ -84,7 +84,12 @@ def _useful_in_dask(items: int) -> float:
             command = [sys.executable, "-m", "distributed.cli.dask_worker", cluster.scheduler_address]
             command += ["--host", "127.0.0.1", "--no-nanny", "--no-dashboard", "--nthreads", "1"]
             worker = subprocess.Popen(command, env={**os.environ, "READY": str(ready)}, stderr=subprocess.DEVNULL)
-            return lambda: (worker.kill(), worker.wait())
+
+            def kill() -> None:
+                worker.kill()
+                worker.wait()
+
+            return kill
 
         done = distributed.as_completed(client.map(sleep, range(_VOTES * items)))
         with _renting(start) as working_seconds:
