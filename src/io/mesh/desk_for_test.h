@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <csignal>
 #include <deque>
 #include <filesystem>
 #include <functional>
@@ -22,6 +23,9 @@ namespace muster::io {
 // An intake whose owner takes when the test says so.
 class Desk final : public Intake {
  public:
+  // As a daemon does, because TLS may write to a peer that has gone.
+  Desk() { std::signal(SIGPIPE, SIG_IGN); }
+
   void post(pb::Role, roles::Event event) override {
     change([&] { events.push_back(std::move(event)); });
   }
