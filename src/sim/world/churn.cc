@@ -12,7 +12,8 @@ namespace {
 constexpr Duration kChurnLasts = seconds(180);
 
 Duration some_seconds(Rng& rng, int least, int most) {
-  return seconds(least) + milliseconds(static_cast<int64_t>(rng.below(1000U * (most - least))));
+  return seconds(least) +
+         milliseconds(static_cast<int64_t>(rng.below(uint64_t{1000} * (most - least))));
 }
 
 Instant start_of(const Plan& plan) { return plan.nodes.front().joins; }

@@ -14,8 +14,10 @@ namespace {
 roles::ReusableAnswers stored_answers(World& world, const pb::JobRow& row, size_t first,
                                       size_t end) {
   std::map<uint32_t, pb::ItemResult> by_item;
-  for (roles::ReusableAnswers all = world.reusable; auto answer = all.take();)
+  for (roles::ReusableAnswers all = world.reusable; auto answer = all.take();) {
+    answer->result.clear_at_ms();  // It would mark the answer as the run's own.
     by_item[answer->item] = std::move(answer->result);
+  }
   if (first == 0) {
     for (const auto& [item, result] : world.server().database.answers_of(row))
       by_item[item] = roles::reusable_part(*result, /*is_own=*/true);
