@@ -11,13 +11,15 @@ namespace {
 // How many of the earlier votes count under the rules; 0 if a voter is quarantined.
 size_t reusable_votes(const pb::ItemResult& result, const ReuseRules& rules,
                       const Standings& standings) {
+  // The run's own answer was settled by the owners that the pool had then, like an adopted record.
+  const bool by_owner = rules.distinct_owners && !is_own_answer(result);
   std::set<std::string> voters;
   for (const pb::ItemVote& vote : result.votes()) {
     if (standings.is_quarantined(vote.machine())) return 0;
-    voters.insert(rules.distinct_owners ? vote.owner() : vote.machine());
+    voters.insert(by_owner ? vote.owner() : vote.machine());
   }
   if (result.segment_votes() == 0) return voters.size();
-  return rules.distinct_owners ? result.segment_owners() : result.segment_votes();
+  return by_owner ? result.segment_owners() : result.segment_votes();
 }
 
 }  // namespace

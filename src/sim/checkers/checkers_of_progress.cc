@@ -127,12 +127,10 @@ class StoredAnswersAreUsed final : public Checker {
   static std::string name_of(const std::string& job, uint32_t item) {
     return "item " + std::to_string(item) + " of job " + wire::short_id(job);
   }
-  static size_t agreeing_owners(const pb::ItemResult& item) {
-    std::set<std::string> owners;
-    for (const pb::ItemVote& vote : item.votes()) {
-      if (vote.agrees() && !vote.late()) owners.insert(vote.owner());
-    }
-    return item.segment_owners() > 0 ? item.segment_owners() : owners.size();
+  static size_t agreeing_votes(const pb::ItemResult& item) {
+    const auto counts = [](const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); };
+    if (item.segment_votes() > 0) return item.segment_votes();
+    return static_cast<size_t>(std::ranges::count_if(item.votes(), counts));
   }
   void note_stored(const ServerDisk& database, const pb::JobRow& row) {
     const auto [entry, is_new] = stored_.try_emplace({row.job(), row.run(), row.epoch()});
@@ -143,7 +141,7 @@ class StoredAnswersAreUsed final : public Checker {
     for (const auto& [index, item] : database.answers_of(row)) {
       if (!wire::is_settled(item->marks())) {
         stored.first_voters[index] = item->votes(0).machine();
-      } else if (agreeing_owners(*item) >= row.request().redundancy()) {
+      } else if (agreeing_votes(*item) >= row.request().redundancy()) {
         stored.settled.insert(index);
       }
     }
