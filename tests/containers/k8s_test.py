@@ -1,6 +1,7 @@
 """The manual's kubectl lines on a real cluster of one node (kubernetes.sh), as docs/pools/kubernetes.md has them."""
 import json
 import os
+import re
 import subprocess
 import time
 import unittest
@@ -136,12 +137,37 @@ class Kubernetes(unittest.TestCase):
         kubectl("set", "resources", "deployment", "worker", "--requests=cpu=100m")  # This node may have two cores, and all of the pool.
         wait_ready("coordinator", "storage", "worker", "website")
 
-    def run_job(self):
+    def run_job(self, *flags):
         """A researcher outside of the cluster, at the node's port."""
         token = muster("token", "create", "--role", "researcher").strip()
         return subprocess.run([os.path.join(BIN, "muster"), "run", "--ip", NODE, "--port", "30000", "--llm_name", SMOL,
-                               "-f", "0", "--limit", str(LIMIT)], env={**os.environ, "MUSTER_TOKEN": token, "XDG_CONFIG_HOME": FOLDER},
+                               "-f", "0", "--limit", str(LIMIT), *flags], env={**os.environ, "MUSTER_TOKEN": token, "XDG_CONFIG_HOME": FOLDER},
                               capture_output=True, text=True, timeout=600)
+
+    def scale_to_zero(self):
+        """The storage nodes lose their records too, so only the database has the job's answers."""
+        job = json.loads(self.run_job("--force", "--detach", "--json").stdout.splitlines()[0])["job"]
+
+        def stored():
+            marks = [page(f"/api/v1/jobs/{job}/runs/2/marks?task={task}")["marks"] for task in ("tinyMMLU", "tinyHellaswag")]
+            return len("".join(marks).replace("0", ""))
+        eventually(stored, "no item has settled", seconds=300)
+        before = stored()
+        kubectl("scale", "deploy/worker", "statefulset/storage", "--replicas=0")
+        eventually(lambda: not pods(role="worker") + pods(role="storage"), "pods are left", seconds=180)
+        self.assertEqual(page(f"/api/v1/jobs/{job}/runs/2")["state"], "waiting")
+        for claim in ("state-storage-0", "state-storage-1"):
+            subprocess.run(["find", os.path.join(FOLDER, claim), "-mindepth", "1", "-delete"], check=True)
+        kubectl("delete", "pod", *pods(role="server"))
+        wait_ready("server")
+        began = time.monotonic()
+        kubectl("scale", "deploy/worker", "statefulset/storage", "--replicas=2")
+        done = self.run_job()
+        self.assertEqual(values_of(done.stdout), json.loads(os.environ["MUSTER_TEST_EXPECTED"]), done.stderr)
+        kept = int(re.findall(r"reusing the answers to (\d+) of", kubectl("logs", "statefulset/coordinator"))[-1])
+        self.assertGreaterEqual(kept, before)
+        say(f"new pods finish the job after {time.monotonic() - began:.1f} s, with {kept} items from before")
+        wait_ready("storage", "worker")
 
     def test_the_manuals_lines(self):
         kubectl("label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
@@ -162,6 +188,7 @@ class Kubernetes(unittest.TestCase):
         self.make_account()
         self.offer_downloads()
         self.server_elsewhere()
+        self.scale_to_zero()
         self.restore()
         self.lend_a_gpu()
         documented("kubectl delete -f k8s/workers/ -f k8s/")
