@@ -114,7 +114,7 @@ class StoredAnswersAreUsed final : public Checker {
     if (std::ranges::none_of(settled.votes(), is_first))
       wrong(name_of(known.record.job(), settled.item()) + " is settled without its first vote");
   }
-  // Epochs are given anew.
+  // A restored server can reuse epoch numbers, which identify the snapshots here.
   void on_database_lost() override { is_watching_ = false; }
 
  private:
