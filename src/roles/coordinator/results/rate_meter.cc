@@ -1,6 +1,6 @@
 #include "roles/coordinator/results/rate_meter.h"
 
-#include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace muster::roles::coordinator {
@@ -21,34 +21,41 @@ void RateMeter::update(Work total, double seconds, double decay) {
   total_ = total;
   average_.add(step, decay);
   interval_.add(step);
-  longest_pause_s_ *= decay;
+  squared_excess_ *= decay;
+  scattered_seconds_ *= decay;
   if (step.work.cost > 0 && interval_.seconds >= kMinIntervalSeconds) end_interval();
 }
 
 void RateMeter::end_interval() {
   constexpr double kClearFactor = 1.25;
   constexpr int kMinStreak = 3;
+  // In standard deviations. A job repeats this test thousands of times, on skewed data.
+  constexpr double kMinSurprise = 6;
   const Span interval = std::exchange(interval_, {});
+  const double usual = std::exchange(usual_cost_per_second_, average_.rate().cost);
+  if (usual <= 0) return;
   const double speed = interval.rate().cost;
-  const bool is_faster = speed > usual_cost_per_second_;
-  const bool differs =
-      usual_cost_per_second_ > 0 && (is_faster ? speed > kClearFactor * usual_cost_per_second_
-                                               : speed * kClearFactor < usual_cost_per_second_);
+  const double excess = (speed - usual) * interval.seconds;
+  const bool is_faster = speed > usual;
+  const bool differs = is_faster ? speed > kClearFactor * usual : speed * kClearFactor < usual;
   if (!differs || is_faster != streak_.is_faster) {
-    longest_pause_s_ = std::max(longest_pause_s_, streak_.longest_s);
+    squared_excess_ += streak_.squared_excess;
+    scattered_seconds_ += streak_.span.seconds;
     streak_ = {.is_faster = is_faster};
   }
-  if (differs) {
-    streak_.span.add(interval);
-    ++streak_.intervals;
-    streak_.longest_s = std::max(streak_.longest_s, interval.seconds);
-  } else {
-    longest_pause_s_ = std::max(longest_pause_s_, interval.seconds);
+  if (!differs) {
+    squared_excess_ += excess * excess;
+    scattered_seconds_ += interval.seconds;
+    return;
   }
-  if (streak_.intervals >= kMinStreak && streak_.span.seconds >= 2 * longest_pause_s_) {
-    average_ = streak_.span;
-    longest_pause_s_ = std::exchange(streak_, {}).longest_s;
-  }
+  streak_.span.add(interval);
+  ++streak_.intervals;
+  streak_.excess += excess;
+  streak_.squared_excess += excess * excess;
+  if (streak_.intervals < kMinStreak || scattered_seconds_ <= 0) return;
+  const double scatter = std::sqrt(squared_excess_ / scattered_seconds_ * streak_.span.seconds);
+  if (std::abs(streak_.excess) <= kMinSurprise * scatter) return;
+  average_ = std::exchange(streak_, {}).span;
   usual_cost_per_second_ = average_.rate().cost;
 }
 

@@ -6,8 +6,9 @@ namespace muster::roles::coordinator {
 //
 // Answers arrive in bursts, so the rate is a long average. That alone would take as long to follow
 // a change of speed. The meter therefore also divides time into intervals that end with an answer.
-// If several in a row are all clearly faster or all clearly slower than the average, and outlast
-// the machine's usual pauses, they replace it. This is a run rule, as in control charts.
+// If several in a row are all clearly faster or all clearly slower than the average, and the
+// machine's usual scatter cannot explain that, they replace it. This is a run rule, as in control
+// charts.
 class RateMeter {
  public:
   struct Work {
@@ -34,13 +35,14 @@ class RateMeter {
   Work total_;
   Span average_, interval_;
   double usual_cost_per_second_ = 0;  // The average when `interval_` began.
-  double longest_pause_s_ = 0;        // Of the intervals before the streak. It decays.
+  // Of the intervals before the streak. Their quotient is the variance of one second's cost.
+  double squared_excess_ = 0, scattered_seconds_ = 0;
   // The latest intervals, all of which differ from the average in one direction.
   struct Streak {
     Span span;
     int intervals = 0;
     bool is_faster = false;
-    double longest_s = 0;
+    double excess = 0, squared_excess = 0;  // Sums of each interval's cost beyond the usual.
   } streak_;
 };
 

@@ -76,8 +76,9 @@ pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& rele
   activity.set_answered(items_answered(situation_));
   activity.set_items_per_second(forecast_.items_per_second);
   // The forecast assumes full batches, but a job ends with its longest text, whose length is
-  // unknown. A time is shown only if that text can at most double it.
-  const double shortest = longest_text_seconds(situation_);
+  // unknown. A time is shown only if that text and the forecast's own error can at most double it.
+  constexpr double kMargin = 1.5;
+  const double shortest = kMargin * longest_text_seconds(situation_);
   if (forecast_.seconds_left >= shortest) activity.set_seconds_left(*forecast_.seconds_left);
   if (forecast_.seconds_to_answers >= shortest)
     activity.set_seconds_to_answers(*forecast_.seconds_to_answers);

@@ -105,12 +105,8 @@ class TimeLeftTest : public SituationStage,
 };
 
 INSTANTIATE_TEST_SUITE_P(Lengths, TimeLeftTest,
-                         testing::Combine(testing::Values<size_t>(6, 16, 40, 100),
+                         testing::Combine(testing::Values<size_t>(6, 16, 40, 100, 600, 2000),
                                           testing::Values(0, 1, 4)));
-
-// In a long job of unequal texts, RateMeter follows chance streaks and can miss this factor.
-INSTANTIATE_TEST_SUITE_P(LongJob, TimeLeftTest,
-                         testing::Combine(testing::Values<size_t>(600), testing::Values(0)));
 
 TEST_P(TimeLeftTest, IsWithinAFactorOfTwoInTheSecondHalfOrNotShown) {
   const std::vector<Second> history = generate();
