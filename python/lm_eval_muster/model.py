@@ -65,6 +65,7 @@ class MusterLM(LM):  # type: ignore[misc]
         chat_template_args: dict[str, Any] | None = None,
         local: bool | None = False,
         max_gen_toks: int | None = None,
+        reasoning_effort: str | None = None,
         **arguments: Any,
     ) -> None:
         super().__init__()
@@ -90,6 +91,10 @@ class MusterLM(LM):  # type: ignore[misc]
         )
         thinking = {} if enable_thinking is None else {"enable_thinking": enable_thinking}
         self._chat_template_args = (chat_template_args or {}) | thinking
+        if reasoning_effort is not None:
+            effort = self._chat_template_args.setdefault("reasoning_effort", reasoning_effort)
+            if effort != reasoning_effort:
+                raise MusterError("reasoning_effort has another value in chat_template_args")
         self._thinks = bool(enable_thinking)
         self._job_flags = _take_flags(arguments, _JOB_FLAGS)
         self._is_local = bool(local)

@@ -245,6 +245,15 @@ def test_chat_template(muster, llama):
     assert MusterLM(str(llama), chat_template_args={"strict": True}).apply_chat_template(chat) == "[user]U;[assistant]"
 
 
+def test_the_reasoning_effort_reaches_the_template(muster, llama):
+    (llama / "chat_template.jinja").write_text("Reasoning: {{ reasoning_effort | default('medium') }}")
+    chat = [{"role": "user", "content": "U"}]
+    lm = MusterLM.create_from_arg_string(f"pretrained={llama},reasoning_effort=high")
+    assert lm.apply_chat_template(chat) == "Reasoning: high"
+    with pytest.raises(MusterError, match="another value in chat_template_args"):
+        MusterLM(str(llama), reasoning_effort="high", chat_template_args={"reasoning_effort": "low"})
+
+
 def test_local_keeps_a_first_card_that_the_user_chose(muster, monkeypatch, tmp_path):
     monkeypatch.setattr("lm_eval_muster.model._GPU_DRIVERS", (tmp_path,))
     monkeypatch.setitem(sys.modules, "lm_eval._cli", None)
