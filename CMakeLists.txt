@@ -10,6 +10,7 @@ option(MUSTER_ENGINE_ONLY "Only muster-engine: no gRPC, protobuf or Arrow" OFF)
 option(MUSTER_QUICK "Optimize only the code that runs a model" OFF)
 option(MUSTER_DEMO "Leave out what the demo does not run" OFF)
 set(MUSTER_BATCH_SIZE 0 CACHE STRING "How many files of a library are compiled together; 0 compiles each alone")
+set(MUSTER_UNBATCHED "" CACHE STRING "Files that are compiled alone, because they will change often; relative to this folder")
 option(MUSTER_BATCH_PER_FOLDER "A batch has files of one folder only" OFF)
 option(MUSTER_WERROR "Enable compiler warnings, as errors" ON)
 # The sanitizers and the simulator do without gRPC.

@@ -50,12 +50,20 @@ def patch(name, *flags):
     return subprocess.run(["patch", "--quiet", "-p1", *flags, "-i", path], cwd=COPY, capture_output=True, text=True)
 
 
-def build(target: str):
+def configure(names: list[str]) -> None:
+    """Only the files that these mutants change are compiled alone."""
+    changed = set()
+    for name in names:
+        with open(os.path.join(PATCHES, name)) as file:
+            changed.update(re.findall(r"^\+\+\+ b/(\S+)", file.read(), re.MULTILINE))
     if not os.path.lexists(f"{COPY}/build/deps"):  # It has the bundle.
         os.makedirs(f"{COPY}/build", exist_ok=True)
         os.symlink(os.path.abspath("build/deps"), f"{COPY}/build/deps")
-    options = ["-DMUSTER_SIM_ONLY=ON", "-DMUSTER_BATCH_SIZE=0"]
+    options = ["-DMUSTER_SIM_ONLY=ON", "-DMUSTER_UNBATCHED=" + ";".join(sorted(changed))]
     subprocess.run(["cmake", "--preset", "release", *options], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+
+
+def build(target: str):
     return subprocess.run(["cmake", "--build", "--preset", "release", "--target", target, "--", "--quiet"],
                           cwd=COPY, capture_output=True, text=True)
 
@@ -142,13 +150,15 @@ def plant(name):
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__)
-    parser.add_argument("name", nargs="?", default="", help="only those whose name has this in it")
+    parser.add_argument("word", nargs="*", default=[""], help="only those whose name has one of these in it")
     parser.add_argument("--check", action="store_true", help="only see that the patches apply")
     args = parser.parse_args()
-    names = sorted(name for name in os.listdir(PATCHES) if name.endswith(".patch") and args.name in name)
+    names = sorted(name for name in os.listdir(PATCHES) if name.endswith(".patch"))
+    names = [name for name in names if any(word in name for word in args.word)]
     if args.check:
         return check(names)
     copy_tree()
+    configure(names)
     caught = sum(plant(name) for name in names)
     print(f"{caught} passed, {len(names) - caught} failed")
     return 0 if names and caught == len(names) else 1

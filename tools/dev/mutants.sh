@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-#: mutants [NAME]      apply each bug in tests/mutants, and count the seeds that detect it
+#: mutants [NAME...]   apply each bug in tests/mutants, and count the seeds that detect it
 source tools/dev/lib/programs.sh
 
 cmd_mutants() {
