@@ -720,7 +720,13 @@ await test('grades: the leaderboard and a comparison switch between the two metr
   await page.getByRole('heading', { name: 'gsm8k muster_acc, number' }).waitFor();
   await page.getByLabel('Verdict by').selectOption('lm-eval’s metric');
   await page.getByRole('heading', { name: 'gsm8k exact_match' }).waitFor();
-  await page.getByRole('note', { name: 'Notes on B' }).waitFor();
+  // The summary has the warnings of both runs. Without one, each run lists its notes.
+  const notes = page.getByRole('note', { name: 'Notes on B' });
+  await page.getByRole('region', { name: 'Summary' }).waitFor();
+  assert.equal(await notes.count(), 0);
+  await page.route('**/api/v1/summary?*', (route) => route.fulfill({ json: { models: [], tasks: [], caption: '', warnings: [], verdicts: [] } }));
+  await page.reload();
+  await notes.waitFor();
 });
 await test('own work: a comparison has both texts side by side, and stacks them on a phone', '', async (page) => {
   await shown(page, `/compare?a=${run_word(kWithGroups)}&b=${run_word(kDropped)}&task=gsm8k&only=only_a`);
