@@ -267,16 +267,22 @@ class Upgrade(ReleasedTest):
         self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
 
     @unittest.skipIf(IS_BEFORE_RELEASE_4 or VERSION.startswith("muster 0.4."), "this release lists no interrupted runs")
-    def test_an_interrupted_local_run_stays_listed(self) -> None:
-        self.program = RELEASED
-        run = self.begin_run("--local", "--llm_name", MODEL, *LONG_JOB, "--json")
-        eventually(lambda: run.printed, "the job was not accepted")
+    def test_an_interrupted_local_run_stays_listed_and_resumes(self) -> None:
+        self.program = self.path("muster")  # An upgrade keeps the program's path, which is part of the folder's key.
+        os.symlink(RELEASED, self.program)
+        command = ("--local", "--llm_name", MODEL, *LONG_JOB, "--json")
+        run = self.begin_run(*command)
+        run.wait_until(lambda: self.settled(run) > 0, "no item was settled")
         job = json.loads(run.printed[0])["job"]
         run.stop(signal.SIGKILL)
 
-        self.program = MUSTER
+        os.remove(self.program)
+        os.symlink(MUSTER, self.program)
         eventually(lambda: [(line["job"], line["state"]) for line in self.command_lines("jobs", "--local", "--json")]
                    == [(job, "interrupted")], "the interrupted run is not listed")
+        accepted = self.json_lines("run", *command)[0]
+        self.assertEqual((accepted["job"], accepted["run"], accepted["attached"]), (job, 1, True))
+        self.assertEqual(list(Path(self.folder).glob("**/local-runs/*")), [])
 
     def jobs_named(self, name: str) -> list[str]:
         lines = self.command_lines("results", name, "--json")
