@@ -52,11 +52,11 @@ class DemoPool(Pool):
         # A machine gets its name; a job keeps the id that the researcher sees.
         story = re.sub(r"(?:machine|worker|coordinator) ([0-9a-f]{8})\b|\b([0-9a-f]{8})\b",
                        lambda m: self.names.get(m[1] or m[2], m[0]), text)
-        self.say(name, story)
+        self.say(name, re.sub(r" joined from \S+$", " joined", story))
 
     def say(self, who, text):
         with self.printing:
-            print(f"{time.monotonic() - self.started:6.1f} s  {who:12} {text}", flush=True)
+            print(f"{time.monotonic() - self.started:5.1f} s {who:11} {text}", flush=True)
 
     def stored_answers(self):
         return sum(int(found[1]) for daemon in self.daemons for line in list(daemon.lines)
@@ -73,7 +73,7 @@ class DemoPool(Pool):
     def pull_the_plug(self, name):
         """Of a process: SIGKILL."""
         self.killed.add(self.named[name])
-        self.say(name, "KILLED")
+        self.say(name, "\033[1;31mKILLED\033[0m" if sys.stdout.isatty() else "KILLED")
         self.named[name].kill()
 
     def check_alive(self):
@@ -123,26 +123,28 @@ def ask(pool, args):
     return ["--llm_name", args.model, *job]
 
 
-def begin_asking(pool, args):
-    """A `muster run` whose terminal is read along: its table, its time, and what it is told."""
-    run = pool.begin_run(*ask(pool, args), heed=lambda line: pool.say("researcher", line.strip()))
+def begin_asking(pool, args, shown):
+    """Starts a pool and a `muster run`. Of that command's lines, it prints those that match `shown`."""
+    pool.quiet = True
+    gather(pool, args.workers)
+    pool.quiet = False
+    run = pool.begin_run(*ask(pool, args), heed=lambda line: re.match(shown, line) and pool.say("researcher", line.strip()))
     pool.named["researcher"] = run
     return run
 
 
 def undisturbed(pool, args):
     """The run, once it has ended, and its exit code."""
-    gather(pool, args.workers)
-    run = begin_asking(pool, args)
+    run = begin_asking(pool, args, "finished|muster: ")
     return run, run.end(seconds=None)[0]
 
 
 def three_failures(pool, args):
     """The manual's scenario 2: the run, its exit code, and the seconds without a coordinator."""
-    gather(pool, args.workers)
-    run = begin_asking(pool, args)
+    run = begin_asking(pool, args, "finished|muster: |coordinator lost|.* items/s")
     victim = f"worker {args.workers}"
     pool.wait_for(victim, r": lease \d+: ", seconds=120)
+    until(lambda: pool.stored_answers() > 0 or not run.alive(), seconds=math.inf)
     pool.pull_the_plug(victim)
     pool.wait_for("server", "is gone: its connection closed")
 
@@ -166,16 +168,16 @@ def three_failures(pool, args):
 
 def compare(args, calm, hurt, away):
     """The same table, and no more time lost than the failures account for."""
-    print("\n".join(hurt.printed))
     same = calm.printed == hurt.printed
-    print("the table is " + ("the same as without failures" if same else "DIFFERENT from the one without failures:"))
+    print("\nThe table is " + ("the same as without failures." if same else "DIFFERENT from the one without failures:"))
     if not same:
-        print("\n".join(calm.printed))
+        print("\n".join([*hurt.printed, *calm.printed]))
     computing = max(1, args.workers - 2)
     detection, lease = 1 + 1 + 10, 10  # Two closed lines, one silence; the longest time to a lease's end.
     limit = calm.seconds * computing / max(1, computing - 1) + away + detection + lease
-    print(f"{calm.seconds:.0f} s without failures; {hurt.seconds:.0f} s with three failures, at most {limit:.0f} s expected "
-          f"({computing} workers, then {computing - 1}; {away:.1f} s without a coordinator)")
+    if hurt.seconds > limit:
+        print(f"The job took {hurt.seconds:.0f} s, but the failures explain at most {limit:.0f} s "
+              f"({computing} workers, then {computing - 1}; {away:.1f} s without a coordinator).")
     return same and hurt.seconds <= limit
 
 
@@ -195,6 +197,8 @@ def faults(args, threads):
         hurt, code, away = three_failures(fresh_pool("with three failures"), args)
         if code != 0:
             return code
+        print(flush=True)
+        subprocess.run([pools[-1].program, "results", *pools[-1].insecure], env={**os.environ, **pools[-1].address()}, check=True)
         if not compare(args, calm, hurt, away):
             return 1
         if args.keep:
