@@ -280,7 +280,7 @@ class Upgrade(ReleasedTest):
         os.symlink(MUSTER, self.program)
         eventually(lambda: [(line["job"], line["state"]) for line in self.command_lines("jobs", "--local", "--json")]
                    == [(job, "interrupted")], "the interrupted run is not listed")
-        accepted = self.json_lines("run", *command)[0]
+        accepted = self.command_lines("run", *command)[0]
         self.assertEqual((accepted["job"], accepted["run"], accepted["attached"]), (job, 1, True))
         self.assertEqual(list(Path(self.folder).glob("**/local-runs/*")), [])
 
