@@ -20,6 +20,18 @@ double median_or_zero(std::vector<double> values) {
   return values.empty() ? 0 : values[values.size() / 2];
 }
 
+// Replaces each 0 by the median of the other machines' values.
+void fill_with_median(double TextBatch::*field, TextBatches& batches) {
+  std::vector<double> known;
+  for (const auto& [name, batch] : batches) {
+    if (batch.*field > 0) known.push_back(batch.*field);
+  }
+  const double median = median_or_zero(std::move(known));
+  for (auto& [name, batch] : batches) {
+    if (batch.*field <= 0) batch.*field = median;
+  }
+}
+
 // The most tokens that a text adds to a KV cache. The samples of a document share its prompt.
 size_t cache_tokens_of(const Item& item, bool has_own_prompt) {
   constexpr size_t kBytesPerToken = 4;
@@ -170,27 +182,24 @@ void TextBatch::add(const Item& item) {
 
 bool TextBatch::is_late_with(const Lease& lease, const Leases& leases, Instant now) const {
   constexpr double kMargin = 1.5;  // Later segments have a longer context.
-  const double token_seconds =
-      seconds_per_token > 0 ? kMargin * seconds_per_token : to_seconds(Lease::kTimePerToken);
+  const double token_seconds = seconds_per_finished_token > 0 ? kMargin * seconds_per_finished_token
+                                                              : to_seconds(Lease::kTimePerToken);
   const Duration quiet = now - leases.quiet_since(lease);
   return quiet >= Lease::kExclusiveFor && to_seconds(quiet) >= token_seconds * lease.batch_tokens;
 }
 
 TextBatches plan_batches(const Situation& s, Instant now) {
   TextBatches batches;
-  std::vector<double> token_times;
   for (const auto& [name, lent] : s.machines.speeds.lent()) {
     TextBatch& batch = batches.emplace_hint(batches.end(), name, TextBatch())->second;
     batch.seconds_per_token = lent.meter.seconds_per_token();
+    batch.seconds_per_finished_token = lent.meter.seconds_per_finished_token();
     batch.is_measured = batch.seconds_per_token > 0;
-    if (batch.is_measured) token_times.push_back(batch.seconds_per_token);
   }
-  const double median = median_or_zero(std::move(token_times));
+  fill_with_median(&TextBatch::seconds_per_token, batches);
+  fill_with_median(&TextBatch::seconds_per_finished_token, batches);
   const size_t cache_tokens_per_text = count_leased(s, batches);
-  for (auto& [name, batch] : batches) {
-    if (!batch.is_measured) batch.seconds_per_token = median;
-    set_size(s.machines, name, cache_tokens_per_text, batch);
-  }
+  for (auto& [name, batch] : batches) set_size(s.machines, name, cache_tokens_per_text, batch);
   for (const auto& [id, lease] : s.leases.all()) {
     const auto batch = batches.find(lease.machine);
     if (!lease.generates() || batch == batches.end()) continue;

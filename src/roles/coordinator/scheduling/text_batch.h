@@ -21,6 +21,9 @@ struct TextBatch {
   size_t text_share = 0, check_share = 0;
   // As in TextMeter, or else the median of the other machines. 0: nobody has been measured.
   double seconds_per_token = 0;
+  // The same from finished texts alone. Otherwise each text that is taken from a machine that hangs
+  // would give it more time for the rest.
+  double seconds_per_finished_token = 0;
   bool is_measured = false;
   bool is_overdue = false;  // One of its leases is.
 

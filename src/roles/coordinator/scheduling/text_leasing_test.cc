@@ -314,6 +314,27 @@ TEST_F(FewTextsTest, ATextThatWillEndSoonIsNotCopiedUntilItsMachineIsOverdue) {
   EXPECT_EQ(held("b1").size(), 100U);
 }
 
+TEST_F(FewTextsTest, BeingOvertakenGivesAMachineThatHangsNoMoreTime) {
+  join("a1", 256);
+  set_pace("a1", seconds(1));
+  grant();
+  machines.speeds.note_overtaken("a1", 100, seconds(10'000));
+  join("b1", 256);
+  work_for(seconds(384));
+  grant();
+  EXPECT_EQ(held("b1").size(), 100U);
+}
+
+TEST_F(FewTextsTest, AMachineThatHangsFromTheStartIsOverdueAlsoIfItsOvertakersHaveLeft) {
+  join("a1", 256);
+  grant();
+  machines.speeds.note_overtaken("a1", 100, seconds(10'000));
+  join("b1", 256);
+  work_for(256 * Lease::kTimePerToken);
+  grant();
+  EXPECT_EQ(held("b1").size(), 100U);
+}
+
 TEST_F(FewTextsTest, AMachineThatAnswersNowAndThenDoesNotKeepItsBatch) {
   hold_all_slowly();
   for (int turn = 0; turn < 11; ++turn) {

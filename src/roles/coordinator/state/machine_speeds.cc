@@ -90,9 +90,7 @@ void MachineSpeeds::note_text(const std::string& name, const AnsweredText& text)
 
 void MachineSpeeds::note_overtaken(const std::string& name, uint32_t tokens, Duration time) {
   const auto found = lent_.find(name);
-  if (found == lent_.end()) return;
-  TextMeter& meter = found->second.meter;
-  if (to_seconds(time) > meter.seconds_per_token() * tokens) meter.add_text(tokens, time);
+  if (found != lent_.end()) found->second.meter.add_overtaken(tokens, time);
 }
 
 void MachineSpeeds::limit_batch(const std::string& name, size_t texts) {

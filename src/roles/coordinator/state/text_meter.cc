@@ -8,9 +8,12 @@ constexpr double kDecayPerAnswer = 1 - 1.0 / 64;
 }  // namespace
 
 void TextMeter::add_text(uint32_t tokens, Duration time) {
-  texts_ = texts_ * kDecayPerAnswer + 1;
-  tokens_ = tokens_ * kDecayPerAnswer + tokens;
-  seconds_ = seconds_ * kDecayPerAnswer + to_seconds(time);
+  all_.add(tokens, time);
+  finished_.add(tokens, time);
+}
+
+void TextMeter::add_overtaken(uint32_t tokens, Duration time) {
+  if (to_seconds(time) > seconds_per_token() * tokens) all_.add(tokens, time);
 }
 
 void TextMeter::add_work(size_t cost, double batch, Duration time) {
@@ -18,9 +21,15 @@ void TextMeter::add_work(size_t cost, double batch, Duration time) {
   work_seconds_ = work_seconds_ * kDecayPerAnswer + to_seconds(time);
 }
 
-double TextMeter::seconds_per_token() const {
+void TextMeter::Sums::add(uint32_t more_tokens, Duration time) {
+  texts = texts * kDecayPerAnswer + 1;
+  tokens = tokens * kDecayPerAnswer + more_tokens;
+  seconds = seconds * kDecayPerAnswer + to_seconds(time);
+}
+
+double TextMeter::Sums::seconds_per_token() const {
   constexpr double kMinTokens = 32;  // Fewer mostly measure the prompt and the network.
-  return tokens_ >= kMinTokens ? seconds_ / tokens_ : 0;
+  return tokens >= kMinTokens ? seconds / tokens : 0;
 }
 
 }  // namespace muster::roles::coordinator
