@@ -11,6 +11,7 @@
 #include "eval/generation_settings.h"
 #include "eval/tasks/task_sets.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/text_cuts.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
@@ -324,10 +325,10 @@ std::string note_on_cuts(const pb::TaskResult& task) {
   }
   if (const int64_t run_on = std::max<int64_t>(task.cut_in_further_turn(), 0);
       task.cut_texts() > run_on) {
-    append_clause(
-        share_of_items(task.cut_texts() - run_on, task) +
-            " generated texts reached the token limit; raise it with --gen_kwargs max_gen_toks=N",
-        note);
+    append_clause(share_of_items(task.cut_texts() - run_on, task) +
+                      " generated texts reached the token limit",
+                  note);
+    if (!has_cache_cuts(task)) note += "; raise it with --gen_kwargs max_gen_toks=N";
   }
   if (task.unfinished_thinking() > 0) {
     append_clause(share_of_items(task.unfinished_thinking(), task) +

@@ -43,7 +43,7 @@ class Room(PoolTest):
         done = self.run_locally(tasks)
         self.assertRegex(done.stderr, "room for 6000 tokens per text .it cuts longer ones.*max_length=6000")
         self.assertIn("in 2 of 4 generated texts the limit was the GPU's room for 6000 tokens", done.stdout)
-        self.assertNotIn("prompts were cut", done.stdout)
+        self.assertNotRegex(done.stdout, "prompts were cut|raise it with")
         self.cards.take_work()
 
         self.cards.set_cards([{}])
