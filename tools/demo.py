@@ -141,7 +141,7 @@ def undisturbed(pool, args):
 
 def three_failures(pool, args):
     """The manual's scenario 2: the run, its exit code, and the seconds without a coordinator."""
-    run = begin_asking(pool, args, "finished|muster: |coordinator lost|.* items/s")
+    run = begin_asking(pool, args, "finished|muster: |coordinator lost")
     victim = f"worker {args.workers}"
     pool.wait_for(victim, r": lease \d+: ", seconds=120)
     until(lambda: pool.stored_answers() > 0 or not run.alive(), seconds=math.inf)
@@ -197,6 +197,7 @@ def faults(args, threads):
         hurt, code, away = three_failures(fresh_pool("with three failures"), args)
         if code != 0:
             return code
+        pools[-1].quiet = True
         print(flush=True)
         subprocess.run([pools[-1].program, "results", *pools[-1].insecure], env={**os.environ, **pools[-1].address()}, check=True)
         if not compare(args, calm, hurt, away):
