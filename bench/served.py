@@ -115,13 +115,14 @@ def parity(folder: Path, items: int) -> None:
 
 
 def parity_of(folder: Path, items: int, backend: str) -> None:
-    with real_servers.llama_server(context=4096) as url:
+    # The second client would find its prompts in the cache, which changes the rounding.
+    with real_servers.llama_server(context=4096, more_flags=["--no-cache-prompt"]) as url:
         own, theirs = gsm8k_by_both(folder, url, items, "max_gen_toks=64", backend)
     print(f"parity: {items} gsm8k items on llama-server with {backend}, under both filters")
     for key in ("prompt", "text", "exact_match"):
         equal = sum(one[key] == other[key] for one, other in zip(own, theirs, strict=True))
         print(f"  {key}: {equal} of {len(own)} equal lm-eval's")
-        assert equal == len(own) or key == "text", f"{key} differs"  # The server's cache can change its rounding.
+        assert equal == len(own), f"{key} differs"
 
 
 def main() -> None:

@@ -38,11 +38,11 @@ def _running(command: Sequence[object], url: str, variables: Mapping[str, str]) 
             process.terminate()
 
 
-def llama_server(context: int) -> contextlib.AbstractContextManager[str]:
+def llama_server(context: int, more_flags: Sequence[str] = ()) -> contextlib.AbstractContextManager[str]:
     """Its model is "smol". One slot makes its texts repeatable."""
     port = free_port()
     flags = ["--alias", "smol", "--host", "127.0.0.1", "--port", port, "--ctx-size", context, "--parallel", 1]
-    command = [LLAMA_SERVER, "--model", GGUF, "--threads", 1, "--reuse-port", *flags]
+    command = [LLAMA_SERVER, "--model", GGUF, "--threads", 1, "--reuse-port", *flags, *more_flags]
     return _running(command, f"http://127.0.0.1:{port}/v1", os.environ)
 
 
