@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -119,7 +118,8 @@ class StoredAnswers {
     if (listed == unfinished_.end()) return settled;
     if (settled.is_usable() && answer_kind(*settled.item) == AnswerKind::kConfirmed) return settled;
     Answer best = settled;
-    for (const Location& location : std::views::reverse(listed->second)) {
+    for (size_t left = listed->second.size(); left > 0; --left) {
+      const Location& location = listed->second[left - 1];
       const bool is_wanted =
           is_own(location.chunk) || (!best.is_usable() && may_take_unfinished(location.chunk));
       if (!is_wanted) continue;
