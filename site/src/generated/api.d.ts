@@ -3763,8 +3763,10 @@ export interface components {
              * @enum {string|null}
              */
             test: "mcnemar" | "bootstrap" | null;
-            /** @description The conclusion as `muster compare` prints it, based on p_adjusted. Null without common items. */
+            /** @description The conclusion as `muster compare --verbose` prints it, based on `trend`. Null without common items. */
             sentence: string | null;
+            /** @description The task's trend in the summary of only these two runs. Absent if it has none. */
+            trend?: components["schemas"]["Trend"];
             /** @description Only if `sentence` had to be shortened. */
             whole_sentence?: string;
             /** @description The items that match the filter, ordered by number. */
@@ -3812,7 +3814,7 @@ export interface components {
             };
             /** @description The mean difference over the tasks and groups, each with the same weight. Absent for a single task. */
             overall?: {
-                /** @description As `muster compare` prints it. */
+                /** @description Begins with the verdict. At most 2,000 bytes. */
                 sentence: string;
                 /** @description b minus a. Null if no score lies between 0 and 1. */
                 difference: number | null;
@@ -3826,9 +3828,9 @@ export interface components {
                 averaged: components["schemas"]["TaskName"][];
                 /** @description Those with another scale, or without an interval. */
                 not_averaged: components["schemas"]["TaskName"][];
-                /** @description Those on which b is clearly worse. */
+                /** @description Those on which b is worse at 5% after Holm's correction. The verdict follows `trend` instead. */
                 worse: components["schemas"]["TaskName"][];
-                /** @description Those on which b is clearly better. */
+                /** @description Those on which b is better, by the same test. */
                 better: components["schemas"]["TaskName"][];
             };
         };
@@ -5032,8 +5034,17 @@ export interface components {
             score: number | null;
             /** @description As muster prints it. A share is in percent. */
             text: string;
-            /** @description The run that has it, as JOB.RUN. */
+            /** @description The run that has it, as JOB.RUN. Absent in `group_by`. */
             run?: string;
+            /** @description The 95% interval of the score. Only with a single model. */
+            interval?: {
+                /** @description Its lower end. */
+                low: number | null;
+                /** @description Its upper end. */
+                high: number | null;
+                /** @description As muster prints it. A share is in percent. */
+                text: string;
+            };
             /** @description From the first model, on the questions that both answered. */
             change?: {
                 /** @description In the score's unit. */
@@ -5071,10 +5082,28 @@ export interface components {
             is_at_chance: boolean;
             /** @description By model. */
             cells: components["schemas"]["SummaryCell"][];
+            /** @description The scores by the values of a column. A value's trend may be clear although the model's is not, and changes no verdict. */
+            group_by?: {
+                /** @description Its name. */
+                column: string;
+                /** @description Sentences on how to read its scores. */
+                notes: string[];
+                /** @description The number of values that a screen shows. */
+                shown: number;
+                /** @description In display order. If there are many, the worst come first. */
+                values: {
+                    /** @description Empty for an empty cell. */
+                    value: string;
+                    /** @description Their number. */
+                    questions: number;
+                    /** @description By model. */
+                    cells: components["schemas"]["SummaryCell"][];
+                }[];
+            }[];
         };
         /** @description The scores of several models, and how each differs from the first. */
         Summary: {
-            /** @description The first is the baseline. */
+            /** @description In the typed order. The first is the baseline. */
             models: {
                 /** @description A short name that differs from the others. */
                 name: string;
@@ -5086,11 +5115,15 @@ export interface components {
                 };
                 /** @description `done`, or else why its scores are not final. */
                 state: string;
+                /** @description The tasks on which it generated only white space. */
+                wrote_nothing?: string[];
                 trend?: components["schemas"]["Trend"];
             }[];
             /** @description KL divergences and tasks without a score are left out. */
             tasks: components["schemas"]["SummaryRow"][];
             mean?: components["schemas"]["SummaryRow"];
+            /** @description The columns of the user's files that the caller may give as `group_by`. */
+            columns?: string[];
             /** @description The metrics and the settings. */
             caption: string;
             /** @description Why a score may mislead. */
@@ -5135,7 +5168,7 @@ export interface components {
             unsubmitted_count: number;
             /** @description What its scores measure. */
             columns: components["schemas"]["CheckpointColumn"][];
-            /** @description In the order of the command. */
+            /** @description In the order of the command. The first is the baseline. */
             rows: {
                 /** @description The model, as the command shows it. */
                 model: string;
@@ -10368,6 +10401,8 @@ export interface operations {
                 a?: string;
                 /** @description The other run, in the same form. */
                 b?: string;
+                /** @description A column of the user's file, for those who may read the runs' texts. If no task has it, or it has too many values, `warnings` says so. */
+                group_by?: string;
                 /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
