@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/printable.h"
-#include "cli/jobs/pool_comparison.h"
+#include "cli/runs/pool_comparison.h"
 #include "client/outage.h"
 #include "results/ranking/ranking_pairs.h"
 #include "wire/job_state.h"

@@ -10,9 +10,9 @@
 
 #include "cli/comparison/ranking_labels.h"
 #include "cli/flags/model_list.h"
-#include "cli/jobs/run_lookup.h"
 #include "cli/jobs/variants.h"
 #include "cli/output/plot_link.h"
+#include "cli/runs/run_lookup.h"
 #include "results/ranking/summary.h"
 #include "results/step_series.h"
 

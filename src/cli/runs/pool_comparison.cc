@@ -1,4 +1,4 @@
-#include "cli/jobs/pool_comparison.h"
+#include "cli/runs/pool_comparison.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cli/jobs/run_lookup.h"
+#include "cli/runs/run_lookup.h"
 
 #include <algorithm>
 #include <charconv>

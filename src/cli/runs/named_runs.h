@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/jobs/model_jobs.h"
+#include "cli/runs/model_jobs.h"
 #include "client/pool_client.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/pb.h"

@@ -1,4 +1,4 @@
-#include "cli/jobs/compared_runs.h"
+#include "cli/runs/compared_runs.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "cli/experiments/stored_experiments.h"
-#include "cli/jobs/named_runs.h"
-#include "cli/jobs/pool_comparison.h"
-#include "cli/jobs/run_lookup.h"
 #include "cli/output/run_note.h"
 #include "cli/output/terminal.h"
+#include "cli/runs/named_runs.h"
+#include "cli/runs/pool_comparison.h"
+#include "cli/runs/run_lookup.h"
 #include "client/gradings.h"
 #include "client/imports/imported_files.h"
 #include "client/imports/samples_folder.h"

@@ -1,4 +1,4 @@
-#include "cli/jobs/named_runs.h"
+#include "cli/runs/named_runs.h"
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,7 @@
 
 #include "base/printable.h"
 #include "cli/experiments/stored_experiments.h"
-#include "cli/jobs/run_lookup.h"
+#include "cli/runs/run_lookup.h"
 #include "results/summary/model_entries.h"
 #include "wire/model/model_label.h"
 #include "wire/runs/experiment.h"
