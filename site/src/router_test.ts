@@ -16,6 +16,11 @@ test('muster view has a start page of its own, and has no pages of a pool', () =
   expect(match('/compare', true).load).toBe(match('/compare').load);
   expect(match('/sign-in', true).load).toBe(match('/nowhere').load);
 });
+test('muster view has one list, and a pool keeps that of its jobs', () => {
+  for (const path of ['/jobs', '/jobs/', '/checkpoints']) expect(String(match(path, true).load)).toContain('Experiments.svelte');
+  expect(String(match('/jobs', false).load)).toContain('Jobs.svelte');
+  expect(match('/jobs/a', true).params).toEqual({ job: 'a' });
+});
 
 test('a page keeps its address until the next one is there', () => {
   const at = () => [place.path, String(place.query)];

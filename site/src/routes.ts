@@ -27,7 +27,7 @@ const kRoutes: Route[] = [
   route('/compare', () => import('./pages/Compare.svelte')),
   route('/experiments', () => import('./pages/Experiments.svelte')),
   route('/experiments/:id', () => import('./pages/Experiment.svelte')),
-  route('/checkpoints', () => import('./pages/Checkpoints.svelte')),
+  route('/checkpoints', () => import('./pages/Experiments.svelte')),
   route('/jobs', () => import('./pages/Jobs.svelte')),
   route('/jobs/:job', () => import('./pages/Job.svelte')),
   route('/jobs/:job/:run', () => import('./pages/Job.svelte')),
@@ -66,11 +66,11 @@ function decoded(part: string): string {
   }
 }
 
-// The pages that `muster view` has. Its first page is that of the experiments.
+// The pages that `muster view` has. Its first page and its list of runs are that of the experiments.
 const kLocalPages = /^\/(experiments|checkpoints|jobs|compare|leaderboard|models|docs)(\/|$)/;
 
 export function match(path: string, is_local = kBase !== ''): Found {
-  if (is_local && path === '/') return match('/experiments', true);
+  if (is_local && /^\/(jobs\/?)?$/.test(path)) return match('/experiments', true);
   if (is_local && !kLocalPages.test(path)) return { load: kNotFound, params: {} };
   for (const { pattern, names, load } of kRoutes) {
     const found = pattern.exec(path);

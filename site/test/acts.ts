@@ -1,10 +1,13 @@
 // What pages do when something is done to them: keys, focus, Back, dialogs, forms, a server that goes away.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import type { Page } from 'playwright-core';
 import type { Schemas } from '../src/lib/api.ts';
+import type { ReportData } from '../src/report/data.ts';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
-import { broken_words, settled, visible_answers } from './browser.ts';
-import { hex, kDropped, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
+import { axe, broken_words, settled, visible_answers } from './browser.ts';
+import { hex, kDropped, kHostile, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
+import { experiment_id } from './fixtures_experiments.ts';
 import { kChatItem } from './fixtures_items.ts';
 import { pool } from './stand_in.ts';
 
@@ -115,7 +118,7 @@ await test('a provisional score has no count of correct items beside that of the
   await shown(page, run(1));
   const summary = (await page.getByRole('region', { name: 'Score' }).textContent())!;
   assert.match(summary, /from the first answers to 100 items/);
-  assert.doesNotMatch(summary, /correct/);
+  assert.doesNotMatch(summary, / right/);
   assert.match((await page.getByRole('region', { name: 'Status' }).textContent())!, /counts as pending/);
 });
 await test('a failed run of 2,500 tasks shows its scores in parts, and the incomplete ones apart', '', async (page) => {
@@ -131,7 +134,7 @@ await test('a failed run of 2,500 tasks shows its scores in parts, and the incom
   });
   await shown(page, `${run(5)}?tab=scores`);
   const status = page.getByRole('region', { name: 'Status' });
-  assert.match((await status.textContent())!, /2 of 100 items failed.*between 0\.4900 and 0\.5100.*out of memory/s);
+  assert.match((await status.textContent())!, /2 of 100 items failed.*between 49\.0% and 51\.0%.*out of memory/s);
   assert.equal(await page.locator('td.task').count(), 200);
   await page.getByRole('searchbox', { name: 'Search scores by task' }).fill('subject_2498');
   await until('one task is left', async () => (await page.locator('td.task').count()) === 1);
@@ -216,7 +219,7 @@ await test('a wrong answer and the correct choice differ by symbol and colour', 
   await shown(page, `${run(5)}?only=wrong`);
   await page.locator('#list [data-row]').first().click();
   const symbol = (text: string) => page.getByRole('cell', { name: text, exact: true }).locator('path').evaluate((path) => [path.getAttribute('d'), getComputedStyle(path).stroke]);
-  const wrong = await symbol('Chosen, wrong'), correct = await symbol('Correct answer');
+  const wrong = await symbol('Chosen, wrong'), correct = await symbol('Right answer');
   assert.notEqual(wrong[0], correct[0]);
   assert.notEqual(wrong[1], correct[1]);
 });
@@ -229,7 +232,7 @@ await test('a job of a sweep links to its series, which has a task selector and 
   assert.deepEqual(await card.getByRole('table').getByRole('link').allTextContents(), ['1,000', '2,000', '3,000', '4,000']);
   assert.match((await card.locator('tr.chosen').textContent())!, /step3000/);
   await card.getByLabel('Task').selectOption({ label: 'wikitext' });
-  await card.getByRole('img', { name: /^wikitext goes from .* at step 0 to 40\.0000 at step 143,000/ }).waitFor();
+  await card.getByRole('img', { name: /^wikitext goes from .* at step 0 to 40 at step 143,000/ }).waitFor();
   assert.match(await at(page), new RegExp(`sweep=${hex(3, 16)}`));
 });
 await test('a leaderboard without a full run opens with the partial runs', '', async (page) => {
@@ -304,7 +307,7 @@ await test('items that another filter lets through are not new while their list 
   });
   await shown(page, `${run(1)}?only=open`);
   await page.locator('#list').getByText('1 in total').waitFor();
-  await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Correct\s*\d/ }).click();
+  await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Right\s*\d/ }).click();
   await until('it is gone to', async () => (await at(page)) === `${run(1)}?only=right`);
   assert.equal(await page.locator('#list').getByRole('button', { name: / new$/ }).count(), 0);
   let_go();
@@ -488,7 +491,7 @@ await test('a run is searched for when the typing pauses', '', async (page) => {
   await shown(page, '/compare');
   const asked: string[] = [];
   page.on('request', (request) => void asked.push(request.url()));
-  await page.getByLabel('Search runs for A').evaluate(async (field: HTMLInputElement) => {
+  await page.getByLabel('Search runs for the baseline').evaluate(async (field: HTMLInputElement) => {
     for (const text of ['s', 'sm', 'smol']) {
       field.value = text;
       field.dispatchEvent(new Event('input', { bubbles: true }));
@@ -500,14 +503,14 @@ await test('a run is searched for when the typing pauses', '', async (page) => {
 });
 await test('whoever has a run B alone is offered those that share its items', '', async (page) => {
   await shown(page, `/compare?b=${run_word(5)}`);
-  await page.getByText('Select run A.').waitFor();
+  await page.getByText('Select the baseline.').waitFor();
   await page.locator(`#run-a option[value="${run_word(7)}"]`).waitFor({ state: 'attached' });
   assert.equal(await page.locator(`#run-a option[value="${run_word(9)}"]`).count(), 0);
 });
 await test('another B is compared on a task that it has', '', async (page) => {
   await shown(page, `/compare?a=${run_word(5)}&task=tinyHellaswag`);
   await page.locator(`#run-b option[value="${run_word(7)}"]`).waitFor({ state: 'attached' });
-  await page.getByLabel('Run B', { exact: true }).selectOption(run_word(7));
+  await page.getByLabel('Candidate', { exact: true }).selectOption(run_word(7));
   await page.getByRole('heading', { name: /^tinyMMLU/ }).waitFor();
 });
 await test('a task of which two runs have no item in common can be left for another', '', async (page) => {
@@ -721,17 +724,114 @@ await test('grades: the leaderboard and a comparison switch between the two metr
   await page.getByLabel('Verdict by').selectOption('lm-eval’s metric');
   await page.getByRole('heading', { name: 'gsm8k exact_match' }).waitFor();
   // The summary has the warnings of both runs. Without one, each run lists its notes.
-  const notes = page.getByRole('note', { name: 'Notes on B' });
+  const notes = page.getByRole('note', { name: /^Notes on / });
   await page.getByRole('region', { name: 'Summary' }).waitFor();
   assert.equal(await notes.count(), 0);
   await page.route('**/api/v1/summary?*', (route) => route.fulfill({ json: { models: [], tasks: [], caption: '', warnings: [], verdicts: [] } }));
   await page.reload();
-  await notes.waitFor();
+  await notes.nth(1).waitFor();
+});
+await test('experiments: one list has every run, and two ticks open a comparison with the first as its baseline', 'user=lender&unfinished=running', async (page) => {
+  await shown(page, '/viewer/checkpoints?setting=limited');
+  const list = page.getByRole('region', { name: 'All experiments' }), name = experiment_id('models').slice(0, 8);
+  await list.locator(`a[href$="${run(9)}"]`).waitFor();
+  await list.locator('li', { has: page.locator(`a[href$="${run(6)}"]`) }).getByText(/^\s*running/).waitFor();
+  assert.equal(await list.locator(`a[href$="${run(5)}"]`).count(), 0);
+  const tick = (model: string) => list.getByRole('checkbox', { name: `/${model} of ${name}` }).first().click();
+  for (const model of ['pythia-14m', 'pythia-14m', 'SmolLM2-135M', 'pythia-14m']) await tick(model);
+  await until('the comparison is open', async () => (await at(page)) === `/viewer/compare?a=${run_word(7)}&b=${run_word(5)}`);
+});
+await test('experiments: the viewer’s addresses of runs search the list', 'user=lender', async (page) => {
+  await shown(page, `/viewer/jobs?q=${run_word(5).slice(0, 16)}&cursor=old`);
+  await page.locator('#all li').waitFor();
+  assert.deepEqual(await page.locator('#all [data-row]').evaluateAll((links) => links.map((link) => link.getAttribute('href'))), [`/viewer${run(5)}`]);
+  await shown(page, '/viewer/jobs?model=gpt2');
+  await until('the model is searched for', async () => (await page.getByRole('searchbox').inputValue()) === 'gpt2');
+});
+await test('experiments: the list reads further pages on request', 'user=lender', async (page) => {
+  const { items: [first] } = (await (await page.request.get(`${base}/api/v1/jobs`)).json()) as Schemas['JobPage'];
+  await page.route('**/api/v1/jobs?*', (route) => {
+    const from = Number(new URL(route.request().url()).searchParams.get('cursor'));
+    const items = Array.from({ length: 15 }, (_, i) => ({ ...first, job: hex(5000 + from + i, 16), accepted_at_ms: 1e12 - from - i }));
+    return route.fulfill({ json: { items, next: from < 15 ? '15' : null } });
+  });
+  await shown(page, '/viewer/jobs');
+  await until('the first page is there', async () => (await page.locator('#all li').count()) === 20);
+  await page.getByRole('button', { name: 'Show older ones' }).click();
+  await until('7 experiments and 30 runs are there', async () => (await page.locator('#all li').count()) === 37);
+  assert.equal(await page.getByRole('button', { name: 'Show older ones' }).count(), 0);
+});
+await test('experiments: a lost answer is two clicks from the verdict, in names and percent', 'user=lender', async (page) => {
+  await page.route('**/api/v1/compare?*', async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()) as object, trend: 'unclear' } }));
+  await shown(page, `/viewer/experiments/${experiment_id('models')}`);
+  await page.getByRole('region', { name: 'Summary' }).getByRole('link', { name: 'SmolLM2-135M' }).first().click();
+  const task = page.getByRole('region', { name: 'Compared task' });
+  await task.getByText('SmolLM2-135M is worse than pythia-14m: -16.0 points').waitFor();
+  assert.match(await task.innerText(), /pythia-14m\s+34\.0%/);
+  assert.doesNotMatch(await task.innerText(), /\b[AB]\b|\.\d{4}|p\s[=<]|[0-9a-f]{16}/);
+  await task.getByText('Runs and statistics').click();
+  assert.match(await task.innerText(), /0\.\d{4}.*job [0-9a-f]{16}.*B − A.*p\s[=<]/s);
+  assert.doesNotMatch(await task.innerText(), /chance/);
+  await page.getByRole('link', { name: /chosen by SmolLM2-135M, wrong/ }).first().click();
+  await page.getByText(/but the right answer is/).waitFor();
+});
+await test('experiments: a comparison shows a long choice whole', '', async (page) => {
+  const choice = 'It condenses on the cold glass and runs down as drops';
+  await page.route('**/api/v1/compare?*', async (route) => route.fulfill({ contentType: 'application/json', body: (await (await route.fetch()).text()).replace(/"chosen_text":"[^"\\]*"/g, `"chosen_text":"${choice}"`) }));
+  await shown(page, `/compare?a=${run_word(5)}&b=${run_word(7)}`);
+  for (const width of [1280, 390]) {
+    await page.setViewportSize({ width, height: 800 });
+    assert.ok(await page.getByText(choice).first().evaluate((text) => text.scrollWidth <= text.clientWidth && text.scrollHeight <= text.clientHeight + 1), String(width));
+  }
+});
+await test('experiments: without a summary, a comparison has its own trend and sentence', '', async (page) => {
+  await page.route('**/api/v1/summary?*', (route) => route.fulfill({ json: { models: [], tasks: [], caption: '', warnings: [], verdicts: [] } }));
+  await page.route('**/api/v1/compare?*', async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()) as object, trend: 'unclear' } }));
+  await shown(page, `/compare?a=${run_word(5)}&b=${run_word(7)}`);
+  await page.getByText('SmolLM2-135M shows no clear difference from pythia-14m: -16.0 points').waitFor();
+  await page.getByText(/B answers/).waitFor({ state: 'hidden' });
+  await page.getByText('Runs and statistics').click();
+  await page.getByText(/B answers/).waitFor();
+});
+for (const url of [`/viewer/experiments/${experiment_id('models')}`, `/viewer/experiments/${experiment_id('single')}`, `/viewer/compare?a=${run_word(5)}&b=${run_word(7)}`]) {
+  await test(`experiments: groups are rows of the summary at ${url}`, 'user=lender', async (page) => {
+    await shown(page, url);
+    await page.getByLabel('Group by').selectOption('topic');
+    const groups = page.locator('th.group [dir=auto]');
+    await groups.first().waitFor();
+    assert.deepEqual(await groups.allTextContents(), ['fraud', kHostile.markup, '(empty)', kHostile.arabic]);
+    assert.match(await at(page), /group_by=topic/);
+    await page.getByRole('button', { name: 'Show all 6 groups' }).click();
+    assert.equal(await groups.count(), 6);
+    await page.getByLabel('Group by').selectOption('');
+    await groups.first().waitFor({ state: 'detached' });
+  });
+}
+await test('a report has names, groups and the answers that changed, and its statistics on request', '', async (page) => {
+  const summary = (await (await page.request.get(`${base}/api/v1/summary?a=${run_word(5)}&b=${run_word(7)}&group_by=topic`)).json()) as Schemas['Summary'];
+  const answer = (right: boolean) => ({ right, has_verdict: true, text: { right, marked: { before: right ? 'Paris' : 'Lyon', answer: '', after: '' } } });
+  const question = (id: number, has_changed: boolean) => ({ id, question: 'Capital of France?', choices: [], target: 'Paris', columns: [], has_changed, answers: [answer(true), answer(!has_changed)] });
+  const data: ReportData = {
+    version: '1', gate: '', summary, scores: [], series: [], warnings: [], left_out: [],
+    runs: summary.models.map(({ name, model }, i) => ({ label: name, model, commit: '', dtype: '', job: hex(i, 16), run: 1, state: 'done', settings: {}, notes: [], metrics: [] })),
+    comparisons: [{ task: 'tinyMMLU', sentence: 'B answers 16 fewer (p = 0.01).', metric: 'acc', settings_difference: '', by_loglikelihood: false, difference: -0.16, interval: null, counts: null, notes: [] }],
+    answers: [{ task: 'tinyMMLU', runs: [0, 1], total: 2, questions: [question(0, false), question(1, true)] }],
+  };
+  const body = fs.readFileSync(new URL('../dist/report.html', import.meta.url), 'utf8').replace('REPORT_DATA', () => JSON.stringify(data).replaceAll('<', '\\u003c'));
+  await page.route('**/report', (route) => route.fulfill({ contentType: 'text/html', body }));
+  await page.goto(`${base}/report`);
+  await page.getByRole('rowheader', { name: /^fraud/ }).waitFor();
+  assert.doesNotMatch(await page.locator('main').innerText(), /\b[AB]\b|\.\d{4}|p = |[0-9a-f]{16}/);
+  assert.deepEqual(await axe(page), []);
+  await page.getByRole('link', { name: 'tinyMMLU' }).click();
+  assert.match((await page.getByRole('group', { name: 'Answer of SmolLM2-135M' }).allInnerTexts()).join('|'), /^[^|]*Wrong\s+Lyon$/);
+  await page.getByText('Statistics').click();
+  await page.getByText('B answers 16 fewer').waitFor();
 });
 await test('own work: a comparison has both texts side by side, and stacks them on a phone', '', async (page) => {
   await shown(page, `/compare?a=${run_word(kWithGroups)}&b=${run_word(kDropped)}&task=gsm8k&only=only_a`);
-  const a = page.getByRole('group', { name: 'Answer of A' }).first(), b = page.getByRole('group', { name: 'Answer of B' }).first();
-  assert.match((await a.textContent())!, /Correct.*<script>alert\(1\)<\/script>/s);
+  const a = page.getByRole('group', { name: /^Answer of / }).nth(0), b = page.getByRole('group', { name: /^Answer of / }).nth(1);
+  assert.match((await a.textContent())!, /Right.*<script>alert\(1\)<\/script>/s);
   assert.match((await b.textContent())!, /Wrong\s+Whole text/);
   assert.deepEqual([await a.locator('mark').textContent(), await b.locator('mark').textContent()], ['18', '27']);
   assert.equal(await a.getByText('Two trays of nine.').isVisible(), false);
@@ -743,9 +843,9 @@ await test('own work: a comparison has both texts side by side, and stacks them 
 });
 await test('own work: an upload’s score is listed with its label', '', async (page) => {
   await shown(page, `/jobs?q=${run_word(kOwnFile).slice(0, 16)}`);
-  assert.match((await page.locator('main li', { has: page.locator(`a[href="${run(kOwnFile)}"]`) }).textContent())!, /\d\.\d{4}\s+uploaded, not ranked/);
+  assert.match((await page.locator('main li', { has: page.locator(`a[href="${run(kOwnFile)}"]`) }).textContent())!, /\d\.\d%\s+uploaded, not ranked/);
   await shown(page, '/models/EleutherAI/pythia-14m');
-  assert.match((await page.getByRole('region', { name: 'Scores that are not ranked' }).textContent())!, /\d\.\d{4}\s+uploaded, not ranked/);
+  assert.match((await page.getByRole('region', { name: 'Scores that are not ranked' }).textContent())!, /\d\.\d%\s+uploaded, not ranked/);
 });
 await test('own work: the form finds lm-eval’s tasks and corrects their spelling', 'user=lender', async (page) => {
   await shown(page, '/submit');
@@ -808,7 +908,7 @@ await test('chat: a score with a standard error of 0 is drawn', '', async (page)
     await route.fulfill({ response, body: (await response.text()).replace(/"(low|high)(_50)?":[\d.]+/g, '"$1$2":0') });
   });
   await shown(page, `${run(5)}?tab=scores`);
-  await page.getByText('between 0.0000 and 0.0000').first().waitFor({ state: 'attached' });
+  await page.getByText('between 0.0% and 0.0%').first().waitFor({ state: 'attached' });
 });
 await test('chat: the form submits any task with its settings', 'user=lender', async (page) => {
   await shown(page, '/submit?model=gpt2&tasks=gsm8k');

@@ -104,18 +104,18 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   const difference = (counts.only_b - counts.only_a) / n, half = (1.96 * Math.sqrt(counts.only_a + counts.only_b)) / n;
   const p = mcnemar(counts.only_a, counts.only_b), p_adjusted = Math.min(1, p * tasks.length), more = counts.only_b - counts.only_a;
   const sentence = `On the ${n_a === n_b ? `same ${n} items` : `${n} items that both answered`}, B answers ${Math.abs(more)} ${more < 0 ? 'fewer' : 'more'} correctly than A; that ${p_adjusted < 0.05 ? 'is unlikely to be' : 'may be'} chance (${p_value(p_adjusted).replaceAll('\u00a0', ' ')}).`;
-  const said = (x: (typeof pairs)[0]['a']) => ({ chosen: 'ABCD'[x.chosen]!, right: x.right, loglikelihood: x.values[x.chosen]!, margin: fx.margin_of(x), disagreed: x.disagree > 0 });
+  const said = (x: (typeof pairs)[0]['a'], i: number) => ({ chosen: 'ABCD'[x.chosen]!, chosen_text: task.row(i).choices[x.chosen]!.slice(0, 120), right: x.right, loglikelihood: x.values[x.chosen]!, margin: fx.margin_of(x), disagreed: x.disagree > 0 });
   const text_of = (right: boolean): Pick<Schemas['CompareAnswer'], 'text'> => (task.kind !== 'generate' ? {} : { text: {
     right, tokens: 31, is_shortened: !right, marked: { before: `Each tray has 9 rolls ${fx.kHostile.markup}, so there are `, answer: right ? '18' : '27', after: ' rolls.' },
     grade: { cause: right ? 'right' : 'wrong_answer', scorer: 'number' }, ...(right && { thinking: 'Two trays of nine.', finished_thinking: true }),
   } });
   return ok({
     a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, has_muster_acc: task.kind === 'generate', same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, left_out_a: n_a - n, left_out_b: n_b - n, counts,
-    notes: task.kind === 'generate' ? [] : ['Bits per byte of the right answers (lower is better): A 1.0883, B 1.3120; B - A +0.2237, 95% interval +0.1904 to +0.2570.'],
+    notes: task.kind === 'generate' ? [] : ['The runs’ items are paired by their questions.'],
     ...(tasks.length > 1 && { overall: {
       sentence: 'Overall, B scores 0.0500 lower than A on the mean of 2 equally weighted tasks (95% interval of B - A: -0.0830 to -0.0170), which is unlikely to be chance (p = 0.003); no task alone has clearly changed.',
       difference: -0.05, low: -0.083, high: -0.017, p: 0.003, averaged: tasks.map((one) => one.task), not_averaged: [], worse: [], better: [],
     } }),
-    difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,
-    items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, a: { ...said(pair.a), ...text_of(pair.a.right) }, b: { ...said(pair.b), ...text_of(pair.b.right) } })), next: page.next });
+    difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence, trend: p_adjusted >= 0.05 ? 'unclear' : more < 0 ? 'worse' : 'better',
+    items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, gold_text: task.row(pair.i).choices[task.row(pair.i).gold]!.slice(0, 120), a: { ...said(pair.a, pair.i), ...text_of(pair.a.right) }, b: { ...said(pair.b, pair.i), ...text_of(pair.b.right) } })), next: page.next });
 }

@@ -22,8 +22,11 @@ async function check_page(): Promise<void> {
 
 async function open_experiment(name: string): Promise<void> {
   await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Experiments' }).click();
+  await page.locator('#all li').nth(10).waitFor();
   await page.getByRole('searchbox', { name: /^Search names/ }).fill(name);
-  await page.locator('#all li').nth(1).waitFor({ state: 'detached' });
+  await page.waitForURL((url) => url.searchParams.has('q'));
+  await page.locator('#all li').nth(10).waitFor({ state: 'detached' });
+  await settled(page);
   await page.locator('#all').getByRole('link', { name, exact: true }).click();
   await page.getByRole('heading', { name, level: 1 }).waitFor();
 }
@@ -48,15 +51,18 @@ try {
   await page.locator('figure li', { hasText: 'lr3' }).waitFor();
   assert.equal(await page.locator('figure .dot').count(), 8);
 
-  await page.getByRole('link', { name: 'Checkpoints', exact: true }).click();
-  await row_of('./q/model-Q8_0').getByText(/\d\.\d{5}$/).waitFor();
+  await open_experiment('quantized');
+  await row_of('./q/model-Q8_0').getByText(/\d\.\d{5}$/).first().waitFor();
   assert.match(await row_of('./q/model-f32').innerText(), /baseline/);
-  const titles = await page.locator('tbody th').allInnerTexts();
-  assert.deepEqual(titles, [...new Set(titles)]);
-  assert.equal(await page.locator('thead th').count(), 13);
+
+  // Each run of the eleven commands is in an experiment, and so has no row of its own.
+  await page.goto(`${link}checkpoints`);
+  await page.locator('#all li').nth(10).waitFor();
+  assert.equal(await page.locator('#all li').count(), 11);
   await check_page();
-  await page.getByLabel('Setting of mc').selectOption({ label: '6 items (1 checkpoint)' });
-  await page.getByRole('columnheader', { name: /^mc .*· 6\sitems/ }).waitFor();
+  for (const name of ['lr4', 'lr3']) await page.getByRole('checkbox', { name: new RegExp(`checkpoint-24 of ${name}$`) }).click();
+  await page.getByRole('region', { name: 'Summary' }).waitFor();
+  assert.match(await page.getByRole('region', { name: 'Compared task' }).locator('dt').first().innerText(), /lr4|runB/);
   assert.deepEqual([...complaints, ...foreign], []);
 } finally {
   await browser.close();

@@ -60,7 +60,8 @@ try {
   await is_well('a job that is done');
   seen['run'] = run;
   await page.getByRole('link', { name: 'Scores', exact: true }).first().click();
-  seen['scores'] = await text_of('[aria-label="All scores"] table');
+  await page.getByText('Four decimals and standard errors').click();
+  seen['scores'] = await text_of('[aria-label="Exact scores"]');
   await page.goBack();
 
   await page.locator('main [data-row]').first().click();
@@ -76,9 +77,9 @@ try {
   const [, , job, number] = run.split('/');
   await page.goto(`${base}/compare?a=${job}.${number}`);
   await page.locator(`#run-b option[value="${other}"]`).waitFor({ state: 'attached' });
-  await page.getByLabel('Run B', { exact: true }).selectOption(other);
+  await page.getByLabel('Candidate', { exact: true }).selectOption(other);
   await page.locator('p.sentence').waitFor();
-  seen['comparison'] = await text_of('p.sentence');
+  seen['comparison'] = await text_of('[aria-label="Compared task"]');
   await is_well('a comparison');
 
   await page.goto(`${base}/account`);

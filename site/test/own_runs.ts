@@ -28,7 +28,7 @@ async function download_samples(): Promise<string> {
 
 async function manage_local_run(): Promise<void> {
   await page.getByRole('heading', { name, level: 1 }).waitFor();
-  const run = page.getByRole('link', { name: 'questions', exact: true });
+  const run = page.getByRole('region', { name: 'Scores by task' }).getByRole('link', { name: 'questions', exact: true });
   await check_page();
   await run.click();
   await page.getByText(text).first().waitFor();

@@ -32,11 +32,10 @@ async function with_list(act: () => Promise<unknown>) {
 try {
   await page.goto(link);
   await page.getByRole('heading', { name: 'second', level: 1 }).waitFor();
-  await page.getByRole('link', { name: 'Checkpoints' }).click();
-  const first = page.getByRole('link', { name: / first$/ });
+  const first = page.locator('#all li', { has: page.getByRole('link', { name: 'first', exact: true }) }).getByRole('link', { name: /^questions/ });
   await first.waitFor();
   await photograph('1-runs');
-  const runs = await texts_of('main');
+  const runs = await texts_of('#all');
 
   await first.click();
   const changed_link = page.getByRole('navigation', { name: 'Answers that changed' }).getByRole('link', { name: 'second' });
@@ -47,7 +46,7 @@ try {
   assert.ok((await visible_answers(page, 390, 844)) >= 2);
   const verdicts = await texts_of('#list tbody .outcome');
   await with_list(() => page.getByLabel('Verdict by').selectOption('lm-eval’s metric'));
-  await page.getByRole('link', { name: /^Correct\s*0$/ }).waitFor();
+  await page.getByRole('link', { name: /^Right\s*0$/ }).waitFor();
   await with_list(() => page.goBack());
   await with_list(() => page.getByRole('link', { name: /^Wrong\s*\d/ }).click());
   await photograph('3-wrong', '#list');
@@ -70,12 +69,14 @@ try {
   await photograph('5-item');
   const item = await texts_of('main');
 
-  await page.getByRole('link', { name: 'Checkpoints' }).click();
-  for (const name of ['first', 'second']) await page.getByRole('checkbox', { name: `Compare ${name} on questions` }).check();
-  await page.getByRole('link', { name: 'Answers that changed' }).click();
-  await page.getByRole('group', { name: 'Answer of B' }).first().waitFor();
+  await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Experiments' }).click();
+  for (const name of ['first', 'second']) await page.getByRole('checkbox', { name: new RegExp(` of ${name}$`) }).click();
+  await page.getByRole('region', { name: 'Summary' }).waitFor();
+  await page.getByRole('link', { name: /^Changed\s*\d/ }).click();
+  await page.locator('summary', { hasText: 'Both right' }).first().waitFor({ state: 'detached' });
+  await page.getByRole('group', { name: 'Answer of second' }).first().waitFor();
   await photograph('6-changed', 'section:has([aria-label="Filter items"])');
-  const changed = await texts_of('main li:has([aria-label="Answer of A"])');
+  const changed = await texts_of('main li:has([aria-label="Answer of first"])');
 
   assert.deepEqual([complaints, foreign], [[], []]);
   console.log(JSON.stringify({ runs: runs[0], verdicts, wrong, found, item: item[0], changed }));

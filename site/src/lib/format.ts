@@ -23,7 +23,7 @@ export function in_words(value: number, one: string, many = one + 's'): string {
 
 // As C's printf, and so the command line, has it: a half goes to the even digit, where toFixed takes the larger one. 9 of
 // 32 is 0.28125, and 0.2812. A number is exactly halfway only if it is an odd multiple of 2^-(digits + 1).
-function fixed(value: number, digits: number): string {
+export function fixed(value: number, digits: number): string {
   if (Math.abs(value * 2 ** (digits + 1)) % 2 !== 1) return value.toFixed(digits);
   const power = 10 ** digits, below = Math.floor(value * power);
   return ((below % 2 === 0 ? below : below + 1) / power).toFixed(digits);
@@ -34,13 +34,6 @@ const kHuge = 1e6;
 export function score(value: number | null): string {
   if (value === null || !Number.isFinite(value)) return kNone;
   return Math.abs(value) < kHuge ? fixed(value, 4) : value.toExponential(4);
-}
-
-// "0.26–0.44": as many decimals as tell the ends apart, and two at least.
-export function range(low: number, high: number): string {
-  if (high >= kHuge) return `${low.toExponential(2)}–${high.toExponential(2)}`;
-  const digits = high > low ? Math.min(4, Math.max(2, 1 + Math.ceil(-Math.log10(high - low)))) : 4;
-  return `${low.toFixed(digits)}–${high.toFixed(digits)}`;
 }
 
 // A difference: with its sign, and no "-0.00".

@@ -18,7 +18,6 @@ describe('numbers parse when they are copied, and none is called zero or all whe
   test.each([[0, 0, '–'], [0, 9, '0 %'], [9, 9, '100 %'], [99_999, 100_000, '99.99 %'], [9_999_999, 10_000_000, '99.99 %'], [1, 10_000_000, '0.01 %'], [9998, 10_000, '99.98 %'], [1, 2, '50.0 %']])('share %d of %d', (part, all, text) => expect(format.share(part, all)).toBe(text));
   test.each([[0, 100, '0 %'], [99.9, 100, '99 %'], [100, 100, '100 %'], [0, null, '0 %'], [3, 0, '0 %']])('percent %f of %s', (part, all, text) => expect(format.percent(part, all)).toBe(text));
   test.each([[0.26, 'p = 0.26'], [0.0004, 'p < 0.001'], [0.004, 'p = 0.004'], [1, 'p = 1.00']])('p %f', (value, text) => expect(format.p_value(value)).toBe(text.replaceAll(' ', '\u00a0')));
-  test.each([[0.2593, 0.4421, '0.26–0.44'], [0.3721, 0.3881, '0.372–0.388'], [0.38, 0.38, '0.3800–0.3800'], [22.1, 24.3, '22.10–24.30']])('from %f to %f', (low, high, text) => expect(format.range(low, high)).toBe(text));
   test.each([[0.012, '1.2e-02'], [5e-4, '5.0e-04'], [0, '0'], [12, '1.2e+01']])('tiny %f', (value, text) => expect(format.tiny(value)).toBe(text));
   test.each([[1.6904, '1.69'], [0.0312, '0.031'], [0, '0.000'], [null, '–']])('margin %s', (value, text) => expect(format.margin(value)).toBe(text));
   test.each([[-12.30712, '-12.3071'], [null, '–'], [0, '0.0000']])('nats %s', (value, text) => expect(format.nats(value)).toBe(text));

@@ -1,6 +1,7 @@
 // Sentences about items of every kind.
 import type { Schemas } from './api.ts';
-import { nats, score } from './format.ts';
+import { nats } from './format.ts';
+import { kPercent } from './score_unit.ts';
 
 // Why the text of an item is missing.
 export const kNoText: Record<Schemas['TextStatus'], string> = {
@@ -16,10 +17,10 @@ type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'failure' | 'right' | '
 function about_choices({ choices, right, metrics }: Judged): string {
   const gold = choices.filter((choice) => choice.gold), said = choices.find((choice) => choice.chosen)?.label, mass = metrics[0]?.value ?? null;
   // Only a probability mass has values other than 0 and 1.
-  if (mass !== null && (gold.length > 1 || (mass > 0 && mass < 1))) return `The model gives the true choices a probability of ${score(mass)}.`;
-  if (said === undefined) return `The model’s choice is ${right ? 'correct' : 'wrong'}.`;
-  if (gold.length !== 1 || right) return `The model chose ${said}, which is ${right ? 'correct' : 'wrong'}.`;
-  return `The model chose ${said}, but the correct answer is ${gold[0]!.label}.`;
+  if (mass !== null && (gold.length > 1 || (mass > 0 && mass < 1))) return `The model gives the true choices a probability of ${kPercent.score(mass)}.`;
+  if (said === undefined) return `The model’s choice is ${right ? 'right' : 'wrong'}.`;
+  if (gold.length !== 1 || right) return `The model chose ${said}, which is ${right ? 'right' : 'wrong'}.`;
+  return `The model chose ${said}, but the right answer is ${gold[0]!.label}.`;
 }
 
 // A choice's label with its text, unless that only repeats the label.
@@ -40,7 +41,7 @@ export function verdict(item: Judged): string {
   if (item.kind === 'rolling') return `The text has a log-likelihood of ${nats(item.continuations?.[0]?.loglikelihood ?? null)} nats.`;
   if (item.generation?.finished_thinking === false) return 'The model never finished thinking, so it gave no answer.';
   if (item.scored_by && item.right === null) return item.metrics.length > 0 ? 'This item is settled and scored.' : 'This item is settled. It has no score of its own so far.';
-  if (item.scored_by && item.choices.length === 0) return `The answer is ${item.scored_by === 'submitter' ? 'reported' : 'scored'} as ${item.right ? 'correct' : 'wrong'}.`;
+  if (item.scored_by && item.choices.length === 0) return `The answer is ${item.scored_by === 'submitter' ? 'reported' : 'scored'} as ${item.right ? 'right' : 'wrong'}.`;
   if (item.right === null && item.kind === 'generate') return 'This answer has no verdict.';
   if (item.right === null) return 'This item is settled. The pool does not score it.';
   if (item.kind === 'generate') return `The generated answer ${item.right ? 'matches' : 'does not match'} the target.`;

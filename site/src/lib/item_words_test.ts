@@ -7,9 +7,9 @@ const item = { kind: 'multiple_choice' as const, settled: true, right: false as 
 test.each([
   [{ settled: false, failure: 'out of memory' }, 'This item failed, so it has no answer.'],
   [{ settled: false }, 'This item is not settled yet.'],
-  [{ choices: [choice('A', true, false), choice('B', false, true)] }, 'The model chose B, but the correct answer is A.'],
+  [{ choices: [choice('A', true, false), choice('B', false, true)] }, 'The model chose B, but the right answer is A.'],
   [{ choices: [choice('A', false, false), choice('B', false, true)] }, 'The model chose B, which is wrong.'],
-  [{ choices: [choice('A', true, true), choice('B', false, false)], metrics: [{ metric: 'acc', value: 0.4 }] }, 'The model gives the true choices a probability of 0.4000.'],
+  [{ choices: [choice('A', true, true), choice('B', false, false)], metrics: [{ metric: 'acc', value: 0.4 }] }, 'The model gives the true choices a probability of 40.0%.'],
   [{ kind: 'generate' as const, right: true }, 'The generated answer matches the target.'],
   [{ kind: 'generate' as const, right: null }, 'This answer has no verdict.'],
   [{ kind: 'loglikelihood' as const }, 'Greedy decoding does not give the expected continuation.'],

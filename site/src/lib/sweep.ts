@@ -2,6 +2,7 @@
 import type { Schemas } from './api.ts';
 import { count } from './format.ts';
 import { type Axis, axis_of, place, tick_text, ticks } from './scale.ts';
+import { type Unit, unit_of } from './score_unit.ts';
 import { is_of_scorer, metric_and_shots, part_scored } from './words.ts';
 
 export type Series = Schemas['SweepSeries'];
@@ -41,14 +42,19 @@ export function step_scale(steps: number[], most_ticks: number): Scale {
   return linear_scale(axis, ticks(axis, most_ticks).filter((value) => Number.isInteger(value) && value >= 0), compact);
 }
 
+export function series_unit(series: PlottedSeries): Unit {
+  return unit_of(series, ...series.points.map((point) => point.value));
+}
+
 // Logarithmic for a perplexity that falls by more than a factor of 100.
-export function score_scale({ points, chance, higher_is_better }: PlottedSeries): Scale {
+export function score_scale(series: PlottedSeries): Scale {
+  const { points, chance, higher_is_better } = series, { factor, is_share } = series_unit(series);
   const values = points.flatMap((point) => point.value ?? []);
   const ends = points.flatMap(({ interval }) => (interval ? [interval.low, interval.high] : []));
   const least = Math.min(...values);
   if (!higher_is_better && values.length > 0 && least > 0 && Math.max(...values) > 100 * least) return log_scale([...values, ...ends.filter((end) => end > 0)], 5, 0);
   const axis = axis_of([...values, ...ends, ...(chance === null ? [] : [chance])]), marks = ticks(axis, 6);
-  return linear_scale(axis, marks, (value) => tick_text(value, marks));
+  return linear_scale(axis, marks, (value) => tick_text(factor * value, marks.map((mark) => factor * mark)) + (is_share ? '%' : ''));
 }
 
 // The series to show unless one is chosen. It is that of muster_acc if the first task has one, because

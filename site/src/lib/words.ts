@@ -89,10 +89,6 @@ type ColumnName = Pick<Schemas['Column'], 'metric' | 'shots' | 'settings'> & { f
 export function metric_and_shots(of: ColumnName): string {
   return metric(of.metric, of.filter) + (of.shots > 0 ? `, ${of.shots}-shot` : '');
 }
-// Whether a score belongs on the axis of proportions. That includes avg@K and pass@k of a proportion.
-export function is_share(of: Pick<Schemas['Column'], 'metric' | 'is_proportion'>, value: number | null): boolean {
-  return of.is_proportion || (/@\d+$/.test(of.metric) && value !== null && value >= 0 && value <= 1);
-}
 // The leaderboard, by the column that a score is in.
 export function board_path({ task, metric, filter = 'none', shots, settings }: ColumnName & { task: string }): string {
   return `/leaderboard?${new URLSearchParams({ task, metric, ...(filter === 'none' ? {} : { filter }), shots: String(shots), ...(settings && { settings: settings.id }) })}`;

@@ -17,7 +17,7 @@
 <Article title="Understanding scores">
   <p>A score is measured on a sample of questions, so it has a 95% confidence interval. When the intervals of two models overlap, the leaderboard gives them a range of ranks instead of ordering them.</p>
   <figure class="card">
-    <div class="plot"><span></span><AxisLine {axis} most={5} /></div>
+    <div class="plot"><span></span><AxisLine {axis} most={5} factor={100} /></div>
     {#each rows as row (row.name)}
       <div class="plot"><span class="small-text">{row.name}</span><Interval {axis} value={row.value} interval={{ low: row.low, high: row.high, low_50: row.low_50, high_50: row.high_50 }} chance={0.25} hollow={row.hollow} /></div>
     {/each}
@@ -26,7 +26,7 @@
   <h2 id="lm-eval">Differences from lm-eval</h2>
   <p>The built-in tasks have the prompts, few-shot examples and metrics of lm-eval 0.4.13. Rounding can decide a near tie differently, and sampled text differs. The tiny tasks are ranked by their <a href="#metric">plain mean</a>, whereas lm-eval reports only an estimate. <code>docs/reference/scoring.md</code> in muster’s source lists every difference.</p>
   <h2>Two metrics for generated answers</h2>
-  <p>lm-eval’s metrics give no credit for a correct answer in an unexpected format. Tasks that generate a number, a letter, a formula or a short answer therefore also get <a href="#muster_acc">muster_acc</a>. Use the main metric to compare with published numbers, and muster_acc to see how often a model is right. A large gap between them usually means that the model does not follow the task’s format.</p>
+  <p>lm-eval’s metrics give no credit for a right answer in an unexpected format. Tasks that generate a number, a letter, a formula or a short answer therefore also get <a href="#muster_acc">muster_acc</a>. Use the main metric to compare with published numbers, and muster_acc to see how often a model is right. A large gap between them usually means that the model does not follow the task’s format.</p>
   <h2 id="ranked">What is ranked</h2>
   <p>The leaderboard has each model’s full run of a task or group with the most votes, and of those the latest. It leaves out private runs, uploaded jobs, models with options such as an adapter, and scores that another seed changed. Runs that differ in the chat template’s use, the system prompt, thinking, generation settings, repeats or lm-eval’s version are ranked separately.</p>
   <h2>How an answer is settled</h2>

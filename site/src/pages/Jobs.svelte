@@ -1,7 +1,6 @@
 <script lang="ts">
   // What runs, waits, failed? Failed and cancelled ones stay: nothing vanishes.
   import { untrack } from 'svelte';
-  import Command from '../parts/controls/Command.svelte';
   import Empty from '../parts/display/Empty.svelte';
   import Filters from '../parts/controls/Filters.svelte';
   import JobRows from '../parts/jobs/JobRows.svelte';
@@ -18,8 +17,7 @@
   import { run_word } from '../lib/words.ts';
   import { place } from '../lib/router.svelte.ts';
 
-  const kStates: Schemas['JobState'][] = session.is_local ? ['done', 'failed', 'cancelled'] : ['running', 'waiting', 'done', 'failed', 'cancelled'];
-  const kNoun = session.is_local ? 'run' : 'job', kHeading = session.is_local ? 'Runs' : 'Jobs';
+  const kStates: Schemas['JobState'][] = ['running', 'waiting', 'done', 'failed', 'cancelled'];
   const shown_states = $derived((place.query.get('state') ?? '').split(',').filter((word): word is Schemas['JobState'] => (kStates as string[]).includes(word)));
   const is_mine = $derived(place.query.get('state') === 'mine');
   const filters = $derived({
@@ -43,14 +41,14 @@
     job: (event) => {
       const key = run_word(event.job, event.run), news = `${key} ${shown_states.join()}`;
       if (ends_without_result_event(page.data?.items ?? [], event)) page.soon();
-      if (!page.data || session.is_local) page.again();
+      if (!page.data) page.again();
       else if (page.data.items.some((job) => run_word(job.job, job.run) === key)) page.change((data) => with_job_event(data, event));
       else if (can_be_new && !seen.has(news) && is_new_to(shown_states, event)) {
         seen.add(news);
         ++fresh;
       }
     },
-    result: (event) => (session.is_local ? page.again() : page.change((data) => with_scores(data, event))),
+    result: (event) => page.change((data) => with_scores(data, event)),
     resync: () => (page.again(), pool.again()),
   });
   $effect(() => {
@@ -61,28 +59,27 @@
   // How many there are is known of all jobs, and not of those that are searched for.
   const choices = $derived([
     { value: '', text: 'All', count: is_of_all ? all : null },
-    ...kStates.map((state) => ({ value: state as string, text: session.is_local && state === 'cancelled' ? 'Unfinished' : state.charAt(0).toUpperCase() + state.slice(1), count: is_of_all ? (counts?.[state] ?? null) : null })),
-    ...(session.user && !session.is_local ? [{ value: 'mine', text: 'Mine' }] : []),
+    ...kStates.map((state) => ({ value: state as string, text: state.charAt(0).toUpperCase() + state.slice(1), count: is_of_all ? (counts?.[state] ?? null) : null })),
+    ...(session.user ? [{ value: 'mine', text: 'Mine' }] : []),
   ]);
   function what_is_missing(): string {
-    const job = `${shown_states.join(' or ')} ${kNoun}`.trim();
+    const job = `${shown_states.join(' or ')} job`.trim();
     if (filters.q) return `No ${job}s${is_mine ? ' of yours' : ''} match “${filters.q}”.`;
     if (!is_of_all) return `No ${job}s match this filter.`;
     if (is_mine) return 'You have not submitted any jobs yet.';
-    if (session.is_local && shown_states.length === 0) return 'No runs are kept yet. A run with --local appears here when it starts. For example:';
-    if (shown_states.length > 1 || session.is_local) return `There are no ${job}s.`;
+    if (shown_states.length > 1) return `There are no ${job}s.`;
     return shown_states.length === 0 ? 'No jobs have been submitted yet.'
       : { running: 'No jobs are running.', waiting: 'No jobs are waiting.', done: 'No jobs have finished yet.', failed: 'No jobs have failed.', cancelled: 'No jobs were cancelled.' }[shown_states[0]!];
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void page.at_ms, untrack(what_is_missing)));
-  const title = $derived(counts && counts.running > 0 ? `(${counts.running}) Jobs · muster` : `${kHeading} · muster`);
+  const title = $derived(counts && counts.running > 0 ? `(${counts.running}) Jobs · muster` : 'Jobs · muster');
 </script>
 
 <svelte:head><title>{title}</title></svelte:head>
 
 <div class="row apart">
-  <h1>{kHeading}</h1>
+  <h1>Jobs</h1>
   <SubmitLink primary />
 </div>
 <div class="row apart">
@@ -90,17 +87,16 @@
   <Search label={session.user ? 'Search by name, model or job ID' : 'Search by model or job ID'} />
 </div>
 {#if page.data?.items.some((job) => job.private)}<p class="second small-text">The counts do not include private runs.</p>{/if}
-{#if filters.machine}<p class="second">Showing jobs that machine <a class="mono" href="/machines/{filters.machine}">{filters.machine.slice(0, 8)}</a> worked on. <a href="/jobs">All {kNoun}s</a></p>{/if}
-{#if filters.model}<p class="second">Showing jobs for {filters.model}. <a href="/jobs">All {kNoun}s</a></p>{/if}
+{#if filters.machine}<p class="second">Showing jobs that machine <a class="mono" href="/machines/{filters.machine}">{filters.machine.slice(0, 8)}</a> worked on. <a href="/jobs">All jobs</a></p>{/if}
+{#if filters.model}<p class="second">Showing jobs for {filters.model}. <a href="/jobs">All jobs</a></p>{/if}
 {#if place.query.get('notice') === 'kept'}<p class="card" role="status">The run is no longer yours. It stays in the pool, because another researcher has submitted it too.</p>{/if}
 <NewRows count={fresh} again={() => void page.load()} />
-<section class="card" aria-label={kHeading}>
+<section class="card" aria-label="Jobs">
   <Shown of={page} what="The list of jobs" bars={8}>
     {#snippet children(data)}
       {#if data.items.length === 0}
         <Empty says={nothing}>
-          {#if !is_of_all || shown_states.length > 0}<a class="button" href="/jobs">All {kNoun}s</a>
-          {:else if session.is_local}<Command command="muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU" />
+          {#if !is_of_all || shown_states.length > 0}<a class="button" href="/jobs">All jobs</a>
           {:else}<SubmitLink />{/if}
         </Empty>
       {:else}<JobRows jobs={data.items} />{/if}

@@ -26,7 +26,8 @@
   import { GET, type Schemas } from '../lib/api.ts';
   import { kMoreColumns, room_for_more, text_in } from '../lib/board_columns.ts';
   import { kDefinitions } from '../lib/definitions.ts';
-  import { count, counted, kNone, p_value, score } from '../lib/format.ts';
+  import { count, counted, kNone, p_value } from '../lib/format.ts';
+  import { kPercent, unit_of } from '../lib/score_unit.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
@@ -86,7 +87,7 @@
     : versus.verdict === 'incomparable' ? 'no items in common'
     : versus.verdict === 'other_metric' ? 'not tested for this column'
     : versus.verdict === 'unclear' ? `no significant difference (${p_value(versus.p!)})`
-    : `${versus.verdict} by ${score(Math.abs(versus.difference!))} (${p_value(versus.p!)})`;
+    : `${versus.verdict} by ${kPercent.change(Math.abs(versus.difference!)).replace('+', '')} points (${p_value(versus.p!)})`;
   // A metric that is named for the first column would override `by`.
   const by_path = (by: string | null) => with_query({ by, metric: null, filter: null, pin: null });
   const by_muster = $derived(board.data?.columns.some(is_of_scorer) ?? false);
@@ -133,6 +134,7 @@
   <Shown of={board} what="The leaderboard" bars={10}>
     {#snippet children(data)}
       {@const first = data.columns[0]}
+      {@const unit = unit_of(first ?? { metric: '' }, ...data.items.map((row) => row.cells[0]?.value ?? null))}
       {#if data.pinned}
         <p class="row small-text"><span>Each row is compared item by item with <strong>{data.pinned.model}</strong>. The p-values are Holm-corrected for the rows shown. A difference can be significant even when the intervals overlap.</span><a href={with_query({ pin: null }, true)}>Clear</a></p>
       {/if}
@@ -152,7 +154,7 @@
               <th class="rank"><Definition term="rank" text="Rank" /></th>
               <th class="model"><Definition term="model" text="Model" /></th>
               <th class="right value"><Definition term="score" text={first.task} />{@render about(first)}</th>
-              <th class="plot"><span class="visually-hidden">Confidence interval</span>{#if first.axis}<AxisLine axis={first.axis} most={5} />{/if}</th>
+              <th class="plot"><span class="visually-hidden">Confidence interval</span>{#if first.axis}<AxisLine axis={first.axis} most={5} factor={unit.factor} />{/if}</th>
               <th class="right n"><Definition term="n" text="n" /></th>
               {#each more as column (column)}<th class="right more"><Definition term={column} text={kDefinitions[column][0]} /></th>{/each}
               {#each others as { column } (column.task)}
@@ -175,11 +177,11 @@
                     {#if cell && !row.versus && first.is_tested !== false && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.label ?? row.model.name}</span></a>{/if}
                   </span>
                 </td>
-                <td class="right value strong">{#if cell}<a href={run_path(cell.job, cell.run)} title={cell.note}>{score(cell.value)}</a>{:else}{kNone}{/if}</td>
+                <td class="right value strong">{#if cell}<a href={run_path(cell.job, cell.run)} title={cell.note}>{unit.score(cell.value)}</a>{:else}{kNone}{/if}</td>
                 <td class="plot">
                   {#if cell && first.axis}
                     <Interval axis={first.axis} value={cell.value} interval={cell.interval} chance={first.chance} best={first.best} hollow={cell.partial} />
-                    <span class="visually-hidden">{cell.interval ? `between ${score(cell.interval.low)} and ${score(cell.interval.high)}` : 'no interval'}{cell.subset ? ', random subset' : cell.partial ? ', partial run' : ''}</span>
+                    <span class="visually-hidden">{cell.interval ? `between ${unit.score(cell.interval.low)} and ${unit.score(cell.interval.high)}` : 'no interval'}{cell.subset ? ', random subset' : cell.partial ? ', partial run' : ''}</span>
                   {/if}
                 </td>
                 <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}`}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{#if cell.partial}<span class="second small-text part">{cell.subset ? 'random' : 'first'}</span>{/if}{:else}{kNone}{/if}</td>

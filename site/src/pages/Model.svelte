@@ -20,11 +20,12 @@
   import { listed_scores } from '../parts/jobs/listed_scores.ts';
   import { GET, type Schemas } from '../lib/api.ts';
   import { ends_without_result_event, is_of_map, with_event } from '../lib/events.ts';
-  import { bytes, count, counted, kNone, parameters, range, score } from '../lib/format.ts';
+  import { bytes, count, counted, kNone, parameters } from '../lib/format.ts';
+  import { kPercent, unit_of } from '../lib/score_unit.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
-  import { board_path, is_of_scorer, is_share, metric_and_shots, model_path, rank, run_path, run_word, split_once } from '../lib/words.ts';
+  import { board_path, is_of_scorer, metric_and_shots, model_path, rank, run_path, run_word, split_once } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
 
   // svelte-ignore state_referenced_locally
@@ -49,7 +50,7 @@
   // The Compare page tests tasks, and no groups.
   const is_compared_by_scorer = (column: Schemas['Column']) => column.metric === 'muster_acc' && (detail.data?.jobs.some((job) => job.tasks.includes(column.task)) ?? false);
   // One axis for all proportions. Other values share no scale, so their intervals are written out.
-  const shares = $derived(detail.data?.scores.filter((one) => is_share(one.column, one.cell.value)) ?? []);
+  const shares = $derived(detail.data?.scores.filter((one) => unit_of(one.column, one.cell.value).is_share) ?? []);
   const axis = $derived(axis_of(shares.flatMap((one) => [...ends(one.cell), ...(one.column.chance === null ? [] : [one.column.chance])])));
 </script>
 
@@ -90,20 +91,21 @@
       {:else}
         <table class="table">
           <thead>
-            <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th><th class="plot"><span class="visually-hidden">Confidence interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next better</th></tr>
+            <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th><th class="plot"><span class="visually-hidden">Confidence interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} factor={kPercent.factor} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next better</th></tr>
           </thead>
           <tbody>
             {#each scores as one, at (board_path(one.column))}
+              {@const unit = unit_of(one.column, one.cell.value)}
               {#if one.column.settings && one.column.settings.id !== scores[at - 1]?.column.settings?.id}<tr><td colspan="8" class="settings strong" dir="auto">With {one.column.settings.label}</td></tr>{/if}
               <tr>
                 <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}><Underscored text={one.column.task} /></a> {#if one.cell.job !== scores[at - 1]?.cell.job || one.column.task !== scores[at - 1]?.column.task}<NotesButton notes={one.cell.notes} about={one.column.task} />{/if}<span class="phone second"><Underscored text={metric_and_shots(one.column)} />{one.column.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
                 <td class="wide">{metric_and_shots(one.column)}{#if one.column.main && one.column.has_muster_acc}<span class="second">&nbsp;(main)</span>{/if}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
-                <td class="right strong">{score(one.cell.value)}</td>
+                <td class="right strong">{unit.score(one.cell.value)}</td>
                 <td class="plot">
-                  {#if one.cell.value !== null && !is_share(one.column, one.cell.value)}<span class="second">{one.cell.interval ? range(one.cell.interval.low, one.cell.interval.high) : 'no interval'}</span>
+                  {#if one.cell.value !== null && !unit.is_share}<span class="second">{one.cell.interval ? unit.range(one.cell.interval) : 'no interval'}</span>
                   {:else if one.cell.value !== null}
                     <Interval {axis} value={one.cell.value} interval={one.cell.interval} chance={one.column.chance} hollow={one.cell.partial} />
-                    <span class="visually-hidden">{one.cell.interval ? `between ${score(one.cell.interval.low)} and ${score(one.cell.interval.high)}` : 'no interval'}</span>
+                    <span class="visually-hidden">{one.cell.interval ? `between ${unit.score(one.cell.interval.low)} and ${unit.score(one.cell.interval.high)}` : 'no interval'}</span>
                   {:else}<span class="second">{one.cell.note ? `No score: ${one.cell.note}` : 'No score'}</span>{/if}
                 </td>
                 <td class="right wide">{count(one.cell.n)}</td>
@@ -129,12 +131,13 @@
           <h2>Scores by commit</h2>
           {#each data.histories as history (history.column.task + history.column.metric + history.column.filter)}
             {@const own = axis_of(history.points.flatMap((point) => ends(point.cell)))}
+            {@const unit = unit_of(history.column, ...history.points.map((point) => point.cell.value))}
             <div class="stack tight">
               <h3 class="small-text">{history.column.task} <span class="second">{metric_and_shots(history.column)}{history.column.settings ? `, ${history.column.settings.label}` : ''}</span></h3>
               {#each history.points as point (point.commit)}
-                <div class="point small-text"><a class="mono" href={model_path({ ...data.model, commit: point.commit }, true)}>{point.commit.slice(0, 8)}</a><span>{score(point.cell.value)} <NotesButton notes={point.cell.notes} about={point.commit.slice(0, 8)} /></span><Interval axis={own} value={point.cell.value} interval={point.cell.interval} hollow={point.cell.partial} /></div>
+                <div class="point small-text"><a class="mono" href={model_path({ ...data.model, commit: point.commit }, true)}>{point.commit.slice(0, 8)}</a><span>{unit.score(point.cell.value)} <NotesButton notes={point.cell.notes} about={point.commit.slice(0, 8)} /></span><Interval axis={own} value={point.cell.value} interval={point.cell.interval} hollow={point.cell.partial} /></div>
               {/each}
-              <div class="point"><span></span><span></span><AxisLine axis={own} /></div>
+              <div class="point"><span></span><span></span><AxisLine axis={own} factor={unit.factor} /></div>
             </div>
           {/each}
           <ul class="plain-list small-text stack tight">

@@ -19,7 +19,7 @@
 <p class="prose">There is no page at <code dir="auto">{place.path}</code>.</p>
 {#if is_id}<p class="second prose">This address ends in what looks like an ID. <a href={path_to(last)}>Search for it among the jobs</a>, or check whether it belongs to another pool.</p>{/if}
 <form class="row" onsubmit={search}><input class="find" type="search" bind:value={text} aria-label="Search by model or job ID" placeholder="Search by model or job ID" /><button>Search</button></form>
-<p class="row">{#if !session.is_local}<a class="button" href="/">Pool overview</a>{/if}<a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/jobs">Jobs</a>{#if !session.is_local}<a class="button" href="/join">Lend a machine</a>{/if}</p>
+<p class="row">{#if !session.is_local}<a class="button" href="/">Pool overview</a>{/if}<a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/jobs">{session.is_local ? 'Experiments' : 'Jobs'}</a>{#if !session.is_local}<a class="button" href="/join">Lend a machine</a>{/if}</p>
 
 <style>
   .find { max-width: 20rem }

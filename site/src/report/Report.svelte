@@ -6,7 +6,7 @@
   import RankingTable from '../parts/scores/RankingTable.svelte';
   import SweepPlot from '../parts/scores/SweepPlot.svelte';
   import SummaryPlot from '../parts/summary/SummaryPlot.svelte';
-  import { letter_of, type ReportData } from './data.ts';
+  import type { kFilters, ReportData } from './data.ts';
   import ReportAnswers from './ReportAnswers.svelte';
   import ReportComparison from './ReportComparison.svelte';
   import ReportRun from './ReportRun.svelte';
@@ -14,23 +14,27 @@
 
   const labels = $derived([...new Set(data.runs.map((run) => run.label))]);
   const title = $derived(labels.length <= 2 ? labels.join(' and ') : `${labels[0]} and ${counted(labels.length - 1, 'other run')}`);
-  const is_summarized = $derived(data.summary.models.length > 1 && data.summary.tasks.length > 0);
-  let task_name = $state('');
-  // A group has its answers under its tasks' names.
-  const open_answers = (task: string) => (task_name = data.answers.some((one) => one.task === task) ? task : '');
+  const is_summarized = $derived(data.summary.tasks.some(({ group_by = [] }) => data.summary.models.length > 1 || group_by.length > 0));
+  let task_name = $state(''), filter = $state<keyof typeof kFilters>('All');
+  function open_answers(task: string): void {
+    // A group of tasks has its answers under its tasks' names.
+    const own = data.answers.filter((one) => one.task === task);
+    task_name = own.length > 0 ? task : '';
+    filter = (own.length > 0 ? own : data.answers).some(({ questions }) => questions.some((one) => one.has_changed)) ? 'Changed' : 'All';
+  }
 </script>
 
 <svelte:head><title>{title} · muster report</title></svelte:head>
 
 {#snippet tasks()}
-  {#each data.comparisons as comparison, index (index)}<ReportComparison {comparison} />{/each}
   {#each data.scores as ranked, index (index)}
     <section class="card stack tight">
       <h2 dir="auto">{ranked.task}</h2>
-      <RankingTable {ranked}>
+      <!-- A ranking's notes judge by the intervals, and only the summary says what is clear. -->
+      <RankingTable ranked={{ ...ranked, notes: is_summarized ? [] : ranked.notes }}>
         {#snippet name(row)}
           {@const run = data.runs[row.index]!}
-          <strong>{letter_of(row.index)}</strong> <bdi>{run.label}</bdi>
+          <bdi>{run.label}</bdi>
           {#if run.label !== run.model}<bdi class="caption">{run.model}</bdi>{/if}
         {/snippet}
       </RankingTable>
@@ -46,14 +50,23 @@
   {#if data.gate !== ''}<pre class="card text-block" dir="auto">{data.gate}</pre>{/if}
   {#if is_summarized}<details open={data.scores.length > data.summary.tasks.length}><summary>Each task in detail</summary><div class="stack wide">{@render tasks()}</div></details>
   {:else}{@render tasks()}{/if}
+  {#if data.comparisons.length > 0}
+    <details>
+      <summary>Statistics</summary>
+      <div class="stack wide">
+        <p>A is <bdi>{data.runs[0]!.label}</bdi>, and B is <bdi>{data.runs[1]!.label}</bdi>.</p>
+        {#each data.comparisons as comparison, index (index)}<ReportComparison {comparison} />{/each}
+      </div>
+    </details>
+  {/if}
   {#each data.series as series, index (index)}
     <section class="card stack tight"><h2><bdi>{series.task}</bdi> over training</h2>{#if series.settings_label}<p class="second small-text" dir="auto">{series.settings_label}</p>{/if}<SweepPlot {series} marked={null} has_notes={false} /></section>
   {/each}
   <section class="card" aria-labelledby="runs-title">
     <h2 id="runs-title">Runs and their settings</h2>
-    {#each data.runs as run, index (index)}<ReportRun {run} {index} is_open={data.runs.length === 1} />{/each}
+    {#each data.runs as run, index (index)}<ReportRun {run} />{/each}
   </section>
-  <ReportAnswers bind:task_name tasks={data.answers} runs={data.runs} left_out={data.left_out} />
+  <ReportAnswers bind:task_name bind:filter tasks={data.answers} runs={data.runs} left_out={data.left_out} />
 </main>
 <footer class="caption">Written by muster {data.version}. Intervals are 95% confidence intervals.</footer>
 

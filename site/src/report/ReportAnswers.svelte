@@ -4,11 +4,11 @@
   import Empty from '../parts/display/Empty.svelte';
   import ComparedText from '../parts/items/ComparedText.svelte';
   import Notes from '../parts/scores/Notes.svelte';
-  import { has_phrase, kFilters, letter_of, type Run, type TaskAnswers } from './data.ts';
-  let { tasks, runs, left_out, task_name = $bindable() }: { tasks: TaskAnswers[]; runs: Run[]; left_out: string[]; task_name: string } = $props();
+  import { has_phrase, kFilters, type Run, type TaskAnswers } from './data.ts';
+  let { tasks, runs, left_out, task_name = $bindable(), filter = $bindable() }: { tasks: TaskAnswers[]; runs: Run[]; left_out: string[]; task_name: string; filter: keyof typeof kFilters } = $props();
 
   const kPageSize = 25;
-  let phrase = $state(''), filter = $state<keyof typeof kFilters>('All'), limit = $state(kPageSize);
+  let phrase = $state(''), limit = $state(kPageSize);
 
   const names = $derived([...new Set(tasks.map(({ task }) => task))]);
   const all = $derived(tasks.flatMap((task) => task.questions.map((question) => ({ task, question }))));
@@ -42,8 +42,8 @@
           <div class="sides">
             {#each question.answers as answer, index (index)}
               {@const run = task.runs[index]!}
-              {#if answer}<ComparedText letter={letter_of(run)} name={runs[run]!.label} {answer} verdict={answer.has_verdict ? 'leading' : null} />
-              {:else}<p class="second small-text"><strong>{letter_of(run)}</strong> has no answer to this question.</p>{/if}
+              {#if answer}<ComparedText name={runs[run]!.label} {answer} verdict={answer.has_verdict ? 'leading' : null} />
+              {:else}<p class="second small-text"><strong dir="auto">{runs[run]!.label}</strong> has no answer to this question.</p>{/if}
             {/each}
           </div>
         </li>

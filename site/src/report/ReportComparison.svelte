@@ -1,5 +1,5 @@
 <script lang="ts">
-  // What `muster compare` has found for one task.
+  // What `muster compare --verbose` has found for one task.
   import { count, signed } from '../lib/format.ts';
   import { axis_of } from '../lib/scale.ts';
   import AxisLine from '../parts/scores/AxisLine.svelte';
@@ -13,7 +13,8 @@
 </script>
 
 <section class="card stack tight">
-  <h2 dir="auto">{comparison.task}: {comparison.sentence}</h2>
+  <h2 dir="auto">{comparison.task}</h2>
+  <p dir="auto">{comparison.sentence}</p>
   {#if comparison.settings_difference !== ''}<p class="second" dir="auto">{comparison.settings_difference}</p>{/if}
   {#if difference !== null}
     <div class="line">
@@ -22,7 +23,7 @@
     </div>
     <p class="second small-text">
       {comparison.by_loglikelihood ? 'In nats of log-likelihood per item.' : `By ${comparison.metric}.`}
-      {#if counts}Both correct: {count(counts.both_right)}. Only A: {count(counts.only_a)}. Only B: {count(counts.only_b)}. Both wrong: {count(counts.both_wrong)}.{/if}
+      {#if counts}Both right: {count(counts.both_right)}. Only A: {count(counts.only_a)}. Only B: {count(counts.only_b)}. Both wrong: {count(counts.both_wrong)}.{/if}
     </p>
   {/if}
   <Notes notes={comparison.notes} />

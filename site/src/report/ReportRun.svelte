@@ -3,14 +3,12 @@
   import { count, kNone, score } from '../lib/format.ts';
   import JobSettings from '../parts/jobs/JobSettings.svelte';
   import Notes from '../parts/scores/Notes.svelte';
-  import { letter_of, type Run } from './data.ts';
-  let { run, index, is_open }: { run: Run; index: number; is_open: boolean } = $props();
-
-  const kMaxOpenMetrics = 8;
+  import type { Run } from './data.ts';
+  let { run }: { run: Run } = $props();
 </script>
 
-<details open={is_open && run.metrics.length <= kMaxOpenMetrics}>
-  <summary><strong>{letter_of(index)}</strong> <bdi>{run.label}</bdi> {#if run.state !== 'done'}<span class="second">({run.state})</span>{/if}</summary>
+<details>
+  <summary><bdi>{run.label}</bdi> {#if run.state !== 'done'}<span class="second">({run.state})</span>{/if}</summary>
   <div class="stack">
     <p class="second small-text"><bdi>{run.model}</bdi>{[run.commit && `, commit ${run.commit.slice(0, 8)}`, run.dtype && `, ${run.dtype}`, run.job && `, job ${run.job}, run ${run.run}`].join('')}</p>
     <JobSettings settings={run.settings} />

@@ -27,7 +27,7 @@ export const kFilters = {
   All: () => true,
   Changed: (question: Question) => question.has_changed,
   Wrong: (question: Question) => question.answers.some((answer) => answer?.has_verdict && !answer.right),
-  Correct: (question: Question) => question.answers.every((answer) => answer === null || (answer.has_verdict && answer.right)),
+  Right: (question: Question) => question.answers.every((answer) => answer === null || (answer.has_verdict && answer.right)),
 };
 
 export function has_phrase(question: Question, phrase: string): boolean {
@@ -35,9 +35,4 @@ export function has_phrase(question: Question, phrase: string): boolean {
   const texts = [question.question, question.target, ...question.choices, ...question.columns.map(([, value]) => value), ...of_answers];
   const wanted = phrase.trim().toLowerCase();
   return texts.some((text) => text.toLowerCase().includes(wanted));
-}
-
-// A, B and so on, as `muster compare` calls its runs.
-export function letter_of(run: number): string {
-  return run < 26 ? String.fromCharCode(65 + run) : String(run + 1);
 }

@@ -11,8 +11,8 @@ test('a search covers the whole answer, the thinking and the columns', () => {
   expect(has_phrase(question(answer(true)), '.*')).toBe(false);
 });
 
-test('an answer without a verdict is neither wrong nor correct', () => {
-  const kinds = (one: Question) => [kFilters.Wrong(one), kFilters.Correct(one)];
+test('an answer without a verdict is neither wrong nor right', () => {
+  const kinds = (one: Question) => [kFilters.Wrong(one), kFilters.Right(one)];
   expect(kinds(question(answer(false, false)))).toEqual([false, false]);
   expect(kinds(question(answer(true), answer(false)))).toEqual([true, false]);
   expect(kinds(question(answer(true), null))).toEqual([false, true]);

@@ -69,17 +69,17 @@ class Tutorial(ChatPoolTest):
         return json.loads(subprocess.run(command, cwd=ROOT / "site", stdout=subprocess.PIPE, check=True).stdout)
 
     def check_pages(self, seen: dict[str, list[str]]) -> None:
-        self.assertRegex(seen["runs"], r"0\.8333 second.*0\.7500 first")
-        self.assertEqual(seen["verdicts"], ["Wrong" if i in MISTAKES["first"] else "Correct" for i in range(len(ROWS))])
+        self.assertRegex(seen["runs"], r"second .*questions 83\.3%.*first .*questions 75\.0%")
+        self.assertEqual(seen["verdicts"], ["Wrong" if i in MISTAKES["first"] else "Right" for i in range(len(ROWS))])
         self.assertEqual(len(seen["wrong"]), 3)
         for text, (row, reply) in zip(seen["wrong"], MISTAKES["first"].items(), strict=True):
             self.assertIn(f"{ROWS[row]['question']} {ROWS[row]['answer']} {reply} Wrong", text)
         self.assertEqual(seen["found"], [f"0 {ROWS[0]['question']} Canberra It is <b>Sydney</b>. Wrong"])
         self.assertRegex(seen["item"], rf"Target: Canberra .*user {re.escape(ROWS[0]['question'])}.*<b>Sydney</b>")
         expected = [
-            r"0 .*Only B correct.*first Wrong.*<b>Sydney</b>.*second Correct.*Canberra",
-            r"4 .*Only B correct.*Volga.*Danube",
-            r"9 .*Only A correct.*first Correct.*pancreas.*second Wrong.*liver",
+            r"0 .*Only second right.*first Wrong.*<b>Sydney</b>.*second Right.*Canberra",
+            r"4 .*Only second right.*Volga.*Danube",
+            r"9 .*Only first right.*first Right.*pancreas.*second Wrong.*liver",
         ]
         for text, pattern in zip(seen["changed"], expected, strict=True):
             self.assertRegex(text, pattern)

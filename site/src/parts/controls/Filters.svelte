@@ -17,10 +17,10 @@
 
 <style>
   .filters { display: flex; flex-wrap: wrap; gap: 0.35rem }
-  a { display: inline-flex; align-items: center; gap: 0.4rem; min-height: 2rem; padding: 0 0.7rem; border: 1px solid var(--hairline); border-radius: 6px; background: var(--card); color: var(--text-2); text-decoration: none; font-size: var(--size-13); white-space: nowrap }
+  a { display: inline-flex; align-items: center; gap: 0.4rem; min-height: 2rem; padding: 0 0.7rem; border: 1px solid var(--hairline); border-radius: 6px; background: var(--card); color: var(--text-2); text-decoration: none; font-size: var(--size-13); flex: none; max-width: 100% }
   a:hover { background: var(--selected); color: var(--text) }
   a[aria-current] { border-color: var(--link); color: var(--text); background: var(--selected); font-weight: 600 }
   /* Room for two digits before they are there: a filter that grows moves all behind it. */
-  .count { min-width: 3ch; color: var(--text-2); font-weight: 400 }
+  .count { flex: none; min-width: 3ch; color: var(--text-2); font-weight: 400 }
   @media (pointer: coarse) { a { min-height: 2.75rem } }
 </style>

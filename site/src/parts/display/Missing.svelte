@@ -12,5 +12,5 @@
   <p>Similar names: {#each problem.near as name, i (name)}{i > 0 ? ', ' : ''}<a href={model_path({ name, commit: '', is_directory: false })}>{name}</a>{/each}</p>
 {/if}
 {#if (what === 'job' || what === 'machine') && !session.is_local}<p class="second prose">You requested <code>{asked}</code>. Check that this {what} ID has 16 hexadecimal digits and belongs to this pool.</p>{/if}
-{#if session.is_local}<p class="row"><a class="button" href="/">Experiments</a><a class="button" href="/jobs">All runs</a></p>
+{#if session.is_local}<p class="row"><a class="button" href="/">Experiments</a></p>
 {:else}<p class="row"><a class="button" href="/">Pool overview</a><a class="button" href="/jobs">Jobs</a><a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/machines">Machines</a></p>{/if}

@@ -7,7 +7,7 @@
   import { verdict_of } from '../scores/verdict.ts';
   import ExperimentSummary from '../summary/ExperimentSummary.svelte';
   import RankingCard from './RankingCard.svelte';
-  import { runs_by_task } from './score_grid.ts';
+  import { runs_by_task } from './experiment_scores.ts';
   import TaskScores from './TaskScores.svelte';
   import TrainingPlot from './TrainingPlot.svelte';
   import { other_trainings } from './trainings.ts';
@@ -25,7 +25,9 @@
 </script>
 
 {#if experiment.rows.length === 1 && experiment.columns.length > 0}
-  <TaskScores columns={experiment.columns} cells={experiment.rows[0]!.cells} />
+  <ExperimentSummary id={experiment.id} {version}>
+    {#snippet ungrouped()}<TaskScores columns={experiment.columns} cells={experiment.rows[0]!.cells} />{/snippet}
+  </ExperimentSummary>
 {:else if experiment.columns.length > 0}
   {#if is_training}<TrainingPlot {trainings} />{/if}
   <ExperimentSummary id={experiment.id} {version} />

@@ -11,7 +11,7 @@
   import { verdict_of } from '../scores/verdict.ts';
   import VerdictChoice from '../scores/VerdictChoice.svelte';
   import ExperimentSummary from '../summary/ExperimentSummary.svelte';
-  import { experiment_facts, experiment_title } from './experiment_words.ts';
+  import { experiment_facts, experiment_title, is_in_progress } from './experiment_words.ts';
   import ExperimentAnswer from './ExperimentAnswer.svelte';
   import OpenRuns from './OpenRuns.svelte';
   let { id, is_latest = false, has_earlier = false }: { id: string; is_latest?: boolean; has_earlier?: boolean } = $props();
@@ -21,7 +21,7 @@
   const detail = resource((signal) => GET('/experiments/{id}', { params: { path: { id }, query: { verdict } }, signal }));
   const runs = $derived(detail.data?.rows.flatMap((row) => row.runs) ?? []);
   // A private run has no events.
-  const is_open = $derived(runs.some(({ state, unfinished }) => state === 'running' || state === 'waiting' || unfinished === 'running'));
+  const is_open = $derived(runs.some(is_in_progress));
   $effect(() => {
     if (!is_open) return;
     const timer = setInterval(() => detail.again(), kCalm_ms);

@@ -2,9 +2,10 @@
   // The runs of an experiment that have no score: those in progress, and those that are missing.
   import type { Schemas } from '../../lib/api.ts';
   import { count } from '../../lib/format.ts';
-  import { because, kJobWords, run_path } from '../../lib/words.ts';
+  import { because, run_path } from '../../lib/words.ts';
   import Shape from '../display/Shape.svelte';
-  import { entry_names } from './score_grid.ts';
+  import { entry_names } from './experiment_scores.ts';
+  import { is_in_progress, shape_of, state_words } from './experiment_words.ts';
   let { experiment }: { experiment: Schemas['ExperimentDetail'] } = $props();
   type Run = Schemas['ExperimentRun'];
 
@@ -13,15 +14,12 @@
   const all = $derived(experiment.rows.flatMap((row) => row.runs.flatMap((run) => (row.cells.some((cell) => cell.job === run.job) ? [] : [{
     run, label: entry_names(row, experiment).label + (row.runs.length > 1 ? ', some tasks' : ''),
   }]))));
-  const is_running = (run: Run) => run.state === 'running' || run.unfinished === 'running';
-  const shape_of = (run: Run) => (is_running(run) ? 'running' : run.state === 'unsubmitted' ? 'away' : run.state);
   function words_of(run: Run): string {
-    const { state, reason = '', settled = 0, total } = run;
-    if (state === 'removed' || state === 'unsubmitted') return state === 'removed' ? 'removed' : 'not submitted';
-    if (is_running(run)) return total ? `running, ${count(settled)} of ${count(total)} items` : 'running';
-    return state === 'done' ? 'done, without a score in this table' : (run.unfinished ?? kJobWords[state]) + because({ state, reason });
+    const { state, reason = '' } = run;
+    if (state === 'done') return 'done, without a score in this table';
+    return state_words(run) + (state === 'removed' || state === 'unsubmitted' || shape_of(run) === 'running' ? '' : because({ state, reason }));
   }
-  const is_lost = (run: Run) => !is_running(run) && run.state !== 'waiting' && run.state !== 'done';
+  const is_lost = (run: Run) => !is_in_progress(run) && run.state !== 'done';
 </script>
 
 {#if all.length > 0}

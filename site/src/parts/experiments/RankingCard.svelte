@@ -9,11 +9,11 @@
   import Notes from '../scores/Notes.svelte';
   import RankingTable from '../scores/RankingTable.svelte';
   import { carrying, verdict_of } from '../scores/verdict.ts';
-  import { kMaxRankedRuns } from './divergences.svelte.ts';
-  import type { RankableTask } from './score_grid.ts';
+  import type { RankableTask } from './experiment_scores.ts';
   // There is at least one task.
   let { tasks }: { tasks: RankableTask[] } = $props();
 
+  const kMaxRankedRuns = 16;
   const id = $props.id();
   const chosen = $derived(tasks.find(({ task }) => task === place.query.get('rank')) ?? tasks[0]!);
   const task = $derived(chosen.task), verdict = $derived(verdict_of(place.query));

@@ -1,33 +1,32 @@
 <script lang="ts">
   // The scores of an experiment with one model and variant.
   import type { Schemas } from '../../lib/api.ts';
-  import { range, score } from '../../lib/format.ts';
+  import { unit_of } from '../../lib/score_unit.ts';
   import { place } from '../../lib/router.svelte.ts';
   import { run_path } from '../../lib/words.ts';
   import Underscored from '../display/Underscored.svelte';
   import Interval from '../scores/Interval.svelte';
   import NotesButton from '../scores/NotesButton.svelte';
   import { carrying } from '../scores/verdict.ts';
-  import { type Cell, facts_of } from './score_grid.ts';
+  import { type Cell, facts_of } from './experiment_scores.ts';
   let { columns, cells }: { columns: Schemas['CheckpointColumn'][]; cells: Cell[] } = $props();
-
-  const is_share = ({ column, interval }: Cell) => columns[column]!.higher_is_better && interval !== null && interval.low >= 0 && interval.high <= 1;
 </script>
 
 <section class="card" aria-label="Scores by task">
   <table class="table">
-    <thead><tr><th scope="col">Task</th><th scope="col" class="right">Score</th><th scope="col" class="plot">95% interval, from 0 to 1</th></tr></thead>
+    <thead><tr><th scope="col">Task</th><th scope="col" class="right">Score</th><th scope="col" class="plot">95% interval, from 0 to 100%</th></tr></thead>
     <tbody>
       {#each cells as cell, index (index)}
         {@const column = columns[cell.column]!}
+        {@const unit = unit_of(column, cell.value)}
         <tr>
           <th scope="row">
             <a href={carrying(`${run_path(cell.job, cell.run)}?task=${encodeURIComponent(column.task)}`, place.query, ['by'])} dir="auto" data-row><Underscored text={column.task} /></a>
             <NotesButton warns notes={cell.notes} about={column.task} />
             <span class="caption below" dir="auto">{facts_of(column).join(' · ')}{column.measures_divergence ? ' · a KL divergence needs a second model' : ''}</span>
           </th>
-          <td class="right"><strong>{score(cell.value)}</strong>{#if cell.interval}<span class="caption below">{range(cell.interval.low, cell.interval.high)}</span>{/if}</td>
-          <td class="plot">{#if is_share(cell)}<div class="track"><Interval axis={{ low: 0, high: 1 }} value={cell.value} interval={cell.interval} /></div>{/if}</td>
+          <td class="right"><strong>{unit.score(cell.value)}</strong>{#if cell.interval}<span class="caption below">{unit.range(cell.interval)}</span>{/if}</td>
+          <td class="plot">{#if unit.is_share && cell.interval}<div class="track"><Interval axis={{ low: 0, high: 1 }} value={cell.value} interval={cell.interval} /></div>{/if}</td>
         </tr>
       {/each}
     </tbody>

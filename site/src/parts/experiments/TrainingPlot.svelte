@@ -27,5 +27,5 @@
   </div>
   <p class="second small-text" dir="auto">{metric_and_shots(series)}, {items_text(series)}{series.settings_label ? `, ${series.settings_label}` : ''}</p>
   <SweepPlot {series} {curves} marked={null} has_notes={false} />
-  {#if sharing.length > curves.length}<p class="caption">These are {curves.length} of {sharing.length} trainings. The search of the <a href="/checkpoints">checkpoints</a> finds the others.</p>{/if}
+  {#if sharing.length > curves.length}<p class="caption">These are {curves.length} of {sharing.length} trainings. The page of each has its own curve.</p>{/if}
 </section>

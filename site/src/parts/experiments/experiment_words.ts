@@ -1,25 +1,29 @@
-// How an experiment is named in a heading or a list.
+// How an experiment and the states of its runs are named.
 import type { Schemas } from '../../lib/api.ts';
-import { counted } from '../../lib/format.ts';
+import { count, counted, short } from '../../lib/format.ts';
+import { kJobWords } from '../../lib/words.ts';
 
 type Experiment = Schemas['Experiment'];
+type Run = Schemas['ExperimentRun'];
 
-// "a", "a and b" or "a and 3 more"
-export function models_of({ models, model_count }: Experiment): string {
-  return model_count <= 2 ? models.join(' and ') : `${models[0]} and ${model_count - 1} more`;
+// The commands accept it too.
+export function experiment_title({ id, name }: Experiment): string {
+  return name === '' ? short(id) : name;
 }
 
-export function experiment_title(experiment: Experiment): string {
-  return experiment.name === '' ? models_of(experiment) : experiment.name;
+// Its models, as "a", "a and b" or "a and 3 more", and its variants.
+export function experiment_facts({ models, model_count, variant_count, varied }: Experiment): string[] {
+  const named = model_count <= 2 ? models.join(' and ') : `${models[0]} and ${model_count - 1} more`;
+  return [named, ...(variant_count > 1 ? [`${counted(variant_count, 'variant')} of ${varied.join(' and ') || 'the settings'}`] : [])];
 }
 
-// What the title does not say.
-export function experiment_facts(experiment: Experiment): string[] {
-  const { name, variant_count, varied } = experiment;
-  return [...(name === '' ? [] : [models_of(experiment)]), ...(variant_count > 1 ? [`${counted(variant_count, 'variant')} of ${varied.join(' and ') || 'the settings'}`] : [])];
-}
+const is_running = (run: Run) => run.state === 'running' || run.unfinished === 'running';
+export const is_in_progress = (run: Run) => is_running(run) || run.state === 'waiting';
+export const shape_of = (run: Run) => (is_running(run) ? 'running' : run.state === 'unsubmitted' ? 'away' : run.state);
 
-// Empty if it has all its runs.
-export function lost_runs({ removed_count, unsubmitted_count }: Experiment): string {
-  return [...(removed_count > 0 ? [`${counted(removed_count, 'run')} removed`] : []), ...(unsubmitted_count > 0 ? [`${counted(unsubmitted_count, 'run')} not submitted`] : [])].join(', ');
+export function state_words(run: Run): string {
+  const { state, settled = 0, total } = run;
+  if (state === 'removed' || state === 'unsubmitted') return state === 'removed' ? 'removed' : 'not submitted';
+  if (is_running(run)) return total ? `running, ${count(settled)} of ${count(total)} items` : 'running';
+  return run.unfinished ?? kJobWords[state];
 }

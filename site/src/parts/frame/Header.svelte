@@ -13,9 +13,7 @@
     { to: '/join', text: 'Lend a machine', at: (path: string) => path === '/join' },
   ];
   const local = [
-    { to: '/', text: 'Experiments', at: (path: string) => path === '/' || path.startsWith('/experiments') },
-    { to: '/checkpoints', text: 'Checkpoints', at: (path: string) => path === '/checkpoints' },
-    { to: '/jobs', text: 'Runs', at: (path: string) => path.startsWith('/jobs') },
+    { to: '/', text: 'Experiments', at: (path: string) => /^\/($|experiments|jobs|checkpoints)/.test(path) },
     ...all.filter((link) => link.to === '/compare'),
   ];
   const links = $derived(session.is_local ? local : all.filter((link) => link.to !== '/compare' || !session.lacks('items')));

@@ -8,7 +8,7 @@
   const places: Record<string, string> = { p: '/', l: '/leaderboard', j: '/jobs', c: '/compare' };
   const list: [string[], string][] = [
     [['/'], 'Search this page'], [['j', 'k'], 'Next or previous row or answer'], [['Enter'], 'Open the selected row'],
-    [['[', ']'], 'Previous or next item in the filter'], [['u'], 'Back to the list of items'], [['g', 'p'], session.is_local ? 'Go to the first page' : 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], 'Go to Jobs'],
+    [['[', ']'], 'Previous or next item in the filter'], [['u'], 'Back to the list of items'], [['g', 'p'], session.is_local ? 'Go to the first page' : 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], session.is_local ? 'Go to the list of experiments' : 'Go to Jobs'],
     [['g', 'c'], 'Go to Compare'], [['?'], 'Show this list'],
   ];
 

@@ -6,7 +6,7 @@
 </script>
 
 {#if correct}
-  <span class="mark correct"><Cell look="right" />{chosen ? 'Chosen, correct' : 'Correct answer'}</span>
+  <span class="mark correct"><Cell look="right" />{chosen ? 'Chosen, right' : 'Right answer'}</span>
 {:else if chosen}
   <span class="mark wrong"><Cell look="wrong" />Chosen, wrong</span>
 {/if}

@@ -3,11 +3,10 @@
   import type { Schemas } from '../../lib/api.ts';
   import { place } from '../../lib/router.svelte.ts';
   import { item_path } from '../../lib/words.ts';
-  import { run_label } from '../scores/comparison.ts';
   import { carrying } from '../scores/verdict.ts';
   import ComparedText from './ComparedText.svelte';
-  interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; task: string; verdict: string | null; is_filtered: boolean }
-  let { items, a, b, task, verdict, is_filtered }: Props = $props();
+  interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; names: [string, string]; task: string; verdict: string | null; is_filtered: boolean }
+  let { items, a, b, names, task, verdict, is_filtered }: Props = $props();
 
   const marked_by = $derived(items.flatMap((item) => [item.a.text, item.b.text]).find((text) => text?.marked.answer)?.grade);
   const path = (side: Schemas['CompareSide'], number: number) => carrying(item_path(side.job, side.run, side.task ?? task, number), place.query, ['by']);
@@ -16,8 +15,8 @@
   function outcome({ a: of_a, b: of_b }: Schemas['CompareItem']): string {
     if (verdict === null && !of_a.samples && !of_b.samples && whole_text(of_a) !== null && whole_text(of_a) === whole_text(of_b)) return 'Same text';
     if (!is_right_or_wrong(of_a) || !is_right_or_wrong(of_b)) return '';
-    if (of_a.right === of_b.right) return of_a.right ? 'Both correct' : 'Both wrong';
-    return `Only ${of_a.right ? 'A' : 'B'} correct`;
+    if (of_a.right === of_b.right) return of_a.right ? 'Both right' : 'Both wrong';
+    return `Only ${names[of_a.right ? 0 : 1]} right`;
   }
 </script>
 
@@ -26,11 +25,11 @@
   {#each items as item (item.number)}
     <li>
       <details open={outcome(item) === '' || (verdict !== null && (is_filtered || item.a.right !== item.b.right))}>
-        <summary><span class="second">{item.number}</span> <bdi>{item.question || 'Text not shown'}</bdi> <span class="second small-text no-wrap">{outcome(item)}</span></summary>
+        <summary><span class="second">{item.number}</span> <bdi>{item.question || 'Text not shown'}</bdi> <span class="second small-text outcome">{outcome(item)}</span></summary>
         {#if item.target}<p class="small-text"><span class="second">Target:</span> <bdi>{item.target}</bdi></p>{/if}
         <div class="pair">
-          <ComparedText letter="A" name={run_label(a)} answer={item.a} href={path(a, item.a.samples?.first ?? item.number)} {verdict} />
-          <ComparedText letter="B" name={run_label(b)} answer={item.b} href={path(b, item.b.samples?.first ?? item.number_b ?? item.number)} {verdict} />
+          <ComparedText is_first name={names[0]} answer={item.a} href={path(a, item.a.samples?.first ?? item.number)} {verdict} />
+          <ComparedText name={names[1]} answer={item.b} href={path(b, item.b.samples?.first ?? item.number_b ?? item.number)} {verdict} />
         </div>
       </details>
     </li>
@@ -41,6 +40,7 @@
   li { padding-block: 0.4rem; border-top: 1px solid var(--hairline) }
   summary { cursor: pointer; padding-block: 0.25rem }
   summary bdi { margin-inline: 0.35rem }
+  .outcome { display: inline-block }
   .pair { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 0.5rem 1.5rem; align-items: start; margin-block: 0.35rem 0.5rem }
   @media (max-width: 639px) { .pair { grid-template-columns: minmax(0, 1fr) } }
 </style>

@@ -5,7 +5,7 @@
   import MarkedAnswer from './MarkedAnswer.svelte';
   import Verdict from './Verdict.svelte';
   // `verdict` is null if the two runs have none in common. A report has no `href`.
-  let { letter, name, answer, href, verdict }: { letter: string; name: string; answer: ShownAnswer; href?: string; verdict: string | null } = $props();
+  let { name, is_first = false, answer, href, verdict }: { name: string; is_first?: boolean; answer: ShownAnswer; href?: string; verdict: string | null } = $props();
 
   const text = $derived(answer.text);
   const is_right = $derived(text?.right ?? answer.right);
@@ -14,14 +14,13 @@
   const remark = $derived(text?.marked.answer ? '' : (grade?.reason ?? ''));
 </script>
 
-<div class="side stack tight" role="group" aria-label="Answer of {letter}">
+<div class="side stack tight" role="group" aria-label="Answer of {name}">
   <p class="verdict small-text">
-    <strong>{letter}</strong>
-    <span class="second cut name" dir="auto" title={name}>{name}</span>
+    <strong class="cut name" dir="auto" title={name}>{name}</strong>
     {#if answer.samples && verdict === null}<span>The first of {counted(answer.samples.count, 'sample')}</span>
-    {:else if answer.samples}<span>{answer.samples.right} of {counted(answer.samples.count, 'sample')} correct{text ? '. The first:' : ''}</span>{/if}
+    {:else if answer.samples}<span>{answer.samples.right} of {counted(answer.samples.count, 'sample')} right{text ? '. The first:' : ''}</span>{/if}
     {#if verdict !== null && (text !== undefined || !answer.samples)}<Verdict right={is_right} {grade} credit={answer.credit} />{/if}
-    {#if href !== undefined}<a {href} data-row={letter === 'A' ? '' : undefined}>{text?.is_shortened ? 'Whole text' : 'Details'}<span class="visually-hidden">&nbsp;of {letter}</span></a>{/if}
+    {#if href !== undefined}<a {href} data-row={is_first ? '' : undefined}>{text?.is_shortened ? 'Whole text' : 'Details'}<span class="visually-hidden">&nbsp;of {name}</span></a>{/if}
   </p>
   {#if text}
     {#if text.thinking !== undefined}
@@ -42,7 +41,7 @@
   .side { min-width: 0 }
   .verdict { display: flex; flex-wrap: wrap; align-items: center; gap: 0 0.6rem }
   .verdict a { margin-left: auto; padding-block: 0.2rem }
-  .name { max-width: 45% }
+  .name { max-width: 100% }
   summary { cursor: pointer; padding-block: 0.25rem }
   .thinking { color: var(--text-2) }
 </style>

@@ -1,7 +1,8 @@
 <script lang="ts">
   // The answers to an item whose requests are not ranked: continuations, or one whole text.
   import type { Schemas } from '../../lib/api.ts';
-  import { count, kNone, nats, score } from '../../lib/format.ts';
+  import { count, kNone, nats } from '../../lib/format.ts';
+  import { kOwnUnit } from '../../lib/score_unit.ts';
   import Definition from '../display/Definition.svelte';
   let { item }: { item: Schemas['Item'] } = $props();
 
@@ -11,8 +12,8 @@
     const of_answer = [['Log-likelihood (nats)', nats(loglikelihood)], ['Tokens', tokens === null ? kNone : count(tokens)]];
     if (!size || loglikelihood === null) return of_answer;
     return [
-      ...of_answer, ['Words', count(size.words)], ['Bytes', count(size.bytes)], ['Word perplexity', score(Math.exp(-loglikelihood / size.words))],
-      ['Byte perplexity', score(Math.exp(-loglikelihood / size.bytes))], ['Bits per byte', score(-loglikelihood / size.bytes / Math.LN2)],
+      ...of_answer, ['Words', count(size.words)], ['Bytes', count(size.bytes)], ['Word perplexity', kOwnUnit.score(Math.exp(-loglikelihood / size.words))],
+      ['Byte perplexity', kOwnUnit.score(Math.exp(-loglikelihood / size.bytes))], ['Bits per byte', kOwnUnit.score(-loglikelihood / size.bytes / Math.LN2)],
     ];
   });
 </script>

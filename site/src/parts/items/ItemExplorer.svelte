@@ -95,7 +95,7 @@
   const causes = $derived(causes_in(task.misses).filter((cause) => cause.value === miss || (cause.value !== 'wrong_answer' && (is_by_scorer || task.misses?.scorer === undefined))));
   const all_choices = $derived([
     { value: '', text: 'All', count: size },
-    ...(is_judged ? [{ value: 'right', text: 'Correct', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
+    ...(is_judged ? [{ value: 'right', text: 'Right', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
     ...causes,
     ...[
       { value: 'not_graded', text: kFilterWords.not_graded, count: marks.data?.not_graded?.length },
@@ -116,7 +116,7 @@
     if (q && cursor) return `No further items contain “${q}”.`;
     if (miss && !q) return cursor ? 'No further texts have this cause.' : 'No texts have this cause.';
     if (q) return only || miss ? `No items in this filter contain “${q}”.` : `No items contain “${q}”.`;
-    return only ? { right: 'No items were answered correctly.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
+    return only ? { right: 'No answer is right.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void items.at_ms, untrack(what_is_missing)));

@@ -7,7 +7,7 @@
   let { counts, is_over, is_judged }: { counts: MarkCounts; is_over: boolean; is_judged: boolean } = $props();
   const all = $derived([
     ...(is_judged
-      ? [{ look: 'right' as const, text: 'correct', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong }]
+      ? [{ look: 'right' as const, text: 'right', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong }]
       : [{ look: 'settled' as const, text: 'settled', n: counts.right + counts.wrong }]),
     { look: 'disagreed' as const, text: 'disputed', n: counts.disagreed },
     { look: 'failed' as const, text: 'failed', n: counts.failed },

@@ -14,7 +14,7 @@
     wrong: { figure: 'cross', colour: 'failed' }, disagreed: { figure: 'diamond', colour: 'disagreed' }, settled: { figure: 'disc', colour: 'running' },
   };
 
-  const kLookWords: Record<Look, string> = { open: 'pending', right: 'correct', wrong: 'wrong', settled: 'settled', disagreed: 'disputed', failed: 'failed' };
+  const kLookWords: Record<Look, string> = { open: 'pending', right: 'right', wrong: 'wrong', settled: 'settled', disagreed: 'disputed', failed: 'failed' };
   const kRing = 3;  // Room around the cells for the ring of the focus.
 
   let canvas = $state<HTMLCanvasElement>();
@@ -120,7 +120,7 @@
     event.preventDefault();
   }
   const says = $derived(at === null ? '' : `Item ${at}: ${kLookWords[look_of(bits_of(marks, at), is_judged)]}. Press Enter to open it.`);
-  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${is_judged ? `${counts.right} correct, ${counts.wrong} wrong` : `${counts.right + counts.wrong} settled`}, ${counts.disagreed} disputed, ${counts.failed > 0 ? `${counts.failed} failed, ` : ''}${counts.open} pending. Use the arrow keys to move between items.`);
+  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${is_judged ? `${counts.right} right, ${counts.wrong} wrong` : `${counts.right + counts.wrong} settled`}, ${counts.disagreed} disputed, ${counts.failed > 0 ? `${counts.failed} failed, ` : ''}${counts.open} pending. Use the arrow keys to move between items.`);
 </script>
 
 <div class="map" bind:clientWidth={outer}>

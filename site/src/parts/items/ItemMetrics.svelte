@@ -7,7 +7,7 @@
   let { item }: { item: Schemas['Item'] } = $props();
 </script>
 
-<details class="card" open={!item.sample}>
+<details class="card" open={!item.sample && item.right === null}>
   <summary>{item.scored_by === 'submitter' ? 'Reported scores' : 'Scores'}</summary>
   <table class="table">
     <thead><tr><th>Metric</th><th class="right">Value</th></tr></thead>

@@ -86,7 +86,7 @@
   tbody tr:focus-within { background: var(--selected) }
   .table td { vertical-align: top }
   th.number { width: 3.75rem }
-  th.target, th.answer { width: 18% }
+  th.target, th.answer { width: 22% }
   .generate th.target { width: 12% }
   .generate th.answer { width: 42% }
   .generate:has(.votes) th.answer { width: 33% }

@@ -19,7 +19,7 @@
 <section class="card stack tight" aria-labelledby="samples-title">
   <div class="row apart">
     <h2 id="samples-title">Samples of document {place.document}</h2>
-    {#if samples.every((one) => one.right !== null)}<span class="second small-text">{samples.filter((one) => one.right).length} of {samples.length} correct</span>{/if}
+    {#if samples.every((one) => one.right !== null)}<span class="second small-text">{samples.filter((one) => one.right).length} of {samples.length} right</span>{/if}
   </div>
   <table class="table">
     <thead><tr><th class="short">Sample</th><th>Answer</th><th>Verdict</th><th class="short right">Tokens</th><th class="ending">Ending</th></tr></thead>

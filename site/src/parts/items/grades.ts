@@ -9,7 +9,7 @@ export type ShownAnswer = Pick<Schemas['CompareAnswer'], 'right' | 'credit'> & {
 };
 
 export const kCauseWords: Record<Schemas['Cause'], string> = {
-  right: 'Correct', wrong_answer: 'Wrong answer', no_answer: 'No answer found', cut_at_limit: 'Cut at the limit', unfinished_thinking: 'Unfinished thinking', does_not_compile: 'Does not compile', not_graded: 'Not graded',
+  right: 'Right', wrong_answer: 'Wrong answer', no_answer: 'No answer found', cut_at_limit: 'Cut at the limit', unfinished_thinking: 'Unfinished thinking', does_not_compile: 'Does not compile', not_graded: 'Not graded',
 };
 export const kMisses: readonly Miss[] = ['wrong_answer', 'no_answer', 'cut_at_limit', 'unfinished_thinking', 'does_not_compile'];
 
@@ -32,7 +32,7 @@ export function grade_behind(verdict: string, grade: Schemas['Grade'] | undefine
 export function verdict_words(right: boolean | null, grade?: Schemas['Grade'], credit?: number): string {
   if (credit !== undefined) return `Scored ${Number(credit.toPrecision(4))}`;
   if (grade && grade.cause !== 'right' && grade.cause !== 'wrong_answer') return kCauseWords[grade.cause];
-  return right === null ? '' : right ? 'Correct' : 'Wrong';
+  return right === null ? '' : right ? 'Right' : 'Wrong';
 }
 
 // The server cuts an excerpt by bytes. This drops the short word that each cut may have split.

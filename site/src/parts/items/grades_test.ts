@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { causes_in, grade_behind, verdict_words, whole_words } from './grades.ts';
 
 test('a verdict names its cause or its partial credit', () => {
-  expect(verdict_words(true, { cause: 'right' })).toBe('Correct');
+  expect(verdict_words(true, { cause: 'right' })).toBe('Right');
   expect(verdict_words(false, { cause: 'cut_at_limit' })).toBe('Cut at the limit');
   expect(verdict_words(null, { cause: 'not_graded' })).toBe('Not graded');
   expect(verdict_words(false, { cause: 'wrong_answer' }, 0.25)).toBe('Scored 0.25');

@@ -1,7 +1,8 @@
 <script lang="ts">
   // The tasks and groups with failed items. They stay out of the score table, so that they cannot pass for complete.
   import type { Schemas } from '../../lib/api.ts';
-  import { count, counted, score } from '../../lib/format.ts';
+  import { count, counted } from '../../lib/format.ts';
+  import { score_text } from '../../lib/score_unit.ts';
   import { linked } from '../../lib/linked.ts';
   import { with_query } from '../../lib/router.svelte.ts';
   import { item_path, metric } from '../../lib/words.ts';
@@ -21,7 +22,7 @@
         <li>
           <p><strong><bdi>{one.task}</bdi></strong>: {#if one.failed_items === 0}scoring failed{:else if detail.tasks.includes(one.task)}<a href={with_query({ task: one.task, only: 'failed', q: null, from: null, tab: null })} data-changes="list">{failed}</a>{:else}{failed}{/if}{one.provisional ? ' (provisional)' : ''}</p>
           {#each one.metrics as value (`${value.metric},${value.filter}`)}
-            <p class="small-text">{metric(value.metric, value.filter)} is {score(value.value)} without the failed items.{value.range ? ` The complete score is between ${score(value.range.low)} and ${score(value.range.high)}.` : ''}</p>
+            <p class="small-text">{metric(value.metric, value.filter)} is {score_text(value, value.value)} without the failed items.{value.range ? ` The complete score is between ${score_text(value, value.range.low)} and ${score_text(value, value.range.high)}.` : ''}</p>
           {/each}
           <p class="second small-text" dir="auto"><Linked parts={linked(one.cause, detail.tasks, path)} /></p>
         </li>

@@ -1,7 +1,7 @@
 <script lang="ts">
   // Jobs as a list that is read on a phone as on a wide screen: a state, a model, what it does or why not.
   import type { Schemas } from '../../lib/api.ts';
-  import { counted, score } from '../../lib/format.ts';
+  import { counted } from '../../lib/format.ts';
   import { checkpoint_label, gguf_file, with_options } from '../../lib/model_options.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { task_names } from '../../lib/task_tree.ts';
@@ -39,8 +39,7 @@
 {#if !brief}
   <div class="head small-text" style:--by={by_width}>
     <span></span>
-    {#if session.is_local}<span>Run</span><span>Scores</span><span></span>
-    {:else}<span><Definition term="model" text="Model" /></span><span><Definition term="progress" text="Progress" /></span><span><Definition term="votes" text="Votes" /></span>{/if}
+    <span><Definition term="model" text="Model" /></span><span><Definition term="progress" text="Progress" /></span><span><Definition term="votes" text="Votes" /></span>
     <span><Definition term="accepted" text="Submitted" /></span>{#if by_width !== '0px'}<span><Definition term="by" text="User" /></span>{/if}
   </div>
 {/if}
@@ -69,8 +68,8 @@
           {@const labels = new Set(shown.map((one) => one.label))}
           {#each shown as one, index (index)}
             <span class="scores small-text">
-              <span>{#if all.length > 1 || job.reported_metrics}<bdi class="second">{one.task}</bdi>{/if} <bdi class="second">{one.metric}</bdi>&nbsp;<strong>{score(one.value)}</strong></span>
-              {#if one.by_lm_eval}<span><bdi class="second">{one.by_lm_eval.metric}</bdi>&nbsp;<span class="second">{score(one.by_lm_eval.value)}</span></span>{/if}
+              <span>{#if all.length > 1 || job.reported_metrics}<bdi class="second">{one.task}</bdi>{/if} <bdi class="second">{one.metric}</bdi>&nbsp;<strong>{one.text}</strong></span>
+              {#if one.by_lm_eval}<span><bdi class="second">{one.by_lm_eval.metric}</bdi>&nbsp;<span class="second">{one.by_lm_eval.text}</span></span>{/if}
               {#if labels.size > 1 && one.label !== ''}<span class="second">{one.label}</span>{/if}
             </span>
           {/each}
@@ -85,7 +84,7 @@
         {/if}
       </div>
       {#if !brief}
-        <span class="small-text second votes">{#if !session.is_local}<span class="visually-hidden">votes: </span>{votes(job)}{/if}</span>
+        <span class="small-text second votes"><span class="visually-hidden">votes: </span>{votes(job)}</span>
         <span class="small-text second when"><When ms={job.accepted_at_ms} /></span>
         <span class="small-text second cut by" dir="auto" title={job.by?.name}>{job.by?.name ?? ''}</span>
       {/if}

@@ -8,6 +8,7 @@
   import Notes from '../scores/Notes.svelte';
   import ScoreTable from '../scores/ScoreTable.svelte';
   import ByTask from './ByTask.svelte';
+  import ExactScores from './ExactScores.svelte';
   import Misses from './Misses.svelte';
   let { detail }: { detail: Schemas['JobDetail'] } = $props();
 
@@ -27,6 +28,7 @@
 {#if outer.length < rows.length}
   <p class="no-print"><button class="small" aria-expanded={shows_all} onclick={() => (shows_all = !shows_all)}>{shows_all ? 'Hide' : 'Show'} the {count(rows.length - outer.length)} tasks of the groups</button></p>
 {/if}
+{#if scores.length > 0}<ExactScores {scores} />{/if}
 <Notes notes={detail.notes} />
 {#if session.is_local && detail.uploaded}
   {#if detail.reported}<p class="second small-text"><strong>Reported scores.</strong> muster computed the model’s answers, and <bdi>{detail.report?.source || 'your program'}</bdi> scored them.</p>{/if}

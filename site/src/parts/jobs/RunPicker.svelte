@@ -14,7 +14,7 @@
   let offered = $state.raw<Schemas['Job'][]>([]);
   let says = $state('');
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const letter = $derived(side.toUpperCase());
+  const role = $derived(side === 'a' ? 'Baseline' : 'Candidate');
 
   let latest = 0;  // Search: an answer that comes after the next one's is old.
   async function search() {
@@ -39,8 +39,8 @@
 </script>
 
 <div class="picker">
-  <label for="run-{side}">Run {letter}</label>
-  <input type="search" aria-label="Search runs for {letter}" placeholder="Search by name or model" bind:value={q} oninput={typed} maxlength="200" />
+  <label for="run-{side}">{role}</label>
+  <input type="search" aria-label="Search runs for the {role.toLowerCase()}" placeholder="Search by name or model" bind:value={q} oninput={typed} maxlength="200" />
   <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, only: place.query.get('only') === 'changed' ? 'changed' : null }))}>
     <option value="">Select a run</option>
     {#if chosen && !offered.some((job) => run_word(job.job, job.run) === chosen)}<option value={chosen}>{name ?? chosen}</option>{/if}

@@ -2,7 +2,7 @@
   // When each machine worked on a finished run, and what limited the run.
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted } from '../../lib/format.ts';
-  import { axis_time, busy_path, busy_percent } from '../../lib/timeline.ts';
+  import { axis_time, busy_path, busy_percent } from './timeline.ts';
   import { capital } from '../../lib/words.ts';
   import MachineName from '../display/MachineName.svelte';
   let { timeline }: { timeline: Schemas['Timeline'] } = $props();

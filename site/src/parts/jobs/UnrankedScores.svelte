@@ -1,7 +1,7 @@
 <script lang="ts">
   // The scores of a model's runs that the leaderboard leaves out: own files, reported, private and partial runs.
   import type { Schemas } from '../../lib/api.ts';
-  import { counted, score } from '../../lib/format.ts';
+  import { counted } from '../../lib/format.ts';
   import { session } from '../../lib/session.svelte.ts';
   import { run_path } from '../../lib/words.ts';
   import Underscored from '../display/Underscored.svelte';
@@ -27,8 +27,8 @@
             <span><a href={run_path(job.job, job.run)} dir="auto"><Underscored text={one.task} /></a> <NotesButton notes={one.notes} about={one.task} /></span>
             <span class="second small-text" dir="auto">{[one.settings, job.model.options ?? ''].filter((part) => part !== '').join(', ')}</span>
           </span>
-          <span><bdi class="second small-text">{one.metric}</bdi>&nbsp;<strong>{score(one.value)}</strong></span>
-          <span>{#if one.by_lm_eval}<bdi class="second small-text">{one.by_lm_eval.metric}</bdi>&nbsp;<span class="second">{score(one.by_lm_eval.value)}</span>{/if}</span>
+          <span><bdi class="second small-text">{one.metric}</bdi>&nbsp;<strong>{one.text}</strong></span>
+          <span>{#if one.by_lm_eval}<bdi class="second small-text">{one.by_lm_eval.metric}</bdi>&nbsp;<span class="second">{one.by_lm_eval.text}</span>{/if}</span>
           <span class="second small-text">{session.is_local ? one.label.replace('uploaded', 'own questions') : one.label}{#if job.ended_at_ms !== null}, <When ms={job.ended_at_ms} />{/if}</span>
         </li>
       {/each}

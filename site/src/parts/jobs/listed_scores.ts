@@ -1,6 +1,7 @@
 // The scores of a run in a list, whoever computed them.
 import type { Schemas } from '../../lib/api.ts';
 import { count } from '../../lib/format.ts';
+import { score_text } from '../../lib/score_unit.ts';
 import { is_of_scorer, metric } from '../../lib/words.ts';
 
 type Job = Pick<Schemas['Job'], 'scores' | 'upload_scores' | 'reported_metrics' | 'private'>;
@@ -8,8 +9,8 @@ type Job = Pick<Schemas['Job'], 'scores' | 'upload_scores' | 'reported_metrics' 
 export interface ListedScore {
   task: string;
   metric: string;  // With its filter, and an arrow if lower is better.
-  value: number | null;
-  by_lm_eval: { metric: string; value: number | null } | null;  // Null unless muster_acc leads in its place.
+  text: string;
+  by_lm_eval: { metric: string; text: string } | null;  // Null unless muster_acc leads in its place.
   label: string;  // Why it has no rank, in a few words. Empty if it can have one.
   notes: string[];
   settings: string;
@@ -27,10 +28,10 @@ function label_of(job: Job, score: Schemas['Score'], is_local: boolean): string 
 
 const named = (of: { metric: string; filter: string }, higher_is_better: boolean | null) => metric(of.metric, of.filter) + (higher_is_better === false ? ' ↓' : '');
 
-function leading_first(score: Schemas['Score']): Pick<ListedScore, 'metric' | 'value' | 'by_lm_eval'> {
-  const main = { metric: named(score, score.higher_is_better), value: score.value };
+function leading_first(score: Schemas['Score']): Pick<ListedScore, 'metric' | 'text' | 'by_lm_eval'> {
+  const main = { metric: named(score, score.higher_is_better), text: score_text(score, score.value) };
   if (!score.muster_acc || is_of_scorer(score)) return { ...main, by_lm_eval: null };
-  return { metric: named(score.muster_acc, true), value: score.muster_acc.value, by_lm_eval: main };
+  return { metric: named(score.muster_acc, true), text: score_text(score.muster_acc, score.muster_acc.value), by_lm_eval: main };
 }
 
 // `is_local`: the labels are for a user's own runs, to whom ranks matter little.
@@ -40,7 +41,7 @@ export function listed_scores(job: Job, is_local = false): ListedScore[] {
     settings: [score.shots > 0 ? `${String(score.shots)}-shot` : '', score.settings?.label ?? ''].filter((part) => part !== '').join(', '),
   }));
   const reported = (job.reported_metrics ?? []).map((one): ListedScore => ({
-    task: one.task, metric: named(one, one.higher_is_better), value: one.value, by_lm_eval: null, label: is_local ? 'reported' : 'reported, not ranked', notes: [], settings: '',
+    task: one.task, metric: named(one, one.higher_is_better), text: score_text(one, one.value), by_lm_eval: null, label: is_local ? 'reported' : 'reported, not ranked', notes: [], settings: '',
   }));
   return [...scored, ...reported];
 }

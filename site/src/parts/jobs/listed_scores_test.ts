@@ -17,10 +17,10 @@ test.each<[Partial<Schemas['Job']>, string]>([
   [{ upload_scores: [score({ uploaded: true, reported: true })] }, 'reported, not ranked'],
   [{ reported_metrics: [{ task: 'sums', metric: 'f1', filter: 'none', value: 0.25, stderr: null, higher_is_better: null }] }, 'reported, not ranked'],
 ])('every score is listed with its label (%#)', (job, label) => {
-  expect(listed(job)).toMatchObject([{ task: 'sums', value: 0.25, label }]);
+  expect(listed(job)).toMatchObject([{ task: 'sums', text: '25.0%', label }]);
 });
 
 test('muster_acc precedes lm-eval’s metric', () => {
   const upload_scores = [score({ filter: 'extract', muster_acc: { metric: 'muster_acc', filter: 'number', value: 0.5 } })];
-  expect(listed({ upload_scores })).toMatchObject([{ metric: 'muster_acc, number', value: 0.5, by_lm_eval: { metric: 'exact_match, extract', value: 0.25 } }]);
+  expect(listed({ upload_scores })).toMatchObject([{ metric: 'muster_acc, number', text: '50.0%', by_lm_eval: { metric: 'exact_match, extract', text: '25.0%' } }]);
 });

@@ -1,7 +1,8 @@
 <script lang="ts">
   // Some boards, each with its first rows.
   import type { Schemas } from '../../lib/api.ts';
-  import { counted, range, score } from '../../lib/format.ts';
+  import { counted } from '../../lib/format.ts';
+  import { unit_of } from '../../lib/score_unit.ts';
   import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { rank } from '../../lib/words.ts';
   import Underscored from '../display/Underscored.svelte';
@@ -11,6 +12,7 @@
 
 <ul class="plain-list stack">
   {#each boards as board (board.id)}
+    {@const unit = unit_of(board, ...board.runs.map((run) => run.value))}
     <li>
       <a href={own_board_path(board)} dir="auto"><Underscored text={board.task} /></a>
       <p class="caption" dir="auto">{counted(board.run_count, 'run')} by {board.metric}{board.higher_is_better ? '' : ' ↓'} on {describe_board(board, boards)}</p>
@@ -21,7 +23,7 @@
           <li>
             <span class="rank second" title={run.not_ranked}><span class="visually-hidden">Rank </span>{rank(run.rank)}</span>
             <span class="cut" title="{label} {own}"><bdi>{label}</bdi> <bdi class="second">{own}</bdi></span>
-            <span class="no-wrap"><strong>{score(run.value)}</strong>{#if run.interval}<span class="interval second">({range(run.interval.low, run.interval.high)})</span>{/if}</span>
+            <span class="no-wrap"><strong>{unit.score(run.value)}</strong>{#if run.interval}<span class="interval second">({unit.range(run.interval)})</span>{/if}</span>
           </li>
         {/each}
       </ol>

@@ -1,7 +1,8 @@
 <script lang="ts">
   // A task's score for each value of a column of the user's file. It shows nothing for a task without such columns.
   import { GET } from '../../lib/api.ts';
-  import { count, kNone, range, score } from '../../lib/format.ts';
+  import { count, kNone } from '../../lib/format.ts';
+  import { unit_of } from '../../lib/score_unit.ts';
   import { resource } from '../../lib/resource.svelte.ts';
   import { place } from '../../lib/router.svelte.ts';
   import { axis_of } from '../../lib/scale.ts';
@@ -29,6 +30,7 @@
     {:else if group_by !== undefined}
       <Shown of={scores} what="The table of scores">
         {#snippet children(data)}
+          {@const unit = unit_of(data, ...data.items.map((one) => one.score))}
           <table class="table">
             <thead><tr><th class="cut" dir="auto">{data.column}</th><th class="right n">n</th><th class="right n">Score</th><th>95% interval</th><th class="plot"><span class="visually-hidden">Plot</span></th></tr></thead>
             <tbody>
@@ -37,8 +39,8 @@
                 <tr>
                   <td class={['cut', one.value === '' && 'second']} dir="auto" title={one.value}>{one.value || '(empty)'}</td>
                   <td class="right">{count(one.n)}</td>
-                  <td class="right strong">{score(one.score)}</td>
-                  <td class="second">{one.ungraded > 0 ? `${count(one.ungraded)} not graded` : interval ? range(interval.low, interval.high) : kNone}</td>
+                  <td class="right strong">{unit.score(one.score)}</td>
+                  <td class="second">{one.ungraded > 0 ? `${count(one.ungraded)} not graded` : interval ? unit.range(interval) : kNone}</td>
                   <td class="plot"><Interval {axis} value={one.score} {interval} /></td>
                 </tr>
               {/each}

@@ -1,7 +1,8 @@
 <script lang="ts">
   // The top of a run's page: one score for each of its first tasks and groups, and for the task whose answers are listed.
   import type { Schemas } from '../../lib/api.ts';
-  import { count, counted, range, score } from '../../lib/format.ts';
+  import { count, counted } from '../../lib/format.ts';
+  import { unit_of } from '../../lib/score_unit.ts';
   import { with_query } from '../../lib/router.svelte.ts';
   import { by_task, task_tree } from '../../lib/task_tree.ts';
   import { span } from '../../lib/time.ts';
@@ -34,16 +35,17 @@
     <div class="scores">
       {#each scores as one (one.task)}
         {@const upper = upper_bound(one)}
+        {@const unit = unit_of(one, one.value)}
         <div class={['score', one.task === task.task && 'listed']}>
           {#if detail.tasks.length > 1}<a class="cut small-text" dir="auto" href={detail.tasks.includes(one.task) ? answers_path(one.task) : with_query({ tab: 'scores' })} aria-current={one.task === task.task ? 'true' : undefined}>{one.task}</a>{/if}
           <p>
-            <strong class="value">{score(one.value)}{upper ? ` to ${score(upper.value)}` : ''}</strong>
+            <strong class="value">{unit.score(one.value)}{upper ? ` to ${unit.score(upper.value)}` : ''}</strong>
             {#if upper}incomplete
             {:else if one.provisional && detail.unchecked}from the first answers to {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}
-            {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} correct
+            {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} right
             {:else}on {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}{/if}
           </p>
-          <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, ${part_scored(one)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95%{one.subset ? ' for the full run' : ''}: {range(one.interval.low, one.interval.high)}</span>{/if}</p>
+          <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, ${part_scored(one)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95% interval{one.subset ? ' for the full run' : ''}: {unit.range(one.interval)}</span>{/if}</p>
         </div>
       {:else}
         {#if is_done}<p><strong class="value">{counted(detail.settled, 'answer')}</strong> {#if detail.report}<a href={with_query({ tab: 'scores' })}>with {counted(detail.report.metrics.length, 'reported metric')}</a>{:else}without a score{/if}</p>{/if}

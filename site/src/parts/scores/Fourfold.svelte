@@ -2,10 +2,10 @@
   // Who is right on how many items: four areas to scale, and a filter for each.
   import type { Schemas } from '../../lib/api.ts';
   import Filters from '../controls/Filters.svelte';
-  let { counts }: { counts: Schemas['Comparison']['counts'] } = $props();
+  let { counts, names }: { counts: Schemas['Comparison']['counts']; names: [string, string] } = $props();
   const parts = $derived([
-    { key: 'both_right', text: 'Both correct', n: counts.both_right }, { key: 'only_a', text: 'Only A correct', n: counts.only_a },
-    { key: 'only_b', text: 'Only B correct', n: counts.only_b }, { key: 'both_wrong', text: 'Both wrong', n: counts.both_wrong },
+    { key: 'both_right', text: 'Both right', n: counts.both_right }, { key: 'only_a', text: `Only ${names[0]} right`, n: counts.only_a },
+    { key: 'only_b', text: `Only ${names[1]} right`, n: counts.only_b }, { key: 'both_wrong', text: 'Both wrong', n: counts.both_wrong },
   ]);
   const all = $derived(parts.reduce((sum, part) => sum + part.n, 0));
   const from = (i: number) => parts.slice(0, i).reduce((sum, part) => sum + part.n, 0);

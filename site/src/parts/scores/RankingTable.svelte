@@ -2,7 +2,8 @@
   // The ranking of one task, in the viewer and in a report: the columns that the program describes.
   import type { Snippet } from 'svelte';
   import type { Schemas } from '../../lib/api.ts';
-  import { count, decimal_bytes, kNone, range, score, signed } from '../../lib/format.ts';
+  import { count, decimal_bytes, kNone } from '../../lib/format.ts';
+  import { kOwnUnit, kPercent, type Unit, unit_of } from '../../lib/score_unit.ts';
   import { axis_of } from '../../lib/scale.ts';
   import AxisLine from './AxisLine.svelte';
   import { nats } from './divergence.ts';
@@ -16,18 +17,21 @@
   const rows = $derived(ranked.rows);
   const has_sizes = $derived(rows.some((row) => row.bytes !== null));
   const counts_differ = $derived(rows.some((row) => row.n !== rows[0]!.n));
-  const kFormats: Record<Column['format'], { value: (value: number) => string; interval?: (low: number, high: number) => string }> = {
-    score: { value: score, interval: range },
-    signed: { value: (value) => signed(value, 4), interval: (low, high) => `${signed(low, 3)} to ${signed(high, 3)}` },
-    nats: { value: nats, interval: (low, high) => `${nats(low)} to ${nats(high)}` },
-    share: { value: (share) => `${(100 * share).toFixed(1)}%` },
-  };
+  const unit = $derived(unit_of(ranked, ...rows.map((row) => row.value)));
+  function writer_of({ key, format }: Column): { factor?: number; value: (value: number) => string; interval?: Unit['range'] } {
+    if (format === 'share') return { value: kPercent.score };
+    if (format === 'nats') return { value: nats, interval: ({ low, high }) => `${nats(low)} to ${nats(high)}` };
+    const own = key === 'score' || key === 'difference' ? unit : kOwnUnit;
+    return format === 'score' ? { factor: own.factor, value: own.score, interval: own.range } : { factor: own.factor, value: own.change, interval: own.change_range };
+  }
+  // Only the summary says which changes are clear, and the help of this column goes by the interval.
+  const as_change = (column: Column) => (column.key === 'difference' ? { title: 'Change', help: `Changes are ${unit.is_share ? 'in points, and ' : ''}paired question by question.` } : {});
   // Null for a column without a plot. That of a difference includes 0.
   function axis_of_column({ role, format, cells }: Column) {
     if (role === 'detail' || (format !== 'score' && format !== 'signed')) return null;
     return axis_of([format === 'signed' ? 0 : NaN, ...cells.flatMap((cell) => [cell.value ?? NaN, cell.interval?.low ?? NaN, cell.interval?.high ?? NaN])]);
   }
-  const columns = $derived(ranked.columns.map((column) => ({ ...column, axis: axis_of_column(column), is_detail: column.role === 'detail' })));
+  const columns = $derived(ranked.columns.map((column) => ({ ...column, ...as_change(column), writer: writer_of(column), axis: axis_of_column(column), is_detail: column.role === 'detail' })));
 </script>
 
 <table class="table">
@@ -38,9 +42,9 @@
       <th scope="col">Run</th>
       {#if has_sizes}<th scope="col" class="right wide">Size</th>{/if}
       {#if counts_differ}<th scope="col" class="right wide">Items</th>{/if}
-      {#each columns as { key, title, axis, is_detail } (key)}
+      {#each columns as { key, title, axis, writer, is_detail } (key)}
         <th scope="col" class="right" class:wide={is_detail}>{title}</th>
-        {#if axis}<th scope="col" class="plot"><span class="visually-hidden">Interval of the {title.toLowerCase()}</span><AxisLine {axis} /></th>{/if}
+        {#if axis}<th scope="col" class="plot"><span class="visually-hidden">Interval of the {title.toLowerCase()}</span><AxisLine {axis} factor={writer.factor ?? 1} /></th>{/if}
       {/each}
     </tr>
   </thead>
@@ -51,12 +55,12 @@
         <th scope="row">{@render name(row)}{#if row.variant !== ''}<span class="below second" dir="auto">{#each row.variant.split(/(?<==)/) as part, i (i)}{part}<wbr />{/each}</span>{/if}</th>
         {#if has_sizes}<td class="right wide">{row.bytes === null ? '' : decimal_bytes(row.bytes)}</td>{/if}
         {#if counts_differ}<td class="right wide">{count(row.n)}</td>{/if}
-        {#each columns as { key, role, format, cells, axis, is_detail } (key)}
+        {#each columns as { key, role, format, cells, axis, writer, is_detail } (key)}
           {@const { value, interval, is_lower_bound } = cells[place]!}
           <td class="right" class:wide={is_detail}>
-            {#if value !== null}<span class:strong={format !== 'share' && !is_detail}>{is_lower_bound ? '≥ ' : ''}{kFormats[format].value(value)}</span>
+            {#if value !== null}<span class:strong={format !== 'share' && !is_detail}>{is_lower_bound ? '≥ ' : ''}{writer.value(value)}</span>
             {:else if role === 'distance'}<span class="second">{row.is_baseline ? 'baseline' : kNone}</span>{/if}
-            {#if interval}<span class="below caption">{kFormats[format].interval?.(interval.low, interval.high)}</span>{/if}
+            {#if interval}<span class="below caption">{writer.interval?.(interval)}</span>{/if}
           </td>
           {#if axis}<td class="plot"><Interval {axis} {value} {interval} zero={format === 'signed'} /></td>{/if}
         {/each}

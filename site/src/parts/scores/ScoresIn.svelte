@@ -1,7 +1,8 @@
 <script lang="ts">
   // The latest results: a model, a task, a score.
   import type { Schemas } from '../../lib/api.ts';
-  import { count, counted, range, score } from '../../lib/format.ts';
+  import { count, counted } from '../../lib/format.ts';
+  import { score_text, unit_of } from '../../lib/score_unit.ts';
   import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { metric, run_path } from '../../lib/words.ts';
   import When from '../display/When.svelte';
@@ -15,8 +16,8 @@
       <a class="cut" href={run_path(job.job, job.run)} title={with_options(checkpoint_label(job.model), job.model)} dir="auto">{with_options(checkpoint_label(job.model), job.model)}</a>
       {#if job.settings_label}<span class="caption cut" dir="auto" title={job.settings_label}>{job.settings_label}</span>{/if}
       {#each [...job.scores, ...(job.upload_scores ?? [])].slice(0, 3) as value (value.task + value.metric)}
-        <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
-        {#if value.muster_acc}<span class="score"><span class="cut second">{value.task} {metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong class="no-wrap">{score(value.muster_acc.value)}</strong></span>{/if}
+        <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score_text(value, value.value)}</strong>{#if value.interval}{' '}<span class="second">({unit_of(value, value.value).range(value.interval)})</span>{/if}</span></span>
+        {#if value.muster_acc}<span class="score"><span class="cut second">{value.task} {metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong class="no-wrap">{score_text(value.muster_acc, value.muster_acc.value)}</strong></span>{/if}
         {#if value.n < value.documents}<span class="caption caveat">{value.subset ? 'random subset' : 'partial run'}: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}
         {#if value.votes < 2}<span class="caption caveat">{value.items_below > 0 && value.items_below < value.n ? 'partly' : 'not'} cross-checked</span>{/if}
         {#if value.notes}<span class="caveat"><NotesButton warns={value.has_warnings} notes={value.notes} about={value.task} /></span>{/if}

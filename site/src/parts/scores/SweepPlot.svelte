@@ -1,7 +1,7 @@
 <script lang="ts">
   // A score over training steps, with its 95% confidence interval as a band. SweepTable has the same data as text.
-  import { count, range, score } from '../../lib/format.ts';
-  import { type Curve, type PlottedSeries, score_scale, step_scale } from '../../lib/sweep.ts';
+  import { count } from '../../lib/format.ts';
+  import { type Curve, type PlottedSeries, score_scale, series_unit, step_scale } from '../../lib/sweep.ts';
   import { capital, metric } from '../../lib/words.ts';
   import Notes from './Notes.svelte';
   // `curves` are named trainings, which replace the points of `series`.
@@ -14,7 +14,7 @@
   const given = $derived(curves ?? [{ name: series.task, points: series.points }]);
   const all_points = $derived(given.flatMap((curve) => curve.points));
   const steps = $derived(step_scale([...new Set(all_points.map((point) => point.step))], Math.max(3, Math.min(10, Math.floor((width - kLeft) / kTickWidth)))));
-  const scores = $derived(score_scale({ ...series, points: all_points }));
+  const scores = $derived(score_scale({ ...series, points: all_points })), unit = $derived(series_unit({ ...series, points: all_points }));
   const x = (step: number) => kLeft + steps.at(step) * (width - kLeft - kRight);
   const y = (value: number) => kTop + (1 - scores.at(value)) * (height - kTop - kBottom);
   const lines = $derived(given.map((curve, index) => {
@@ -26,7 +26,7 @@
   }));
   const shown = $derived(lines[0]?.shown);
   const description = $derived(lines.map(({ name, points }) => (points.length === 0 ? 'No checkpoint has a score.'
-    : `${name} goes from ${score(points[0]!.value)} at ${series.unit} ${count(points[0]!.step)} to ${score(points.at(-1)!.value)} at ${series.unit} ${count(points.at(-1)!.step)}.`)).join(' ') + ' The table lists every checkpoint.');
+    : `${name} goes from ${unit.score(points[0]!.value)} at ${series.unit} ${count(points[0]!.step)} to ${unit.score(points.at(-1)!.value)} at ${series.unit} ${count(points.at(-1)!.step)}.`)).join(' ') + ' The table lists every checkpoint.');
 
   function hover(event: PointerEvent & { currentTarget: Element }) {
     const at = event.clientX - event.currentTarget.getBoundingClientRect().left;
@@ -41,7 +41,7 @@
         <li>
           <svg class="line-{line.index}" width="28" height="10" aria-hidden="true"><polyline points="0,5 28,5" /></svg>
           <bdi class="cut strong" title={line.name}>{line.name}</bdi>
-          {#if line.shown}<span class="no-wrap">{score(line.shown.value)} <span class="second">at {series.unit} {count(line.shown.step)}</span></span>{/if}
+          {#if line.shown}<span class="no-wrap">{unit.score(line.shown.value)} <span class="second">at {series.unit} {count(line.shown.step)}</span></span>{/if}
         </li>
       {/each}
     </ul>
@@ -49,8 +49,8 @@
     <p class="readout small-text" aria-hidden="true">
       {#if shown}
         <bdi class="second">{shown.name}</bdi>
-        <span>{metric(series.metric, series.filter)} <strong>{score(shown.value)}</strong></span>
-        {#if shown.interval}<span class="second">{range(shown.interval.low, shown.interval.high)}</span>{/if}
+        <span>{metric(series.metric, series.filter)} <strong>{unit.score(shown.value)}</strong></span>
+        {#if shown.interval}<span class="second">{unit.range(shown.interval)}</span>{/if}
       {/if}
     </p>
   {/if}

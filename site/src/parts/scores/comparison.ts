@@ -21,3 +21,10 @@ export function by_metric_of(score: { metric: string }): string | null {
 export function run_label({ name, model }: Pick<Schemas['CompareSide'], 'name' | 'model'>): string {
   return name ?? with_options(checkpoint_label(model), model);
 }
+
+// Short names that differ, for a page without a summary.
+export function pair_names(a: Schemas['CompareSide'], b: Schemas['CompareSide']): [string, string] {
+  const brief = ({ name, model }: Schemas['CompareSide']) => name ?? with_options(checkpoint_label(model).split('/').at(-1)!, model);
+  const naming = [brief, run_label].find((name_of) => name_of(a) !== name_of(b));
+  return naming ? [naming(a), naming(b)] : [`${brief(a)} (baseline)`, brief(b)];
+}

@@ -1,6 +1,7 @@
 <script lang="ts">
   // Loads an experiment's summary, and again whenever `version` changes. `is_foreign`: it is a colleague's, and the page has nothing else.
-  import { untrack } from 'svelte';
+  // `ungrouped` takes its place while it has no groups.
+  import { type Snippet, untrack } from 'svelte';
   import { GET } from '../../lib/api.ts';
   import { resource } from '../../lib/resource.svelte.ts';
   import { place } from '../../lib/router.svelte.ts';
@@ -8,11 +9,12 @@
   import Shown from '../display/Shown.svelte';
   import { verdict_of } from '../scores/verdict.ts';
   import { answers_path } from './answers_path.ts';
+  import GroupBy from './GroupBy.svelte';
   import SummaryPlot from './SummaryPlot.svelte';
-  let { id, version = '', is_foreign = false }: { id: string; version?: string; is_foreign?: boolean } = $props();
+  let { id, version = '', is_foreign = false, ungrouped }: { id: string; version?: string; is_foreign?: boolean; ungrouped?: Snippet } = $props();
 
-  const experiment = $derived(id), verdict = $derived(verdict_of(place.query));
-  const summary = resource((signal) => GET('/summary', { params: { query: { experiment, verdict } }, signal }));
+  const experiment = $derived(id), verdict = $derived(verdict_of(place.query)), group_by = $derived(place.query.get('group_by') ?? undefined);
+  const summary = resource((signal) => GET('/summary', { params: { query: { experiment, verdict, group_by } }, signal }));
   let loaded = untrack(() => version);
   $effect(() => {
     if (version !== loaded) untrack(() => summary.again());
@@ -20,10 +22,15 @@
   });
 </script>
 
-<Shown of={summary} what="The summary" bars={6}>
+{#if ungrouped && group_by === undefined}{@render ungrouped()}{/if}
+<Shown of={summary} what="The summary" bars={ungrouped ? 0 : 6}>
   {#snippet missing(problem)}<Missing {problem} what="experiment" asked={id} />{/snippet}
   {#snippet children(data)}
+    {#snippet controls()}<GroupBy columns={data.columns} />{/snippet}
     {#if is_foreign}<h1>A colleague’s experiment</h1>{/if}
-    {#if data.tasks.length > 0 || is_foreign}<SummaryPlot summary={data} answers={answers_path} />{/if}
+    {#if ungrouped}
+      {#if group_by !== undefined}<SummaryPlot summary={data} answers={answers_path} />{/if}
+      {@render controls()}
+    {:else if data.tasks.length > 0 || is_foreign}<SummaryPlot summary={data} answers={answers_path} {controls} />{/if}
   {/snippet}
 </Shown>

@@ -1,26 +1,33 @@
 <script lang="ts">
   // The verdict, and each model's change from the first on one axis. The viewer, Compare and the report open on it.
+  import type { Snippet } from 'svelte';
+  import { SvelteSet } from 'svelte/reactivity';
   import type { Schemas } from '../../lib/api.ts';
+  import { count, counted } from '../../lib/format.ts';
   import Underscored from '../display/Underscored.svelte';
   import AxisLine from '../scores/AxisLine.svelte';
   import Interval from '../scores/Interval.svelte';
   import Notes from '../scores/Notes.svelte';
-  import { kMaxModelsPerTask, type Line, summary_axis, summary_lines, summary_rows } from './summary_lines.ts';
+  import { kMaxModelsPerTask, type Line, summary_axis, summary_blocks, summary_rows } from './summary_lines.ts';
   // `answers` is the address of a line's answers, if it has any.
-  let { summary, answers, onopen }: { summary: Schemas['Summary']; answers: (line: Line) => string | undefined; onopen?: (task: string) => void } = $props();
+  let { summary, answers, onopen, controls }: { summary: Schemas['Summary']; answers: (line: Line) => string | undefined; onopen?: (task: string) => void; controls?: Snippet } = $props();
 
   const kWords = { unclear: '', better: 'better', worse: 'worse', mixed: 'changed' };
   const models = $derived(summary.models), all = $derived(summary_rows(summary));
   const are_many = $derived(models.length > kMaxModelsPerTask), has_changes = $derived(models.length > 1);
   let chosen = $state<number>();
-  const shown = $derived(chosen ?? (summary.mean ? all.length - 1 : 0));
-  const lines = $derived(summary_lines(are_many ? all.slice(shown, shown + 1) : all)), axis = $derived(summary_axis(lines));
-  const has_losses = $derived(lines.some(({ cell }) => cell.change?.loss));
-  const score_of = ({ row }: Line, model: number) => row.cells[model]!.text || models[model]!.state.replace('done', 'none');
+  const grouped = $derived(all.findIndex((row) => row.group_by?.length));
+  const shown = $derived(chosen ?? (grouped >= 0 ? grouped : summary.mean ? all.length - 1 : 0));
+  const expanded = new SvelteSet<string>();
+  const blocks = $derived(summary_blocks(are_many ? all.slice(shown, shown + 1) : all, (...key) => expanded.has(JSON.stringify(key))));
+  const lines = $derived(blocks.flatMap((block) => block.lines)), axis = $derived(summary_axis(lines));
+  const has_losses = $derived(lines.some(({ cell }) => cell.change?.loss)), has_intervals = $derived(lines.some(({ cell }) => cell.interval));
+  const column_count = $derived(2 + (has_changes ? 4 : Number(has_intervals)) + Number(models.length > 2) + Number(has_losses));
+  const score_of = ({ cells }: Line, model: number) => cells[model]!.text || models[model]!.state.replace('done', 'none');
 </script>
 
 {#snippet opener(line: Line, text: string)}
-  {@const href = line.row.metric === '' ? undefined : answers(line)}
+  {@const href = line.row.metric === '' || line.group ? undefined : answers(line)}
   {#if href === undefined}<bdi><Underscored {text} /></bdi>{:else}<a {href} dir="auto" data-row onclick={() => onopen?.(line.row.task)}><Underscored {text} /></a>{/if}
 {/snippet}
 
@@ -36,38 +43,59 @@
         <th scope="col">Task</th>
         {#if has_changes}<th scope="col" class="right" class:wide={models.length > 2}><bdi>{models[0]!.name}</bdi></th>{/if}
         {#if models.length > 2}<th scope="col">Model</th>{/if}
-        <th scope="col" class="right"><bdi>{models.length > 2 ? 'Score' : models.at(-1)!.name}</bdi></th>
+        <th scope="col" class="right">{#if models.length > 2}Score{:else}<bdi>{models.at(-1)!.name}</bdi>{/if}</th>
         {#if has_changes}
           <th scope="col" class="right">Change</th>
           <th scope="col" class="plot wide"><span class="visually-hidden">Plot of the change</span><AxisLine {axis} most={7} /></th>
           <th scope="col" class="right wide">95% interval</th>
-        {/if}
+        {:else if has_intervals}<th scope="col" class="right">95% interval</th>{/if}
         {#if has_losses}<th scope="col" class="right wide">Loss</th>{/if}
       </tr>
     </thead>
     <tbody>
-      {#each lines as line, index (index)}
-        {@const { row, model, plot, cell: { change } } = line}
-        {@const label = row.task + (row.is_at_chance ? '*' : '')}
-        {@const rowspan = Math.max(1, models.length - 1)}
-        <tr class:guessed={row.is_at_chance} class:mean={row.metric === '' && !are_many}>
-          {#if model <= 1}
-            <th scope="row" {rowspan}>{#if models.length > 2}<bdi><Underscored text={label} /></bdi>{:else}{@render opener(line, label)}{/if}</th>
-            {#if has_changes}<td class="right" class:wide={models.length > 2} {rowspan}>{score_of(line, 0)}</td>{/if}
-          {/if}
-          {#if models.length > 2}<th scope="row">{@render opener(line, models[model]!.name)}</th>{/if}
-          <td class="right">{score_of(line, model)}</td>
-          {#if has_changes}
-            <td class={['right', change?.trend]}>{kWords[change?.trend ?? 'unclear']} {change?.text}<span class="caption narrow">{change?.interval?.text}</span></td>
-            <td class={['plot', 'wide', change?.trend]}>{#if plot}<Interval {axis} {...plot} height={32} zero />{/if}</td>
-            <td class="right wide second">{change?.interval?.text}</td>
-          {/if}
-          {#if has_losses}<td class="right wide" class:worse={change?.loss?.is_far_higher}>{#if change?.loss}{change.loss.ratio?.toFixed(2)}×{/if}</td>{/if}
-        </tr>
+      {#each blocks as { row, grouping, lines: own, is_cut }, block (block)}
+        {#each own as line, index (index)}
+          {@const { group, model, plot, cell: { change, interval } } = line}
+          {@const label = row.task + (row.is_at_chance ? '*' : '')}
+          {@const rowspan = Math.max(1, models.length - 1)}
+          <tr class:guessed={row.is_at_chance} class:mean={row.metric === '' && !are_many}>
+            {#if model <= 1}
+              <th scope="row" {rowspan} class:group>
+                {#if group}
+                  {#if row.group_by!.length > 1}<bdi class="second">{grouping!.column}</bdi>:{/if}
+                  <span class="value" dir="auto" class:second={group.value === ''}>{#each (group.value || '(empty)').split(/(?<=[_/.:>(])/) as part, i (i)}{part}<wbr />{/each}</span> <span class="caption">{counted(group.questions, 'question')}</span>
+                {:else}
+                  {#if models.length > 2}<bdi><Underscored text={label} /></bdi>{:else}{@render opener(line, label)}{/if}
+                  {#if row.group_by?.length === 1}<span class="caption">by <bdi>{row.group_by[0]!.column}</bdi></span>{/if}
+                {/if}
+              </th>
+              {#if has_changes}<td class="right" class:wide={models.length > 2} {rowspan}>{score_of(line, 0)}</td>{/if}
+            {/if}
+            {#if models.length > 2}<th scope="row">{@render opener(line, models[model]!.name)}</th>{/if}
+            <td class="right">{score_of(line, model)}</td>
+            {#if has_changes}
+              <td class={['right', change?.trend]}>{kWords[change?.trend ?? 'unclear']} {change?.text}<span class="caption narrow">{change?.interval?.text}</span></td>
+              <td class={['plot', 'wide', change?.trend]}>{#if plot}<Interval {axis} {...plot} height={32} zero />{/if}</td>
+              <td class="right wide second">{change?.interval?.text}</td>
+            {:else if has_intervals}<td class="right second">{interval?.text}</td>{/if}
+            {#if has_losses}<td class="right wide" class:worse={change?.loss?.is_far_higher}>{#if change?.loss}{change.loss.ratio?.toFixed(2)}×{/if}</td>{/if}
+          </tr>
+        {/each}
+        {#if grouping && (is_cut || grouping.notes.length > 0)}
+          <tr>
+            <td class="group" colspan={column_count}>
+              {#if is_cut}<button class="small" onclick={() => expanded.add(JSON.stringify([row.task, grouping.column]))}>Show all {count(grouping.values.length)} groups</button>{/if}
+              {#each grouping.notes as note, index (index)}<p class="caption" dir="auto">{note}</p>{/each}
+            </td>
+          </tr>
+        {/if}
       {/each}
     </tbody>
   </table>
-  <p class="caption" dir="auto">{summary.caption}{#if summary.is_complete === false}&nbsp;These are the first model and the latest ones; <code>muster results</code> has all.{/if}</p>
+  <div class="row">
+    <p class="caption grow" dir="auto">{summary.caption}{#if summary.is_complete === false}&nbsp;These are the first model and the latest ones; <code>muster results</code> has all.{/if}</p>
+    {@render controls?.()}
+  </div>
 </section>
 
 <style>
@@ -75,8 +103,13 @@
   .table th { white-space: normal }
   .table thead th { vertical-align: bottom }
   .table tbody :is(th, td) { vertical-align: top; padding-block: 0.25rem; line-height: 1.5rem; font-weight: 400 }
+  .table tbody tr:last-child td { border-bottom: 1px solid var(--hairline) }
   .table tbody th { color: var(--text) }
   .table tbody .mean > * { font-weight: 600 }
+  .table .group { padding-left: 1.25rem }
+  th .caption { display: inline-block }
+  .value { display: inline-block; max-width: min(14rem, 20vw); margin-right: 0.25rem; vertical-align: top }
+  .table thead th:not(:has(bdi)) { white-space: nowrap }
   .table .plot { width: 40%; padding-inline: 1.5rem }
   .table tbody td.plot { padding-block: 0; line-height: 0 }
   a { display: inline-block; min-width: 1.5rem }
@@ -87,5 +120,6 @@
   .mixed { --text: var(--waiting) }
   .better, .worse, .mixed { color: var(--text) }
   .narrow { display: none }
-  @media (max-width: 699px) { .wide { display: none } .narrow { display: block; line-height: 1.2 } }
+  @media (min-width: 380px) and (max-width: 699px) { th > :is(a, bdi) { display: inline-block; min-width: 4.5rem } thead th > bdi { min-width: 4rem } }
+  @media (max-width: 699px) { .table .group { padding-left: 0.6rem } .group button { white-space: normal } .wide { display: none } .narrow { display: block; line-height: 1.2 } }
 </style>

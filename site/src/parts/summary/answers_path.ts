@@ -7,5 +7,5 @@ export function answers_path({ row: { task, cells }, cell: { run, change } }: Li
   if (run === undefined) return undefined;
   const a = cells[0]!.run;
   const path = change && a !== undefined ? `/compare?${new URLSearchParams({ a, b: run, task, only: 'changed' }).toString()}` : `/jobs/${run.replace('.', '/')}?task=${encodeURIComponent(task)}`;
-  return carrying(path, place.query, ['by']);
+  return carrying(path, place.query, ['by', 'group_by']);
 }

@@ -1,4 +1,4 @@
-import { span } from './time.ts';
+import { span } from '../../lib/time.ts';
 
 /** The SVG path of one column per time slot, in a box that is `busy.length` wide and 100 high. */
 export function busy_path(busy: number[]): string {
