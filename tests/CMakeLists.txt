@@ -27,9 +27,10 @@ target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results so
 muster_precompile(lm_eval_results_test tests)
 muster_test(eval.lm_eval_results lm_eval_results_test)
 # Real roles over simulated ports, as text. One test a script.
-add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc
-  interaction/sweep_test.cc interaction/repeated_job_test.cc interaction/partial_job_test.cc
-  interaction/open_job_test.cc interaction/lopsided_pool_test.cc)
+add_executable(interaction_test)
+muster_sources(interaction_test interaction/commands.cc interaction/stage.cc)
+muster_sources(interaction_test interaction/runner.cc interaction/sweep_test.cc interaction/repeated_job_test.cc
+  interaction/partial_job_test.cc interaction/open_job_test.cc interaction/lopsided_pool_test.cc TESTS)
 target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 # libc comes first for its regcomp(), as in cmake/muster.cmake.
 target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim source_folder GTest::gmock GTest::gtest_main)
