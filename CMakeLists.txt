@@ -76,4 +76,10 @@ if(MUSTER_TESTS)
   if(MUSTER_WHOLE)
     add_subdirectory(bench)
   endif()
+  # The sanitizers use the demo's compiler, so this test has only the rest of the demo to check.
+  if(MUSTER_SANITIZE AND NOT MUSTER_FUZZ)
+    add_test(NAME build.demo WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
+      COMMAND python3 tools/check_demo.py "${CMAKE_BINARY_DIR}/demo" "${CMAKE_BINARY_DIR}")
+    set_tests_properties(build.demo PROPERTIES LABELS builds.muster_generated COST 100 TIMEOUT 1200)
+  endif()
 endif()

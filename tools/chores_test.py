@@ -31,7 +31,7 @@ class Dev(unittest.TestCase):
             forms = re.findall(r"(?m)^  ([a-z]+(?: \w+)?)", run("./dev", "help", chore).stdout)
             self.assertEqual({form.split()[0] for form in forms}, {chore})
             commands += forms
-        for command in commands:
+        for command in dict.fromkeys(commands):
             if command.endswith(" arm") and platform.machine() != "x86_64":
                 continue
             with self.subTest(command):

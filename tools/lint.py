@@ -89,8 +89,6 @@ def check(path):
         for number, line in enumerate(text.splitlines(), 1):
             if match := IMPURE.search(line):
                 yield f"{path}:{number}: {match[0]} has no place in {path.split('/')[1]}/: it belongs to a port"
-    if "views::" in text:
-        yield f"{path}: Debian 12's clang, which builds the demo and the quick tests, cannot compile std::views"
     if BAD_NAMES.search(path):
         yield f"{path}: a name that says nothing"
     if path.endswith(".h") and "#pragma once" not in text:

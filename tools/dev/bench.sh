@@ -20,7 +20,6 @@
 #: bench served        asking a server: rate, rate limits, kill -9, and parity with lm-eval on llama-server; --cases A,B --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
 source tools/dev/lib/test_needs.sh
-source tools/dev/lib/vllm.sh
 source tools/dev/install.sh  # For usable_cuda.
 
 large_gguf() {  # FOLDER NAME

@@ -2,7 +2,6 @@
 #: lint [--anew]       formatting, layers, purity of the roles, the docs, and clang-tidy on changed files; --anew: on all files
 #: lint --record       the same, and record the files that passed clang-tidy, so that CI checks only later changes
 #: lint new [CHECKER...]  only the quick checks of new files, which lint includes: ruff, mypy, eslint, shellcheck
-source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 
 lint_new() {  # [CHECKER...]
@@ -41,6 +40,7 @@ cmd_lint() {
   run python3 tools/check_new_code_test.py
   run python3 tools/chores_test.py
   run python3 tools/cache_test.py
+  run python3 tools/check_demo_test.py
   run python3 tools/test_plan_test.py
   run python3 tools/count_cases_test.py
   lint_build release build/lint

@@ -5,7 +5,6 @@
 #: setup vllm          install the vLLM engine, for fast generation on GPUs
 #: setup llama [BACKEND]  compile llama.cpp for the llama engine, which runs GGUF files; BACKEND: cpu, vulkan, cuda or hip
 source tools/dev/lib/test_needs.sh
-source tools/dev/lib/vllm.sh
 
 install_for_ci() {
   debian "${SANITIZE_PACKAGES[@]}" clang-format shellcheck

@@ -4,6 +4,7 @@
 #: test all            both, and the long ones; without micromamba, it skips those on Ollama and llama-server
 #: test WORD           the tests whose name has WORD in it, including long ones; builds only what they need, without optimization
 #: test --release WORD   the same in the optimized build; --sanitize: with sanitizers
+#: test build.demo     check that the demo's compiler accepts what the sanitizer build omits
 #: test roles          the roles' interaction scripts and unit tests
 #: test parts          only the roles' unit tests
 #: test website        the website's unit tests, API, accounts and pages, also in a browser
@@ -29,7 +30,6 @@
 source tools/dev/lib/ctest.sh
 source tools/dev/lib/test_needs.sh
 source tools/dev/lib/versions.sh
-source tools/dev/lib/vllm.sh
 
 # The last two alternatives are the engine's fault and fuzz tests, whose names lack the word.
 ENGINE_TESTS='engine|^parity\.|^faults\.(files|machine|models|tokens)\.'

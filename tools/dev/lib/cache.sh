@@ -81,7 +81,15 @@ cached_files() {
 # Prints the Python that makes the environments and runs the tests. Debian's comes first, because it is compiled with
 # profile-guided optimization. A version manager's usually is not, and then starts and imports more slowly.
 base_python() {
-  if [ "$TOOLCHAIN" = debian ] && /usr/bin/python3 -Sc 'import ensurepip' 2> /dev/null; then echo /usr/bin/python3; else echo python3; fi
+  local folder
+  # It needs ensurepip, from the package python3-venv. Importing that would be most of the time of a command with nothing to do.
+  for folder in /usr/lib/python3.*; do
+    if [[ $TOOLCHAIN = debian && /usr/bin/python3 -ef /usr/bin/${folder##*/} && -f $folder/ensurepip/__init__.py ]]; then
+      echo /usr/bin/python3
+      return
+    fi
+  done
+  echo python3
 }
 
 install_environment() {  # FOLDER PIP_ARGUMENT...

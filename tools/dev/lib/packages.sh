@@ -55,8 +55,9 @@ missing_packages() {
 # It enables and starts no service, and removes no package.
 install_debian_packages() {
   local missing path=$PWD/tools/dev/lib/no_services:/usr/sbin:/usr/bin:/sbin:/bin root=(env DEBIAN_FRONTEND=noninteractive)
+  [[ ${PRESENT_PACKAGES:-} != *" $* "* ]] || return 0
   mapfile -t missing < <(missing_packages "$@")
-  [ ${#missing[@]} = 0 ] && return
+  [ ${#missing[@]} = 0 ] && { PRESENT_PACKAGES+=" $* "; return; }
   say "installing system packages: ${missing[*]}"
   as_root true 2> /dev/null ||
     die "this needs sudo; without it, put micromamba, mamba or conda on PATH, delete build/ and set MUSTER_TOOLCHAIN=conda"
@@ -70,7 +71,12 @@ install_debian_packages() {
 
 # pin PACKAGE: prints its requirement from tools/pins.txt.
 pin() {
-  grep -o "^$1==[^ ]*" tools/pins.txt || { say "tools/pins.txt has no version of $1"; return 1; }
+  local requirement
+  while read -r requirement _ || [ -n "$requirement" ]; do
+    [[ $requirement != "$1=="* ]] || { echo "$requirement"; return; }
+  done < tools/pins.txt
+  say "tools/pins.txt has no version of $1"
+  return 1
 }
 
 # tools PACKAGE...: adds them to the environment that tests, checkers and benchmarks share.

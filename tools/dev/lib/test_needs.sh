@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # Installs what tests declare. The function need_NAME serves the label needs.NAME, and `./dev test` runs the tests that
 # have no such label.
-source tools/dev/lib/tests.sh
-source tools/dev/lib/transformers.sh
+source tools/dev/lib/vllm.sh
 
 # PyTorch, transformers and lm-eval.
 need_torch() { setup_transformers_tests; }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The transformers engine's environment and test models.
-source tools/dev/lib/llama.sh
+source tools/dev/lib/tests.sh
 
 # For the transformers engine only. They are not in $MODELS, where every model needs reference values.
 TRANSFORMERS_PRETRAINED=(openai-community/gpt2 EleutherAI/pythia-160m)
