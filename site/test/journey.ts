@@ -78,7 +78,7 @@ try {
   await page.goto(`${base}/compare?a=${job}.${number}`);
   await page.locator(`#run-b option[value="${other}"]`).waitFor({ state: 'attached' });
   await page.getByLabel('Candidate', { exact: true }).selectOption(other);
-  await page.locator('p.sentence').waitFor();
+  await page.getByRole('region', { name: 'Compared task' }).waitFor();
   seen['comparison'] = await text_of('[aria-label="Compared task"]');
   await is_well('a comparison');
 

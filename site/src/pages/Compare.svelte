@@ -94,7 +94,9 @@
         {@render task_picker()}
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change the candidate</a></Empty>
       {:else}
-        {@const outcome = task_outcome(data, names, is_summarized ? (summary.data?.tasks ?? []) : null)}
+        {@const rows = is_summarized ? summary.data?.tasks : null}
+        {@const is_said_above = !has_answers_first && rows?.some((row) => row.task === data.task)}
+        {@const outcome = rows === undefined || is_said_above ? '' : task_outcome(data, names, rows)}
         {#snippet overview()}
           {#if has_summary}<Shown of={summary} what="The summary" bars={3}>{#snippet children(whole)}{#if is_summarized}<SummaryPlot summary={whole} answers={answers_path} onopen={open_answers}>{#snippet controls()}<GroupBy columns={whole.columns} />{/snippet}</SummaryPlot>{/if}{/snippet}</Shown>{/if}
         {/snippet}

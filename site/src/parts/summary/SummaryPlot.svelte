@@ -4,7 +4,6 @@
   import { SvelteSet } from 'svelte/reactivity';
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted } from '../../lib/format.ts';
-  import Underscored from '../display/Underscored.svelte';
   import AxisLine from '../scores/AxisLine.svelte';
   import Interval from '../scores/Interval.svelte';
   import Notes from '../scores/Notes.svelte';
@@ -26,9 +25,11 @@
   const score_of = ({ cells }: Line, model: number) => cells[model]!.text || models[model]!.state.replace('done', 'none');
 </script>
 
+{#snippet breakable(text: string)}{#each text.split(/(?<=[_/=>(])/) as part, i (i)}{#if i > 0}<wbr />{/if}{part}{/each}{/snippet}
+
 {#snippet opener(line: Line, text: string)}
   {@const href = line.row.metric === '' || line.group ? undefined : answers(line)}
-  {#if href === undefined}<bdi><Underscored {text} /></bdi>{:else}<a {href} dir="auto" data-row onclick={() => onopen?.(line.row.task)}><Underscored {text} /></a>{/if}
+  {#if href === undefined}<bdi>{@render breakable(text)}</bdi>{:else}<a {href} dir="auto" data-row onclick={() => onopen?.(line.row.task)}>{@render breakable(text)}</a>{/if}
 {/snippet}
 
 <section class="card stack tight" aria-label="Summary">
@@ -41,9 +42,9 @@
     <thead>
       <tr>
         <th scope="col">Task</th>
-        {#if has_changes}<th scope="col" class="right" class:wide={models.length > 2}><bdi>{models[0]!.name}</bdi></th>{/if}
+        {#if has_changes}<th scope="col" class="right" class:wide={models.length > 2}><bdi>{@render breakable(models[0]!.name)}</bdi></th>{/if}
         {#if models.length > 2}<th scope="col">Model</th>{/if}
-        <th scope="col" class="right">{#if models.length > 2}Score{:else}<bdi>{models.at(-1)!.name}</bdi>{/if}</th>
+        <th scope="col" class="right">{#if models.length > 2}Score{:else}<bdi>{@render breakable(models.at(-1)!.name)}</bdi>{/if}</th>
         {#if has_changes}
           <th scope="col" class="right">Change</th>
           <th scope="col" class="plot wide"><span class="visually-hidden">Plot of the change</span><AxisLine {axis} most={7} /></th>
@@ -63,9 +64,9 @@
               <th scope="row" {rowspan} class:group>
                 {#if group}
                   {#if row.group_by!.length > 1}<bdi class="second">{grouping!.column}</bdi>:{/if}
-                  <span class="value" dir="auto" class:second={group.value === ''}>{#each (group.value || '(empty)').split(/(?<=[_/.:>(])/) as part, i (i)}{part}<wbr />{/each}</span> <span class="caption">{counted(group.questions, 'question')}</span>
+                  <span class="value" dir="auto" class:second={group.value === ''}>{@render breakable(group.value || '(empty)')}</span> <span class="caption">{counted(group.questions, 'question')}</span>
                 {:else}
-                  {#if models.length > 2}<bdi><Underscored text={label} /></bdi>{:else}{@render opener(line, label)}{/if}
+                  {#if models.length > 2}<bdi>{@render breakable(label)}</bdi>{:else}{@render opener(line, label)}{/if}
                   {#if row.group_by?.length === 1}<span class="caption">by <bdi>{row.group_by[0]!.column}</bdi></span>{/if}
                 {/if}
               </th>
