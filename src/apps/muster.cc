@@ -44,12 +44,13 @@ static void group_commands(CLI::App& app) {
     for (const char* name : names) app.get_subcommand(name)->group(heading);
   };
   group(muster::cli::kForResearchers,
-        {"run", "ls", "status", "jobs", "cancel", "why", "results", "score", "compare", "rename",
-         "private", "publish", "rm", "view", "serve", "ask", "report", "login", "logout"});
+        {"run",     "ls",    "requests", "status", "jobs",    "cancel",  "why",
+         "results", "score", "compare",  "rename", "private", "publish", "rm",
+         "view",    "serve", "ask",      "report", "login",   "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"up", "service", "server", "coordinator", "website", "mailer",
                                      "token", "machine", "pardon", "user", "backup", "restore"});
-  group(muster::cli::kForDevelopers, {"requests", "sim"});
+  group(muster::cli::kForDevelopers, {"sim"});
 }
 
 static int run_with_config(CLI::App& app, muster::cli::Commands& commands, char* program,
@@ -73,13 +74,14 @@ int main(int argc, char** argv) {
   // What is worth saying about a line, muster says itself; gRPC names its source files.
   setenv("GRPC_VERBOSITY", "NONE", 0);
   muster::identity::prepare_grpc();
-  CLI::App app{"muster evaluates language models on a pool of lent machines.", "muster"};
+  CLI::App app{"muster evaluates language models, and tells you whether two of them differ.",
+               "muster"};
   app.set_version_flag("--version", "muster " MUSTER_VERSION, "Print the version");
   app.formatter(std::make_shared<muster::cli::HelpFormatter>());
   app.require_subcommand(1);
   app.footer(
-      "'muster help COMMAND' lists the flags of a command.\n\nExample:\n  muster run --llm_name "
-      "EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
+      "'muster help COMMAND' lists the flags of a command.\n\nExample:\n  muster run --local "
+      "HuggingFaceTB/SmolLM2-135M-Instruct --tasks questions.csv --apply_chat_template");
   muster::cli::Commands commands;
   muster::apps::find_gguf_models_on_hub(app);
   muster::cli::add_run_command(app, commands, muster::apps::download_from_hub,

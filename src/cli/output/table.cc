@@ -1,6 +1,8 @@
 #include "cli/output/table.h"
 
 #include <algorithm>
+#include <numeric>
+#include <optional>
 
 #include "base/check.h"
 #include "base/printable.h"
@@ -10,6 +12,18 @@ namespace muster::cli {
 namespace {
 
 size_t width_of(const std::string& text) { return static_cast<size_t>(eval::length(text)); }
+
+// A line may end after any of these marks.
+size_t longest_word_in(const std::string& text) {
+  size_t longest = 0;
+  for (size_t begin = 0; begin < text.size();) {
+    const size_t end = std::min(text.find_first_of(" ,/_-", begin), text.size());
+    const size_t mark = end < text.size() && text[end] != ' ' ? 1 : 0;
+    longest = std::max(longest, width_of(text.substr(begin, end - begin)) + mark);
+    begin = end + 1;
+  }
+  return longest;
+}
 
 std::string padded(const std::string& text, size_t left, size_t right) {
   return std::string(left, ' ') + text + std::string(right, ' ');
@@ -55,18 +69,36 @@ std::string Table::text_within(size_t columns) const {
   constexpr size_t kMinWidth = 3, kMinWrappedWidth = 8;
   std::vector<size_t> shown, widths;
   std::vector<Column> headers;
-  size_t total = 1;
+  std::vector<size_t> least;  // The widths at which no word is broken.
   for (size_t c = 0; c < columns_.size(); ++c) {
-    size_t width = 0;
-    for (const auto& row : rows_) width = std::max(width, width_of(row[c]));
+    size_t width = 0, word = kMinWrappedWidth;
+    for (const auto& row : rows_) {
+      width = std::max(width, width_of(row[c]));
+      word = std::max(word, longest_word_in(row[c]));
+    }
     if (width == 0 && !rows_.empty()) continue;
     shown.push_back(c);
     headers.push_back(columns_[c]);
     widths.push_back(std::max({width, kMinWidth, width_of(columns_[c].header)}));
-    total += widths.back() + 1;
+    least.push_back(std::min(widths.back(), word));
   }
-  for (; total > columns && !widths.empty() && std::ranges::max(widths) > kMinWrappedWidth; --total)
-    --*std::ranges::max_element(widths);
+  const auto total_of = [](const std::vector<size_t>& all) {
+    return std::accumulate(all.begin(), all.end(), all.size() + 1);
+  };
+  for (auto c = std::ssize(shown) - 1; c >= 0 && total_of(least) > columns; --c) {
+    if (!headers[static_cast<size_t>(c)].is_optional) continue;
+    headers.erase(headers.begin() + c);
+    for (auto* list : {&shown, &widths, &least}) list->erase(list->begin() + c);
+  }
+  if (total_of(least) > columns) std::ranges::fill(least, kMinWrappedWidth);
+  while (total_of(widths) > columns) {
+    std::optional<size_t> widest;
+    for (size_t c = 0; c < widths.size(); ++c) {
+      if (widths[c] > least[c] && (!widest || widths[c] > widths[*widest])) widest = c;
+    }
+    if (!widest) break;
+    --widths[*widest];
+  }
   Table narrow(std::move(headers));
   for (const auto& row : rows_) {
     const size_t first = narrow.rows_.size();

@@ -16,6 +16,7 @@ class Table {
   struct Column {
     std::string header;
     Align align = Align::kLeft;
+    bool is_optional = false;  // See text_within().
   };
   explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
 
@@ -25,7 +26,8 @@ class Table {
   // The table with a newline after each line.
   [[nodiscard]] std::string text() const;
   // The same without the columns that are empty. The widest cells take several lines, so that the
-  // table fits into `columns`, as far as columns of 8 characters allow.
+  // table fits into `columns`, as far as columns of 8 characters allow. Optional columns are left
+  // out, the last first, if that keeps words whole.
   [[nodiscard]] std::string text_within(size_t columns) const;
 
  private:
