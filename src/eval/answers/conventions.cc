@@ -3,6 +3,7 @@
 #include <set>
 
 #include "eval/answers/number.h"
+#include "eval/answers/option_labels.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/structured.h"
 #include "eval/answers/text.h"
@@ -49,6 +50,19 @@ Conventions conventions_of(std::span<const Problem> problems) {
   if (are_few && labels.size() > 1 && labels.size() <= kMaxLabels && 2 * labelled > problems.size())
     conventions.labels.assign(labels.begin(), labels.end());
   return conventions;
+}
+
+bool has_only_sentences(const Problem& problem) {
+  const auto may_be_sentence = [](const std::string& target) {
+    const std::string_view answer = final_answer_of(target);
+    return !answer.empty() && is_sentence(answer) &&
+           structured_target(target, false).syntax == Syntax::kNone;
+  };
+  if (problem.targets.empty() || !std::ranges::all_of(problem.targets, may_be_sentence))
+    return false;
+  const Problem plain = plain_problem(problem, "");
+  const Type type = typed_targets(Scorer::kContains, plain, Options(plain), {}).front().type;
+  return type == judge_phrase || type == judge_label;
 }
 
 std::vector<std::string> notes_on(const Conventions& conventions,

@@ -6,6 +6,9 @@ namespace muster::eval::answers {
 
 Conventions conventions_of(std::span<const Problem> problems);
 
+// Whether the problem has targets, and the rules can only look for each as a whole sentence.
+bool has_only_sentences(const Problem& problem);
+
 // What a user should know about this score: how numbers were read, and which targets no rule fits.
 // The notes quote no text.
 std::vector<std::string> notes_on(const Conventions& conventions,

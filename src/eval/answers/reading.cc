@@ -38,11 +38,6 @@ bool seems_to_be_question(Type type, const Problem& problem, std::string_view re
           std::ranges::none_of(problem.targets, asks));
 }
 
-bool is_sentence(std::string_view target) {
-  const size_t words = count_words(target) / (is_ascii(target[0]) || has(target, " ") ? 1 : 2);
-  return words >= 8 || (words >= 4 && (closes_with(target, {".", "。"}) || has(target, " is ")));
-}
-
 // False if no separator has three digits after it. Other scripts have digits of their own.
 bool may_have_thousands(std::string_view text) {
   for (size_t at = 0; at < text.size(); ++at) {

@@ -46,6 +46,11 @@ Scorer naming_scorer(const Problem& problem) {
 
 }  // namespace
 
+bool is_sentence(std::string_view target) {
+  const size_t words = count_words(target) / (is_ascii(target[0]) || has(target, " ") ? 1 : 2);
+  return words >= 8 || (words >= 4 && (closes_with(target, {".", "。"}) || has(target, " is ")));
+}
+
 std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
                                         const Options& options, const Conventions& conventions) {
   std::vector<TypedTargets> all;

@@ -56,6 +56,9 @@ int take_month(std::string_view& text);
 char target_letter(const Options& options, std::string_view target);
 // "AC" for "C, A" or "AC". Empty unless the target names several options.
 std::string target_letters(const Options& options, std::string_view target);
+// No rule fits one, because another wording may be right too. `target` is not empty.
+bool is_sentence(std::string_view target);
+
 bool is_yes_no(std::string_view target);
 bool is_list(std::string_view question, std::string_view target);
 // Whether over a third of a file's targets are lists, or elements of those.
