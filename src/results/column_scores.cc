@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/name_key.h"
+#include "base/printable.h"
 #include "eval/files/column_path.h"
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
@@ -187,6 +188,11 @@ void set_perplexity_score(std::vector<double> nats, const std::vector<double>& w
 std::string column_value_text(const Json& cell) {
   if (const auto text = eval::files::cell_text(cell)) return eval::strip(*text);
   return cell.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::string value_label(const std::string& value) {
+  constexpr size_t kMaxLabelBytes = 80;
+  return value.empty() ? "(empty)" : printable(value, kMaxLabelBytes);
 }
 
 Result<ColumnCells> read_column(size_t documents, const std::function<Json(size_t)>& columns_of,

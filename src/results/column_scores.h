@@ -31,6 +31,9 @@ struct ColumnCells {
 // A value of eval::Item::columns as text. That of an empty cell is empty.
 std::string column_value_text(const Json& cell);
 
+// Such a text as people read it. It is printable, and "(empty)" for an empty cell.
+std::string value_label(const std::string& value);
+
 // `documents` is the number of rows, and `columns_of` gives one as eval::Item::columns. `name` may
 // be a path, and its letter case and punctuation do not matter. Equal numbers and equal Unicode
 // texts are one value. If the name ends with "[]", a cell is a list of tags, or a text with tags

@@ -187,13 +187,14 @@ std::string describe_settings(const Json& settings) {
 
 std::vector<std::string> list_settings(const Json& settings) { return setting_phrases(settings); }
 
-std::string describe_difference(const Json& a, const Json& b) {
+std::string describe_difference(const Json& a, const Json& b, const std::string& name_a,
+                                const std::string& name_b) {
   const Phrases of_a = setting_phrases(settings_not_in(b, a)),
                 of_b = setting_phrases(settings_not_in(a, b));
   const std::string only_a = join_phrases(of_a, of_b), only_b = join_phrases(of_b, of_a);
   if (only_a.empty() && only_b.empty()) return "";
-  return "The settings differ." + (only_a.empty() ? "" : " Only A: " + only_a + ".") +
-         (only_b.empty() ? "" : " Only B: " + only_b + ".");
+  return "The settings differ." + (only_a.empty() ? "" : " Only " + name_a + ": " + only_a + ".") +
+         (only_b.empty() ? "" : " Only " + name_b + ": " + only_b + ".");
 }
 
 }  // namespace muster::results

@@ -44,6 +44,7 @@ std::string describe_settings(const Json& settings);
 std::vector<std::string> list_settings(const Json& settings);
 
 // A sentence that names the settings which only A or only B has. Empty if they are equal.
-std::string describe_difference(const Json& a, const Json& b);
+std::string describe_difference(const Json& a, const Json& b, const std::string& name_a = "A",
+                                const std::string& name_b = "B");
 
 }  // namespace muster::results

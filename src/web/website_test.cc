@@ -481,9 +481,8 @@ TEST_P(WebsiteTest, OfTwoTasksOneMayDifferByChance) {
   EXPECT_NEAR(said["p"].get<double>(), 0.03125, 1e-12);
   EXPECT_NEAR(said["p_adjusted"].get<double>(), 0.0625, 1e-12);
   EXPECT_EQ(said["sentence"],
-            "On the same 100 items, B answers 6 more correctly than A; taken alone, that is "
-            "unlikely to be chance (p = 0.03), but one of this many tasks may differ so by chance "
-            "(adjusted p = 0.06).");
+            "On the same 100 items, B answers 6 more correctly than A, which is no clear "
+            "difference among this many tests (p = 0.03).");
 }
 
 TEST_P(WebsiteTest, OfRunsWithOtherItemsBothScoresAreOfTheCommonOnes) {

@@ -57,7 +57,7 @@ class Comparisons(PoolTest):
     def test_repeated_rows_are_the_samples_of_their_question(self) -> None:
         a, b = self.write("a.jsonl", sums(5, 10, 8)), self.write("b.jsonl", sums(7, 10, 8))
         text = self.out("compare", a, b, "--verbose")
-        self.assertRegex(text, r"On the same 10 questions, .* may be chance \(p = 0.50\)")
+        self.assertRegex(text, r"On the same 10 questions, .* no clear difference \(p = 0.50\)")
         for kept in ([], ["--name", "kept"]):
             self.assertRegex(self.out("score", a, *kept), r"\|0.5000\|± *\|0.1667\|")
         self.assertRegex(self.out("results", "--local", "kept"), r"exact_match is too small; .* 0\.1667")
@@ -100,10 +100,11 @@ class Comparisons(PoolTest):
         a = self.folder_of("a", "2025-01-01", "old", {task: [1] * 5 + [0] * 15 for task in "uvw"})
         b = self.folder_of("b", "2025-01-01", "new", {task: [1] + [0] * 19 for task in "uvw"})
         text = self.out("compare", a, b, "--verbose")
-        self.assertRegex(text, r"\n\nOverall, B scores 0.2000 lower .* unlikely to be chance")
+        self.assertRegex(text, r"\n\nOverall, B scores 0.2000 lower .* p < 0.001\)(.|\n)*\nb is worse than a ")
         self.assert_fails(self.muster("compare", a, b, "--max_drop", "2"), 2, "pass 0.02")
         self.assert_fails(self.muster("compare", a, b, "--max_drop", "x=0.1"), 2, "has only u, v and w")
-        self.assertIn("\nGate FAILED on v.\n", self.out("compare", a, b, "--max_drop", "v=0.1,0.2", code=1))
+        failed = self.out("compare", a, b, "--max_drop", "v=0.1,0.2", code=1)
+        self.assertIn("\nGate FAILED on v. Checked b against the baseline a on 3 tasks.\n", failed)
         gate = self.compared(a, b, "--max_drop", "v=0.3,0.2")["gate"]
         self.assertEqual((gate["max_drop"], [task["max_drop"] for task in gate["tasks"]]), (0.2, [0.2, 0.3, 0.2]))
 

@@ -56,7 +56,8 @@ Result<std::vector<pb::JobRow>> runs_to_change(client::PoolClient& pool, const s
     return carried;
   std::vector<pb::JobRow> rows = carried.value_or(std::vector<pb::JobRow>());
   if (change.make_private()) {
-    MUSTER_TRY(const NamedRuns shown, find_named_runs(pool, text));
+    PoolRunStore store(pool);
+    MUSTER_TRY(const NamedRuns shown, find_named_runs(store, text));
     rows.insert(rows.end(), shown.rows.begin(), shown.rows.end());
   }
   if (!rows.empty()) return rows;
@@ -182,7 +183,8 @@ Result<std::vector<std::string>> notes_on_losses(client::PoolClient& pool,
                                                  const std::vector<ChangedJob>& jobs) {
   std::vector<std::string> notes;
   for (const ChangedJob& job : jobs) {
-    MUSTER_TRY(const auto experiments, experiments_with_run(pool, job.row.job(), job.change.run()));
+    MUSTER_TRY(const auto experiments,
+               PoolRunStore(pool).experiments_with({job.row.job(), job.change.run()}));
     for (const pb::Experiment& one : experiments) {
       const auto names_it = [&](const std::string& text) {
         return wire::is_selected_by(one.name(), text);

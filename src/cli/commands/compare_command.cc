@@ -1,4 +1,5 @@
 // Which of two runs is better, by the items that both answered.
+#include <fmt/format.h>
 #include <algorithm>
 #include <cstdio>
 #include <functional>
@@ -18,14 +19,18 @@
 #include "cli/output/run_note.h"
 #include "cli/output/terminal.h"
 #include "cli/runs/compared_runs.h"
+#include "cli/runs/judged_pair.h"
 #include "cli/runs/pool_comparison.h"
+#include "cli/summary/answer_list.h"
 #include "cli/summary/summary_text.h"
 #include "results/comparison/answer_pairs.h"
 #include "results/comparison/comparison_json.h"
+#include "results/comparison/comparison_words.h"
 #include "results/comparison/gate.h"
 #include "results/comparison/overall_difference.h"
 #include "results/comparison/run_comparison.h"
 #include "results/summary/summary_json.h"
+#include "results/summary/summary_words.h"
 #include "wire/job_state.h"
 #include "wire/results/grades.h"
 #include "wire/runs/unfinished_run.h"
@@ -43,14 +48,24 @@ struct CompareOptions {
   std::optional<wire::Lead> verdict;
   std::optional<std::string> max_drop;
   results::DropLimits limits;  // Those of `max_drop`.
+  std::vector<std::string> group_by;
   bool json = false;
 
   // Programs that read plain --json expect lm-eval's metric and the job's own muster_acc.
   [[nodiscard]] bool is_plain_json() const {
-    return json && !verdict && grading.empty() && show.empty() && !max_drop && html.empty();
+    return json && !verdict && grading.empty() && show.empty() && !max_drop && html.empty() &&
+           group_by.empty();
   }
   [[nodiscard]] wire::Lead lead() const {
     return verdict.value_or(is_plain_json() ? wire::Lead::kLmEval : wire::Lead::kScorer);
+  }
+  [[nodiscard]] PairRequest pair_request() const {
+    return {.metric = metric,
+            .task = task,
+            .lead = lead(),
+            .group_by = group_by,
+            .limits = max_drop ? std::optional(limits) : std::nullopt,
+            .is_for_people = shows_summary() || (!json && !html.empty())};
   }
   [[nodiscard]] PairFilter filter() const {
     if (show == "better" || show == "worse")
@@ -108,67 +123,62 @@ Status check_metric(const ComparedRun& run, const std::string& metric) {
                                       "'; its metrics are:" + (known.empty() ? " none" : known));
 }
 
-// The comparisons by one metric, which are a family of tests of their own.
-struct TestFamily {
-  std::vector<TaskComparison> tasks;
-  bool are_many = false;  // Before --task has selected one.
-};
-
 bool is_compared(const TaskComparison& one) { return one.result || one.changed_texts; }
 
-void print_compared_summary(const CompareOptions& options, const ComparedModels& models,
-                            const results::ExperimentSummary& summary,
-                            const std::optional<results::Gate>& gate = std::nullopt) {
-  ScreenText screen = ScreenText::for_stdout();
-  add_summary(models, summary, {.shows_checks = !RunSource::is_local(options.server)}, screen);
-  if (gate) add_gate(*gate, screen);
-  std::fputs(screen.text().c_str(), stdout);
+SummaryFooter compared_footer(const CompareOptions& options) {
+  return {.shows_checks = !RunSource::is_local(options.server)};
 }
 
 // Compares two runs and prints the outcome.
 class ComparisonReport {
  public:
-  ComparisonReport(const CompareOptions& options, const ComparedModels& models)
-      : options_(options), models_(models), a_(models[0].parts), b_(models[1].parts) {}
+  ComparisonReport(const CompareOptions& options, const FoundModels& found)
+      : options_(options),
+        found_(found),
+        models_(found.models),
+        a_(models_[0].parts),
+        b_(models_[1].parts) {}
 
   Status print() {
-    MUSTER_TRY(leading_, compare_by(options_.metric, options_.lead()));
-    // A group has no muster_acc if one of its tasks has none. A gate must not pass by another
-    // metric than the one that leads.
-    if (leading_.tasks.empty() && !options_.max_drop) {
-      MUSTER_TRY(leading_, compare_by(options_.metric, wire::Lead::kLmEval));
-      if (leading_.tasks.empty()) return fail(no_common_task());
-    }
-    for (TaskComparison& one : leading_.tasks) MUSTER_TRY_STATUS(count_changed_texts(one));
-    if (has_two_families() &&
-        (options_.json || !std::ranges::all_of(leading_.tasks, is_tested) || has_groups())) {
-      MUSTER_TRY(other_, compare_by(options_.json ? wire::kScorerMetric : "", wire::Lead::kLmEval,
-                                    results::Insight::kBits));
-    }
-    questions_.clear();
-    if (options_.max_drop) {
-      const results::GateRule rule{
-          .limits = options_.limits,
-          .task = options_.task,
-          .follows_leading = options_.metric.empty() && options_.lead() == wire::Lead::kScorer};
-      MUSTER_TRY(gate_, results::check_gate(a_, b_, leading_.tasks, rule));
-    }
-    if (ends_with_summary()) {
-      print_compared_summary(options_, models_, summary(), gate_);
-    } else {
-      MUSTER_TRY_STATUS(options_.json ? print_json() : print_text());
-    }
+    MUSTER_TRY_STATUS(judge());
+    MUSTER_TRY_STATUS(options_.json     ? print_json()
+                      : shows_summary() ? print_screen()
+                                        : print_text());
     std::fflush(stdout);
     if (!options_.html.empty() && !leading_.tasks.empty()) {
-      MUSTER_TRY_STATUS(write_comparison_report(options_.html, models_, summary(), leading_.tasks,
+      MUSTER_TRY_STATUS(write_comparison_report(options_.html, models_, summary_, leading_.tasks,
                                                 options_.lead(),
-                                                gate_ ? gate_paragraph(*gate_) : ""));
+                                                gate_ ? reported_gate(*gate_) : ""));
     }
     return outcome();
   }
 
  private:
   using TakePair = std::function<void(const results::AnswerPair&)>;
+
+  Status judge() {
+    KnownQuestions questions;  // The two families read them only once.
+    PairRequest request = options_.pair_request();
+    MUSTER_TRY(JudgedPair judged,
+               judge_pair(found_, request, has_two_families() ? &questions : nullptr));
+    leading_ = std::move(judged.tests);
+    summary_ = std::move(judged.summary);
+    gate_ = std::move(judged.gate);
+    const results::SideNames names{summary_.models[0].name, summary_.models[1].name};
+    for (const std::string& sentence :
+         results::omission_sentences(found_.unchecked, names, "compared")) {
+      if (!gate_) print_run_note(sentence);
+    }
+    if (leading_.tasks.empty() && !gate_) return fail(no_common_task());
+    for (TaskComparison& one : leading_.tasks) MUSTER_TRY_STATUS(count_changed_texts(one));
+    if (has_two_families() &&
+        (options_.json || !std::ranges::all_of(leading_.tasks, is_tested) || has_groups())) {
+      request.metric = options_.json ? wire::kScorerMetric : "";
+      request.lead = wire::Lead::kLmEval;
+      MUSTER_TRY(other_, compare_family(models_, request, results::Insight::kBits, &questions));
+    }
+    return {};
+  }
 
   static bool is_tested(const TaskComparison& one) { return one.result.has_value(); }
 
@@ -191,19 +201,11 @@ class ComparisonReport {
            !std::ranges::all_of(leading_.tasks, has_scores);
   }
 
-  [[nodiscard]] bool ends_with_summary() const { return is_interactive() && !needs_paragraphs(); }
-
-  [[nodiscard]] results::ExperimentSummary summary() const {
-    const results::PairedTasks paired = leading_.tasks;
-    const bool is_selection = !options_.task.empty() || !options_.metric.empty();
-    return results::summarize(models_, {&paired, 1}, options_.lead(), is_selection);
-  }
-
   [[nodiscard]] Status outcome() const {
     if (gate_) {
       const std::vector<std::string> failures = gate_->all_failures();
       if (failures.empty()) return {};
-      if (ends_with_summary()) return fail(Code::kFailed, "");
+      if (shows_summary()) return fail(Code::kFailed, "");
       return fail(Code::kFailed, "the gate failed: " + failures.front() +
                                      (failures.size() > 1
                                           ? "; and " + std::to_string(failures.size() - 1) + " more"
@@ -213,18 +215,6 @@ class ComparisonReport {
         std::ranges::any_of(other_.tasks, is_compared))
       return {};
     return fail(Code::kFailed, "nothing was compared; run both models on the same items");
-  }
-
-  Result<TestFamily> compare_by(const std::string& metric, wire::Lead lead,
-                                results::Insight insight = results::Insight::kNotes) {
-    TestFamily family;
-    MUSTER_TRY(family.tasks, compare_readable(a_, b_, metric, lead, insight,
-                                              has_two_families() ? &questions_ : nullptr));
-    family.are_many = family.tasks.size() > 1;
-    std::erase_if(family.tasks, [&](const TaskComparison& one) {
-      return !options_.task.empty() && one.task != options_.task;
-    });
-    return family;
   }
 
   [[nodiscard]] Error no_common_task() const {
@@ -260,24 +250,23 @@ class ComparisonReport {
                       [&](const results::AnswerPair&) { ++*one.changed_texts; });
   }
 
-  // Otherwise an empty list would suggest that both runs gave the same answers.
-  Status mention_other_texts(const TaskComparison& one) {
+  // Without this line, an empty list would suggest that both runs gave the same answers.
+  Result<std::string> other_texts_line(const TaskComparison& one) {
     const std::vector<const pb::TaskResult*> tasks = scored_tasks_of(a_);
     const bool generates = std::ranges::any_of(tasks, [&](const pb::TaskResult* task) {
       return task->task() == one.task &&
              task->output_type() == eval::to_string(eval::Output::kGenerate);
     });
-    if (options_.show != "changed" || !one.result || !generates) return {};
+    if (options_.show != "changed" || !one.result || !generates) return "";
     size_t count = 0;
     const auto take = [&](const results::AnswerPair& pair) {
       if (pair.a.score == pair.b.score) ++count;
     };
     MUSTER_TRY_STATUS(read_pairs(one, PairFilter::kOtherText, take));
-    if (count == 0) return {};
-    std::printf(
-        "\n%s: %zu of %zu answers have another text but the same score; --show texts lists them.\n",
-        printable(one.task).c_str(), count, one.pair_count());
-    return {};
+    if (count == 0) return "";
+    return fmt::format(
+        "{}: {} of {} answers have another text but the same score; --show texts lists them.",
+        printable(one.task), count, one.pair_count());
   }
 
   void warn_of_other_metric() const {
@@ -310,9 +299,9 @@ class ComparisonReport {
       out[wire::kScorerMetric].push_back(results::comparison_json(one));
     if (gate_) out["gate"] = results::gate_json(*gate_);
     if (const auto overall = results::overall_difference(a_, leading_.tasks))
-      out["overall"] = overall->json();
+      out["overall"] = overall->json(results::verdict_text(summary_));
     out["warnings"] = results::compared_warnings(a_, b_, leading_.tasks);
-    out["summary"] = results::summary_json(models_, summary());
+    out["summary"] = results::summary_json(models_, summary_);
     // A typed name may be a folder's whole path, which this JSON never has.
     for (Json& model : out["summary"]["models"]) model.erase("model");
     for (const std::string& warning : gate_ ? gate_->warnings : std::vector<std::string>())
@@ -321,21 +310,50 @@ class ComparisonReport {
     return {};
   }
 
+  // The answers of --show, and then the summary, so that the verdict is last.
+  Status print_screen() {
+    const results::SideNames names{summary_.models[0].name, summary_.models[1].name};
+    SummaryFooter footer = compared_footer(options_);
+    AnswerList answers(names);
+    for (const TaskComparison& one : leading_.tasks) {
+      MUSTER_TRY_STATUS(
+          read_shown_pairs(one, [&](const results::AnswerPair& pair) { answers.add(one, pair); }));
+      MUSTER_TRY(std::string line, other_texts_line(one));
+      if (!line.empty()) footer.hints.push_back(std::move(line));
+      const bool has_row =
+          std::ranges::count(summary_.tasks, printable(one.task), &results::SummaryScore::task) > 0;
+      if (one.divergence || one.changed_texts || (!one.result && !has_row))
+        footer.remarks.push_back(
+            one.task + ": " + results::sentence_of(one, names) +
+            (one.settings_difference.empty() ? "" : " " + one.settings_difference));
+    }
+    const auto has_other_texts = [](const TaskComparison& one) { return one.changed_texts > 0; };
+    if (options_.show.empty() && std::ranges::any_of(leading_.tasks, has_other_texts))
+      footer.hints.emplace_back("Add --show changed to read them side by side.");
+    ScreenText screen = ScreenText::for_stdout();
+    if (!options_.show.empty()) answers.add_to(screen);
+    add_summary(models_, summary_, footer, screen);
+    if (gate_) add_gate(*gate_, screen);
+    std::fputs(screen.text().c_str(), stdout);
+    return {};
+  }
+
   Status print_text() {
     std::printf("%s%s", compared_side_line("A", a_).c_str(), compared_side_line("B", b_).c_str());
     if (needs_paragraphs()) {
       MUSTER_TRY_STATUS(print_paragraphs());
     } else {
-      std::printf("\n%s%s", compared_scores_table(leading_.tasks).c_str(),
-                  verdict_paragraph(summary()).c_str());
+      std::printf("\n%s", compared_scores_table(leading_.tasks).c_str());
     }
+    std::printf("%s%s", value_changes_paragraph(summary_).c_str(),
+                verdict_paragraph(summary_, /*with_warnings=*/!needs_paragraphs()).c_str());
     if (gate_) std::printf("\n%s", gate_paragraph(*gate_).c_str());
     return {};
   }
 
   Status print_paragraphs() {
     if (const auto overall = results::overall_difference(a_, leading_.tasks))
-      std::printf("\n%s\n", overall->sentence().c_str());
+      std::printf("\n%s\n", overall->mean_sentence().c_str());
     if (!leading_.tasks.empty()) std::printf("\n%s", compared_scores_table(leading_.tasks).c_str());
     std::printf("%s", notes_paragraph(results::compared_warnings(a_, b_, leading_.tasks)).c_str());
     std::set<std::string> tested;
@@ -347,7 +365,8 @@ class ComparisonReport {
       MUSTER_TRY_STATUS(read_shown_pairs(one, [&](const results::AnswerPair& pair) {
         std::printf("\n%s", answer_pair_paragraph(one, pair).c_str());
       }));
-      MUSTER_TRY_STATUS(mention_other_texts(one));
+      MUSTER_TRY(const std::string line, other_texts_line(one));
+      if (!line.empty()) std::printf("\n%s\n", line.c_str());
     }
     for (const TaskComparison& one : other_.tasks) {
       if (!one.result || tested.contains(one.task)) continue;
@@ -358,21 +377,33 @@ class ComparisonReport {
   }
 
   const CompareOptions& options_;
+  const FoundModels& found_;
   const ComparedModels& models_;
   const ComparedRun &a_, &b_;
   // `other_` is by muster_acc for JSON. For text it is by lm-eval's metric, and fills gaps.
   TestFamily leading_, other_;
-  KnownQuestions questions_;  // The two families read them only once.
+  results::ExperimentSummary summary_;
   std::optional<results::Gate> gate_;
 };
 
 Status compare_many(const CompareOptions& options, ComparedModels& models) {
-  if (options.json || options.max_drop ||
-      !(options.task + options.metric + options.show + options.html).empty()) {
+  if (options.max_drop || !(options.task + options.metric + options.show + options.html).empty()) {
     return fail(Code::kInvalidArgument, "these flags compare two models, and the experiment has " +
                                             std::to_string(models.size()) + "; name two of them");
   }
-  print_compared_summary(options, models, summarize_readable(models, options.lead()));
+  MUSTER_TRY(const auto columns,
+             read_readable_columns(models[0], options.group_by, options.lead()));
+  const results::ExperimentSummary summary = summarize_readable(models, options.lead(), columns);
+  if (options.json) {
+    Json json = results::summary_json(models, summary);
+    for (Json& model : json["models"]) model.erase("model");
+    const Json out{{"summary", std::move(json)}};
+    std::printf("%s\n", out.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
+    return {};
+  }
+  ScreenText screen = ScreenText::for_stdout();
+  add_summary(models, summary, compared_footer(options), screen);
+  std::fputs(screen.text().c_str(), stdout);
   return {};
 }
 
@@ -382,9 +413,13 @@ Status compare(CompareOptions options) {
   }
   ComparedRunFinder finder(options.server);
   const auto find = [&] {
-    return finder.find({options.a, options.b, options.task,
-                        options.is_plain_json() ? std::nullopt : std::optional(options.grading),
-                        options.max_drop.has_value()});
+    return finder.find(
+        {options.a,
+         options.b,
+         {.task = options.task,
+          .grading = options.is_plain_json() ? std::nullopt : std::optional(options.grading),
+          .is_gate = options.max_drop.has_value(),
+          .names_jobs = !shows_summary()}});
   };
   auto found = find();
   if (!found && options.grading == kLmEvalGrading) {
@@ -392,11 +427,12 @@ Status compare(CompareOptions options) {
     options.verdict = wire::Lead::kLmEval;
     found = find();
   }
-  MUSTER_TRY(ComparedModels models, std::move(found));
+  MUSTER_TRY_STATUS(found);
+  ComparedModels& models = found->models;
   Status compared = check_metric(models.front().parts, options.metric);
   if (compared)
     compared = models.size() > 2 ? compare_many(options, models)
-                                 : ComparisonReport(options, models).print();
+                                 : ComparisonReport(options, *found).print();
   std::fflush(stdout);
   if (options.max_drop) return compared;
   for (const results::ModelResult& model : models) {
@@ -417,11 +453,13 @@ void add_compare_command(CLI::App& app, Commands& commands) {
       app.add_subcommand("compare", "Compare two runs item by item, with a significance test");
   command
       ->add_option("job", options->a,
-                   "Run A: a name, a job id or its prefix, JOB.RUN for an earlier run, a model as "
-                   "in --llm_name, or a folder from --log_samples. Alone, an experiment (default: "
+                   "The baseline, run A: a name, a job id or its prefix, JOB.RUN for an earlier "
+                   "run, a model as "
+                   "in --llm_name, or a folder from --log_samples. Alone, an experiment or a "
+                   "training (default: "
                    "your latest)")
       ->check(line_of_text(kMostModelBytes));
-  command->add_option("other_job", options->b, "Run B, in the same form")
+  command->add_option("other_job", options->b, "The candidate, run B, in the same form")
       ->check(line_of_text(kMostModelBytes));
   command->add_option("--task", options->task, "Compare only this task or group")
       ->check(line_of_text(kMostNameBytes));
@@ -438,7 +476,7 @@ void add_compare_command(CLI::App& app, Commands& commands) {
   command
       ->add_option("--show", options->show,
                    "List these answers side by side: changed, better or worse in run B, texts that "
-                   "differ, or all")
+                   "differ, or all. A terminal shows ten")
       ->type_name("WHICH")
       ->check(CLI::IsMember({"changed", "better", "worse", "texts", "all"}));
   command
@@ -446,8 +484,9 @@ void add_compare_command(CLI::App& app, Commands& commands) {
           "--max_drop", [options](const std::string& limit) { options->max_drop = limit; },
           "Exit with 1 if a task's leading score in run B is worse by more than this, or if run B "
           "is unfinished or lacks questions of run A. A list such as mmlu=0.01,wikitext=0.5,0.02 "
-          "sets it by task or group, and for the rest")
+          "sets it by task or group, and for the rest. TASK:VALUE names a row of --group_by")
       ->type_name("AMOUNT");
+  add_group_by_flag(*command, options->group_by);
   command->add_flag("--json", options->json, "Print JSON instead of text");
   add_verbose_flag(*command);
   add_html_flag(*command, options->html);

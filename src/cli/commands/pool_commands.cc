@@ -20,6 +20,7 @@
 #include "cli/output/table.h"
 #include "cli/output/terminal.h"
 #include "cli/output/times.h"
+#include "cli/runs/found_runs.h"
 #include "cli/runs/named_runs.h"
 #include "cli/runs/run_lookup.h"
 #include "cli/summary/experiment_list.h"
@@ -110,10 +111,10 @@ Status show_pool_status(const QuestionOptions& options) {
                {"Role"},
                {"State"},
                {"Owner"},
-               {"Version"},
+               {"Version", Table::Align::kLeft, /*is_optional=*/true},
                {"Reason"},
-               {"Engines"},
-               {"Memory", Table::Align::kRight}});
+               {"Engines", Table::Align::kLeft, /*is_optional=*/true},
+               {"Memory", Table::Align::kRight, /*is_optional=*/true}});
   for (const auto& machine : status.machines()) {
     table.add_row({machine.machine(), std::string(wire::to_word(machine.role_flag())),
                    machine.state(), machine.owner(), machine.version(), machine.reason(),
@@ -278,7 +279,8 @@ Json why_json(const pb::WhyReply& reply) {
 Status explain(const QuestionOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  MUSTER_TRY(std::string what, resolve_job(pool, options.job));
+  PoolRunStore store(pool);
+  MUSTER_TRY(std::string what, resolve_job(store, options.job));
   if (what != options.job) {
     MUSTER_TRY(const RunName name, parse_run_name(what));
     MUSTER_TRY_STATUS(check_is_latest_run(pool, name.job, name.run));

@@ -17,6 +17,8 @@
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/sweep.h"
 #include "cli/local/kept_runs.h"
+#include "cli/output/terminal.h"
+#include "cli/runs/found_runs.h"
 #include "cli/runs/named_runs.h"
 #include "cli/runs/run_lookup.h"
 #include "client/gradings.h"
@@ -66,9 +68,11 @@ Error still_running(const pb::JobRow& row) {
 Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
                    const ResultsOptions& options) {
   std::vector<SweepJob> jobs(rows.size());
+  const auto is_upload = [](const pb::JobRow& row) { return wire::route_of(row).is_upload(); };
   for (size_t i = 0; i < rows.size(); ++i) {
     jobs[i].model = wire::model_label(rows[i].model());
     jobs[i].names = results::typed_names(rows[i]);
+    jobs[i].lacks_columns = !is_upload(rows[i]) && std::ranges::any_of(rows, is_upload);
   }
   if (std::ranges::any_of(rows, [](const auto& row) { return !wire::is_over(row.state()); })) {
     std::vector<Json> variants = results::requested_variants(rows);
@@ -101,10 +105,15 @@ Status show_results(ResultsOptions options, const ChosenScorer& scorer) {
   MUSTER_TRY_STATUS(host::check_can_grade(scorer.grading));
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  MUSTER_TRY(const ResolvedJobs resolved, resolve_jobs(pool, options.jobs));
+  // Files, gradings and programs keep to the last checkpoint of a training.
+  const bool as_training = shows_summary() && options.jobs.size() == 1 && options.html.empty() &&
+                           options.output.output_path.empty() && !options.output.table &&
+                           scorer.is_automatic();
+  PoolRunStore store(pool);
+  MUSTER_TRY(const ResolvedJobs resolved, resolve_jobs(store, options.jobs, {as_training}));
   options.output.models = resolved.models;
   std::vector<pb::JobRow> rows;
-  for (const auto& [job, name] : resolved.jobs) {
+  for (const auto& [job, name, is_unknown] : resolved.jobs) {
     MUSTER_TRY(auto row, source.with_local_hint(find_job_row(pool, job)));
     while (options.wait && wire::is_running_snapshot(row)) {
       std::this_thread::sleep_for(std::chrono::milliseconds(500));

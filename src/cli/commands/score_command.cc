@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,12 +26,16 @@
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/score_output.h"
-#include "cli/runs/named_runs.h"
+#include "cli/output/terminal.h"
+#include "cli/runs/found_runs.h"
 #include "cli/runs/run_lookup.h"
+#include "cli/summary/scored_screen.h"
 #include "client/gradings.h"
+#include "client/model_shorthand.h"
 #include "client/rescoring.h"
 #include "client/scored_responses.h"
 #include "results/score_notes.h"
+#include "results/summary/model_result.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/grades.h"
@@ -46,6 +52,7 @@ constexpr const char *kAllMisses = "misses", *kDisagreements = "disagreements";
 struct ScoreOptions {
   ServerAddress server;
   std::vector<std::string> sources, group_by;
+  std::set<std::string> jobs;  // The sources that are no files.
   ScorerFlags scorer;
   client::ResponseFormat format;
   std::string task, show, label_column, name;
@@ -74,45 +81,85 @@ bool is_shown(const ScoreOptions& options, const client::ScoredResponses& scored
                                     : options.show == wire::miss_name(grade.miss());
 }
 
-void print_texts(const ScoreOptions& options, const client::ScoredResponses& scored) {
-  for (size_t i = 0; i < scored.grades.size(); ++i) {
-    if (!is_shown(options, scored, i)) continue;
-    const std::string text = options.json ? scored_text_json(scored, i).dump(
-                                                -1, ' ', true, Json::error_handler_t::replace)
-                                          : scored_text_paragraph(scored, i);
-    std::printf("%s\n", text.c_str());
-  }
-  if (!options.json) return;
-  for (const std::string& note : scored.notes)
-    std::fprintf(stderr, "muster: %s\n", printable(scored.set.name + ": " + note, 1000).c_str());
-}
-
-// A file takes precedence over a job with the same name. So does a missing file such as out.jsonl.
-bool names_job(const std::string& source) {
+// Scores come from a file if that exists, and otherwise from a run. A folder or a GGUF file is a
+// model, unless --name imports it. A missing out.jsonl is taken for a file unless a run has the
+// name.
+bool names_job(const ScoreOptions& options, const std::string& source) {
   std::error_code error;
-  if (std::filesystem::exists(expanded(source), error)) return false;
+  if (std::filesystem::exists(expanded(source), error)) {
+    return options.name.empty() &&
+           (client::is_gguf_file(source) || !client::has_importable_answers(source));
+  }
   if (wire::looks_like_job_id(source)) return parse_run_name(source).has_value();
   const std::string extension = Path(source).extension().string();
   const bool is_file_name =
       extension.size() > 1 &&
       extension.find_first_not_of("abcdefghijklmnopqrstuvwxyz", 1) == std::string::npos;
-  return !is_file_name && wire::check_run_name(source);
+  if (!is_file_name && wire::check_run_name(source)) return true;
+  if (!options.name.empty() || !(options.server.names_pool() || has_kept_runs())) return false;
+  const auto runs = RunSource::open(options.server);
+  if (!runs) return false;
+  client::PoolClient pool(runs->access());
+  PoolRunStore store(pool);
+  const auto found = look_up(store, source);
+  return found && found->kind != FoundRuns::Kind::kNothing;
 }
 
 // Prints the texts as they are scored, and collects the tables that follow them.
-struct ScorePrinter {
-  const ScoreOptions& options;
-  ScoreSummary summary{};
-  Json grouped{};  // As read_grouped_scores() gives it.
+class ScorePrinter {
+ public:
+  explicit ScorePrinter(const ScoreOptions& options) : options_(options) {}
 
-  void take(const client::ScoredResponses& scored) {
-    print_texts(options, scored);
-    summary.add(scored);
+  // Returns the task's title, which differs from the earlier ones.
+  std::string take(const client::ScoredResponses& scored) {
+    const std::string plain = scored.set.name + (scored.model.empty() ? "" : " of " + scored.model);
+    std::string title = plain;
+    for (int number = 2; !titles_.insert(title).second; ++number)
+      title = plain + " (" + std::to_string(number) + ")";
+    for (size_t i = 0; i < scored.grades.size(); ++i) {
+      if (is_shown(options_, scored, i)) print_text(scored, i);
+    }
+    for (const std::string& note : options_.json ? scored.notes : std::vector<std::string>())
+      std::fprintf(stderr, "muster: %s\n", printable(scored.set.name + ": " + note, 1000).c_str());
+    summary_.add(scored);
+    screen_.add_task(title, scored);
+    return title;
   }
+
+  void add_columns(const results::TaskColumns& columns) {
+    columns_.insert(columns_.end(), columns.begin(), columns.end());
+  }
+
+  void print_scores() const {
+    const std::string text =
+        shows_summary()
+            ? screen_.text(columns_, !options_.show.empty())
+            : summary_.text() + grouped_scores_text(results::task_columns_json(columns_));
+    std::fputs(text.c_str(), stdout);
+  }
+
+ private:
+  void print_text(const client::ScoredResponses& scored, size_t index) {
+    if (shows_summary()) return screen_.add_text(scored, index);
+    const std::string text =
+        options_.json
+            ? scored_text_json(scored, index).dump(-1, ' ', true, Json::error_handler_t::replace)
+            : scored_text_paragraph(scored, index);
+    std::printf("%s\n", text.c_str());
+  }
+
+  const ScoreOptions& options_;
+  ScoreSummary summary_;
+  ScoredScreen screen_;
+  results::TaskColumns columns_;
+  std::set<std::string> titles_;
 };
 
+// `short_name` is set if the command scores several runs. An empty one stands for the model's
+// label.
 Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, const RunName& name,
-                       const ChosenScorer& scorer, bool is_in_sweep, ScorePrinter& printer) {
+                       const ChosenScorer& scorer, const std::optional<std::string>& short_name,
+                       ScorePrinter& printer) {
   MUSTER_TRY(pb::ItemsReply found, pool.items(name.job, name.run));
   pb::JobRow& row = *found.mutable_row();
   if (wire::is_snapshot(row)) pool.on_news("warning: job " + row.job() + " is " + row.reason());
@@ -127,13 +174,17 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
       options.rows && !warning.empty())
     pool.on_news(warning);
   if (options.rows) return print_answer_rows(pool, row, options.task);
-  const std::string model =
-      is_in_sweep || options.sources.size() > 1 ? wire::model_label(row.model()) : "";
+  std::string model = short_name ? wire::model_label(row.model()) : "";
+  if (short_name && !short_name->empty() && shows_summary()) model = *short_name;
+  std::map<std::string, std::string> titles;  // By task.
   const auto take = [&](const client::ScoredResponses& scored) {
-    if (model.empty()) return printer.take(scored);
+    if (model.empty()) {
+      titles[scored.set.name] = printer.take(scored);
+      return;
+    }
     client::ScoredResponses named = scored;
     named.model = model;
-    printer.take(named);
+    titles[scored.set.name] = printer.take(named);
   };
   bool has_any = false;
   client::RunGrading asked{.grading = scorer.on(pool, &row),
@@ -154,12 +205,13 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
     MUSTER_TRY(has_any, read_scored_choices(pool, row, options.task, options.json, take));
   }
   if (has_any || !options.name.empty()) {
-    MUSTER_TRY(const Json grouped, read_grouped_scores(pool, {graded.row}, graded.item_scores,
-                                                       options.group_by, wire::Lead::kScorer));
-    for (const auto& task : grouped.items()) {
+    MUSTER_TRY(auto columns, read_run_columns(pool, {graded.row}, graded.item_scores,
+                                              options.group_by, wire::Lead::kScorer));
+    for (results::TaskColumn& column : columns) {
       const std::string of = model.empty() ? "" : " of " + model + ", job " + row.job();
-      printer.grouped[task.key() + of] = task.value();
+      column.task = shows_summary() ? titles[column.task] : column.task + of;
     }
+    printer.add_columns(columns);
     return {};
   }
   if (options.task.empty() && std::ranges::any_of(row.result().tasks(), wire::is_ungraded)) {
@@ -184,8 +236,10 @@ Status score_file_texts(const ScoreOptions& options, const std::string& path,
     if (options.show == kDisagreements && scored.labels.empty())
       scored.notes.emplace_back(
           "it has no labels to disagree with; name their column with --label_column");
-    printer.take(scored);
-    return add_grouped_scores(scored, options.group_by, printer.grouped);
+    const std::string title = printer.take(scored);
+    MUSTER_TRY(const auto columns, read_scored_columns(scored, title, options.group_by));
+    printer.add_columns(columns);
+    return {};
   };
   if (!scorer.judge) return score(scorer.without_pool(nullptr));
   MUSTER_TRY(const auto access, options.server.access_of_person());
@@ -201,16 +255,32 @@ Status score_jobs(const ScoreOptions& options, const std::string& text, const Ch
   if (!runs)
     return is_id ? fail(runs.error()) : fail(Code::kNotFound, no_file + runs.error().message);
   client::PoolClient pool(runs->access());
-  if (is_id) {
-    MUSTER_TRY(const RunName name, parse_run_name(text));
-    return score_job_texts(pool, options, name, scorer, /*is_in_sweep=*/false, printer);
+  PoolRunStore store(pool);
+  const auto resolved = resolve_jobs(store, {text});
+  if (!resolved) {
+    return resolved.error().code == Code::kNotFound
+               ? fail(Code::kNotFound, no_file + resolved.error().message)
+               : fail(resolved.error());
   }
-  const auto rows = find_named_jobs(pool, text);
-  if (!rows) return fail(Code::kNotFound, no_file + rows.error().message);
-  if (rows->empty()) return fail(Code::kNotFound, no_file + "you have no run of that name");
-  for (const pb::JobRow& row : *rows)
-    MUSTER_TRY_STATUS(
-        score_job_texts(pool, options, {row.job(), row.run()}, scorer, rows->size() > 1, printer));
+  if (resolved->jobs.front().is_unknown && !is_id) {
+    // A folder that is no model keeps the error of its reader.
+    if (std::error_code error; std::filesystem::exists(expanded(text), error))
+      return score_file_texts(options, text, scorer, printer);
+    return fail(Code::kNotFound, no_file + "you have no run of that name");
+  }
+  std::vector<results::ModelResult> models;
+  for (const ModelJobs& model : resolved->models) models.push_back({model.name, {}, model.variant});
+  const std::vector<std::string> names = results::short_names(models);
+  std::vector<std::optional<std::string>> short_names(resolved->jobs.size());
+  for (size_t i = 0; i < models.size() && (short_names.size() > 1 || options.sources.size() > 1);
+       ++i) {
+    for (const size_t job : resolved->models[i].jobs)
+      short_names[job] = models[i].name.empty() ? "" : names[i];
+  }
+  for (size_t i = 0; i < resolved->jobs.size(); ++i) {
+    MUSTER_TRY(const RunName name, parse_run_name(resolved->jobs[i].job));
+    MUSTER_TRY_STATUS(score_job_texts(pool, options, name, scorer, short_names[i], printer));
+  }
   return {};
 }
 
@@ -242,24 +312,29 @@ Status import_and_score(const ScoreOptions& options, const ChosenScorer& scorer,
     MUSTER_TRY_STATUS(client::keep_grading(pool, row, *run.grading, run.grades));
   // The run already has the verdicts of the rules that were asked for.
   return score_job_texts(pool, options, {row.job(), row.run()},
-                         is_own_grading ? scorer : ChosenScorer(), /*is_in_sweep=*/false, printer);
+                         is_own_grading ? scorer : ChosenScorer(), std::nullopt, printer);
 }
 
 Status score_sources(const ScoreOptions& options, const ChosenScorer& scorer) {
-  ScorePrinter printer{options};
+  ScorePrinter printer(options);
   for (const std::string& source : options.sources) {
     MUSTER_TRY_STATUS(!options.name.empty() ? import_and_score(options, scorer, printer)
-                      : names_job(source)   ? score_jobs(options, source, scorer, printer)
-                                            : score_file_texts(options, source, scorer, printer));
+                      : options.jobs.contains(source)
+                          ? score_jobs(options, source, scorer, printer)
+                          : score_file_texts(options, source, scorer, printer));
   }
-  if (options.json || options.rows) return {};
-  std::printf("%s%s", printer.summary.text().c_str(), grouped_scores_text(printer.grouped).c_str());
+  if (!options.json && !options.rows) printer.print_scores();
   return {};
 }
 
 Status check_and_score(ScoreOptions options) {
-  const bool has_file = !std::ranges::all_of(options.sources, names_job);
-  const bool has_job = std::ranges::any_of(options.sources, names_job);
+  bool has_file = false;
+  for (const std::string& source : options.sources) {
+    const bool is_job = names_job(options, source);
+    if (is_job) options.jobs.insert(source);
+    has_file |= !is_job;
+  }
+  const bool has_job = !options.jobs.empty();
   if (!options.name.empty()) {
     MUSTER_TRY_STATUS(wire::check_run_name(options.name));
     if (has_job || options.sources.size() > 1) {
@@ -302,9 +377,10 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
   auto* command = app.add_subcommand(
       "score", "Score the generated answers of a job or a file, and list misses");
   command
-      ->add_option("source", options->sources,
-                   "Names of runs, job ids or JOB.RUN, samples files of muster or lm-eval, or "
-                   "benchmark files with a column of responses")
+      ->add_option(
+          "source", options->sources,
+          "Names of runs or models, job ids or JOB.RUN, samples files of muster or lm-eval, or "
+          "benchmark files with a column of responses")
       ->required();
   add_regrading_flags(*command, options->scorer, std::move(download));
   command
@@ -331,7 +407,8 @@ void add_score_command(CLI::App& app, Commands& commands, client::HubDownload do
       ->excludes("--show");
   auto* group_by = add_group_by_flag(*command, options->group_by);
   for (const char* other : {"--json", "--rows", "--task"}) group_by->excludes(other);
-  add_verbose_flag(*command)->description("Also print how a judge's verdicts were computed");
+  add_verbose_flag(*command)->description(
+      "Print the whole table and list, and how a judge's verdicts were computed");
   add_response_flags(*command, options->format);
   add_run_source_flags(*command, options->server);
   auto* name =

@@ -42,29 +42,33 @@ std::string paired_columns(const Json& columns) {
   return printable(text, kPairedFieldBytes);
 }
 
-std::string graded_excerpt(const PairedSide& side, const PairedSide& other) {
+std::string graded_excerpt(const PairedSide& side, const PairedSide& other, size_t bytes) {
   const auto typical = std::ranges::find_if(side.samples, [&](const PairedSample& sample) {
     return wire::is_right(sample.grade) == (side.score > other.score);
   });
   const PairedSample& sample = typical == side.samples.end() ? side.samples.front() : *typical;
-  return marked_excerpt(sample.labelled_response(), sample.grade, kPairedTextBytes);
+  return marked_excerpt(sample.labelled_response(), sample.grade, bytes);
 }
 
 // Long texts are quoted from shortly before their first difference.
-std::string ungraded_excerpt(const PairedSide& side, const PairedSide& other) {
+std::string ungraded_excerpt(const PairedSide& side, const PairedSide& other, size_t bytes) {
   const auto [own, others] = std::ranges::mismatch(
       side.samples, other.samples, {}, &PairedSample::response, &PairedSample::response);
   if (own == side.samples.end() || others == other.samples.end())
-    return printable(side.samples.front().labelled_response(), kPairedTextBytes);
+    return printable(side.samples.front().labelled_response(), bytes);
   const std::string text = own->labelled_response();
   const auto shared =
       static_cast<size_t>(std::ranges::mismatch(text, others->response).in1 - text.begin());
-  size_t from = shared > kPairedTextBytes / 2 ? shared - kPairedTextBytes / 4 : 0;
+  size_t from = shared > bytes / 2 ? shared - bytes / 4 : 0;
   while (from > 0 && (static_cast<unsigned char>(text[from]) & 0xC0U) == 0x80U) --from;
-  return (from > 0 ? "…" : "") + printable(text.substr(from), kPairedTextBytes);
+  return (from > 0 ? "…" : "") + printable(text.substr(from), bytes);
 }
 
 }  // namespace
+
+std::string answer_excerpt(const PairedSide& side, const PairedSide& other, size_t bytes) {
+  return (side.score ? graded_excerpt : ungraded_excerpt)(side, other, bytes);
+}
 
 std::string answer_pair_paragraph(const results::TaskComparison& comparison,
                                   const results::AnswerPair& pair) {
@@ -78,8 +82,8 @@ std::string answer_pair_paragraph(const results::TaskComparison& comparison,
   text += "\n" + paired_line("question: ", marked_excerpt(row.question, {}, kPairedFieldBytes)) +
           paired_line("columns:  ", paired_columns(row.columns)) +
           paired_line("target:   ", marked_excerpt(row.labelled_target(), {}, kPairedFieldBytes));
-  const auto excerpt = pair.a.score ? graded_excerpt : ungraded_excerpt;
-  const std::string a = excerpt(pair.a, pair.b), b = excerpt(pair.b, pair.a);
+  const std::string a = answer_excerpt(pair.a, pair.b, kPairedTextBytes),
+                    b = answer_excerpt(pair.b, pair.a, kPairedTextBytes);
   if (a.empty() && b.empty()) return text;
   return text + paired_line("A:        ", a.empty() ? "(empty)" : a) +
          paired_line("B:        ", b.empty() ? "(empty)" : b);

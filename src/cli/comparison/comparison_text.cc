@@ -55,12 +55,14 @@ std::string difference_line(const results::TaskComparison& one, bool are_many) {
             std::to_string(counts->only_a) + ", only B " + std::to_string(counts->only_b) +
             ", both wrong " + std::to_string(counts->both_wrong);
   }
-  if (are_many) line += "; unadjusted p = " + shortest_number(result.p_value);
+  if (are_many)
+    line += "; unadjusted p = " + shortest_number(result.p_value) + ", after Holm " +
+            shortest_number(one.p_adjusted);
   return line + "\n";
 }
 
 bool has_one_limit(const results::Gate& gate) {
-  return std::ranges::all_of(gate.tasks, [&](const results::TaskGate& task) {
+  return std::ranges::all_of(gate.all_checks(), [&](const results::TaskGate& task) {
     return task.max_drop == gate.tasks.front().max_drop;
   });
 }
@@ -73,8 +75,8 @@ std::string gate_headline(const results::Gate& gate) {
            (has_one_limit(gate) ? shortest_number(gate.tasks.front().max_drop) : "its limit") + ".";
   }
   std::vector<std::string> failed;
-  for (const results::TaskGate& task : gate.tasks) {
-    if (!task.failures.empty()) failed.push_back(task.task);
+  for (const results::TaskGate& task : gate.all_checks()) {
+    if (!task.failures.empty()) failed.push_back(task.label());
   }
   return failed.empty() ? "Gate FAILED."
                         : "Gate FAILED on " + results::names_in_words(failed) + ".";
@@ -152,13 +154,13 @@ std::string notes_paragraph(const std::vector<std::string>& notes) {
 }
 
 std::string gate_paragraph(const results::Gate& gate) {
-  std::string text = compared_line(gate_headline(gate));
+  std::string text = compared_line(gate_headline(gate) + " " + gate.scope_sentence());
   for (const std::string& warning : gate.warnings) text += "  warning: " + compared_line(warning);
   for (const std::string& failure : gate.failures) text += "  FAILED: " + compared_line(failure);
   const bool names_limits = !has_one_limit(gate);
-  for (const results::TaskGate& task : gate.tasks) {
+  for (const results::TaskGate& task : gate.all_checks()) {
     const std::string limit = shortest_number(task.max_drop);
-    std::string line = task.task + (task.failures.empty() ? ": passed" : ": FAILED");
+    std::string line = task.label() + (task.failures.empty() ? ": passed" : ": FAILED");
     if (names_limits) line += "; limit " + limit;
     if (task.drop) line += "; drop " + compared_number(task.drop, true);
     if (task.interval) {

@@ -25,7 +25,7 @@ std::string notes_paragraph(const std::vector<std::string>& notes);
 
 std::string gate_paragraph(const results::Gate& gate);
 
-// Its first line, which begins with "Gate passed" or "Gate FAILED".
+// Its first sentence, which begins with "Gate passed" or "Gate FAILED".
 std::string gate_headline(const results::Gate& gate);
 
 }  // namespace muster::cli

@@ -5,6 +5,20 @@
 namespace muster::cli {
 namespace {
 
+Status change_if_kept(client::PoolClient& pool, const pb::PutExperiment& asked) {
+  MUSTER_TRY(const bool is_kept, keeps_experiments(pool));
+  if (is_kept) MUSTER_TRY_STATUS(pool.put_experiment(asked));
+  return {};
+}
+
+}  // namespace
+
+Result<bool> keeps_experiments(client::PoolClient& pool) {
+  const Status kept = pool.require_feature(pb::FEATURE_EXPERIMENTS, "keep experiments");
+  if (!kept && kept.error().code != Code::kUnsupported) return fail(kept.error());
+  return kept.has_value();
+}
+
 Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,
                                                      pb::GetExperiments asked) {
   std::vector<pb::Experiment> all;
@@ -21,32 +35,10 @@ Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,
   return all;
 }
 
-Status change_if_kept(client::PoolClient& pool, const pb::PutExperiment& asked) {
-  MUSTER_TRY(const bool is_kept, keeps_experiments(pool));
-  if (is_kept) MUSTER_TRY_STATUS(pool.put_experiment(asked));
-  return {};
-}
-
-}  // namespace
-
-Result<bool> keeps_experiments(client::PoolClient& pool) {
-  const Status kept = pool.require_feature(pb::FEATURE_EXPERIMENTS, "keep experiments");
-  if (!kept && kept.error().code != Code::kUnsupported) return fail(kept.error());
-  return kept.has_value();
-}
-
 Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
                                                       const std::string& name) {
   pb::GetExperiments asked;
   asked.set_name(name);
-  return list_experiments(pool, std::move(asked));
-}
-
-Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& pool,
-                                                         const std::string& job, uint32_t run) {
-  pb::GetExperiments asked;
-  asked.set_job(job);
-  asked.set_run(run);
   return list_experiments(pool, std::move(asked));
 }
 

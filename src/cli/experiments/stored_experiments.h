@@ -16,13 +16,13 @@ namespace muster::cli {
 // Whether the server keeps experiments. Without them, a name means only the runs that carry it.
 Result<bool> keeps_experiments(client::PoolClient& pool);
 
+// All that fit, the latest first, however many calls that takes.
+Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,
+                                                     pb::GetExperiments asked);
+
 // Those with a run of this name, or in this group.
 Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
                                                       const std::string& name);
-// Those with this run of the job, or with any if `run` is 0.
-Result<std::vector<pb::Experiment>> experiments_with_run(client::PoolClient& pool,
-                                                         const std::string& job, uint32_t run);
-
 // As many as one reply holds, the latest first.
 Result<std::vector<pb::Experiment>> recent_experiments(client::PoolClient& pool);
 // The one that started last. kNotFound: there is none.

@@ -17,6 +17,7 @@
 #include "client/model_shorthand.h"
 #include "eval/gguf_name.h"
 #include "eval/model_name.h"
+#include "results/summary/baseline_order.h"
 
 namespace muster::cli {
 namespace {
@@ -45,6 +46,40 @@ ModelNames split_model_list(const std::string& word) {
   return !parts.empty() && std::ranges::all_of(parts, is_model) ? parts : ModelNames{word};
 }
 
+// A name split into its text and its numbers, which compare by length and then by digits.
+struct NumberedName {
+  std::string text;
+  std::vector<std::pair<size_t, std::string>> numbers;
+};
+
+NumberedName split_numbers(std::string_view name) {
+  NumberedName split;
+  while (name.ends_with('/')) name.remove_suffix(1);
+  while (!name.empty()) {
+    const size_t digits = std::min(name.find_first_not_of("0123456789"), name.size());
+    split.text += digits > 0 ? '0' : name.front();
+    if (digits > 0) {
+      const size_t zeros = std::min(name.find_first_not_of('0'), digits);
+      split.numbers.emplace_back(digits - zeros, name.substr(zeros, digits - zeros));
+    }
+    name.remove_prefix(std::max<size_t>(digits, 1));
+  }
+  return split;
+}
+
+ModelNames in_step_order(const ModelNames& models) {
+  std::map<std::string, size_t> families;
+  std::set<std::tuple<size_t, decltype(NumberedName::numbers), std::string>> sorted;
+  for (const std::string& model : models) {
+    NumberedName split = split_numbers(model);
+    const size_t family = families.try_emplace(split.text, families.size()).first->second;
+    sorted.emplace(family, std::move(split.numbers), model);
+  }
+  ModelNames ordered;
+  for (const auto& entry : sorted) ordered.push_back(std::get<std::string>(entry));
+  return ordered;
+}
+
 Result<ModelNames> expand_model_pattern(const std::string& pattern) {
   glob_t found{};
   ModelNames paths;
@@ -59,7 +94,7 @@ Result<ModelNames> expand_model_pattern(const std::string& pattern) {
   const auto is_model = [](const std::string& path) {
     return is_directory(status_of_word(path)) || client::is_gguf_file(path);
   };
-  if (std::ranges::any_of(paths, is_model)) return paths;
+  if (std::ranges::any_of(paths, is_model)) return in_step_order(paths);
   return fail(Code::kNotFound, "no directory matches '" + pattern +
                                    "'; for checkpoints on the Hub, use --revisions A,B");
 }
@@ -126,40 +161,6 @@ Result<ModelNames> at_revisions(const ModelNames& names, const ModelNames& revis
   return models;
 }
 
-// A name split into its text and its numbers, which compare by length and then by digits.
-struct NumberedName {
-  std::string text;
-  std::vector<std::pair<size_t, std::string>> numbers;
-};
-
-NumberedName split_numbers(std::string_view name) {
-  NumberedName split;
-  while (name.ends_with('/')) name.remove_suffix(1);
-  while (!name.empty()) {
-    const size_t digits = std::min(name.find_first_not_of("0123456789"), name.size());
-    split.text += digits > 0 ? '0' : name.front();
-    if (digits > 0) {
-      const size_t zeros = std::min(name.find_first_not_of('0'), digits);
-      split.numbers.emplace_back(digits - zeros, name.substr(zeros, digits - zeros));
-    }
-    name.remove_prefix(std::max<size_t>(digits, 1));
-  }
-  return split;
-}
-
-ModelNames in_step_order(const ModelNames& models) {
-  std::map<std::string, size_t> families;
-  std::set<std::tuple<size_t, decltype(NumberedName::numbers), std::string>> sorted;
-  for (const std::string& model : models) {
-    NumberedName split = split_numbers(model);
-    const size_t family = families.try_emplace(split.text, families.size()).first->second;
-    sorted.emplace(family, std::move(split.numbers), model);
-  }
-  ModelNames ordered;
-  for (const auto& entry : sorted) ordered.push_back(std::get<std::string>(entry));
-  return ordered;
-}
-
 // The numbers in "m-Q8_0.gguf", "m-GPTQ-Int4" and "m-8bit" are no steps.
 bool is_named_quantized(const std::string& model) {
   constexpr std::string_view kMarks[] = {"0bit", "0-bit", "0bpw", "int0", "fp0", "w0a0", "q0"};
@@ -173,7 +174,22 @@ bool is_named_quantized(const std::string& model) {
   });
 }
 
+bool is_ranked_list(const ModelNames& models, bool is_varied) {
+  return is_varied || std::ranges::any_of(models, is_named_quantized);
+}
+
+ModelNames with_first(const std::string& first, ModelNames models) {
+  const auto place = std::ranges::find(models, first);
+  std::rotate(models.begin(), place, place + 1);
+  return models;
+}
+
 }  // namespace
+
+ModelNames in_table_order(const ModelNames& models, bool is_varied) {
+  const ModelNames sorted = in_step_order(models);
+  return is_ranked_list(models, is_varied) ? with_first(models.front(), sorted) : sorted;
+}
 
 Result<ModelList> list_models(const std::vector<std::string>& words,
                               const std::vector<std::string>& revisions, bool is_varied) {
@@ -185,14 +201,15 @@ Result<ModelList> list_models(const std::vector<std::string>& words,
     MUSTER_TRY(list.models, at_revisions(list.models, revisions));
   }
   if (list.models.empty()) return list;
-  const std::string first = list.models.front();
-  list.models = in_step_order(list.models);
+  list.typed = results::in_baseline_order(list.models);
   // A pattern names none of its matches first.
-  if (!is_model_pattern(split_model_list(words.front()).front()) &&
-      (is_varied || std::ranges::any_of(list.models, is_named_quantized))) {
-    const auto place = std::ranges::find(list.models, first);
-    std::rotate(list.models.begin(), place, place + 1);
+  if (is_model_pattern(split_model_list(words.front()).front())) {
+    list.models = in_step_order(list.models);
+    return list;
   }
+  if (is_ranked_list(list.models, is_varied))
+    list.typed = with_first(list.models.front(), list.typed);
+  list.models = in_table_order(list.models, is_varied);
   return list;
 }
 

@@ -36,10 +36,10 @@ inline CLI::Option* add_verbose_flag(CLI::App& command) {
 
 inline CLI::Option* add_group_by_flag(CLI::App& command, std::vector<std::string>& columns) {
   return command
-      .add_option(
-          "--group_by", columns,
-          "Also give a score with its interval for each value of this column of a benchmark file; "
-          "COLUMN[] counts a row under each of its tags")
+      .add_option("--group_by", columns,
+                  "Add a row with a score and its interval for each value of this column of a "
+                  "benchmark file; "
+                  "COLUMN[] counts a row under each of its tags")
       ->type_name("COLUMN")
       ->delimiter(',')
       ->allow_extra_args(false);

@@ -42,7 +42,7 @@ struct JobOutput {
 
 // Writes the files that `output` asks for, and returns the path of the results file. A run that is
 // not done has one only if a task was scored; otherwise the path is empty. `item_scores` are those
-// that this machine computed and the pool does not store. `grouped` is from read_grouped_scores().
+// that this machine computed and the pool does not store. `grouped` is from task_columns_json().
 Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
                              const std::vector<pb::ItemScores>& item_scores, const Json& grouped,
                              const results::TypedNames& names, const JobOutput& output,

@@ -43,8 +43,7 @@ Result<client::RunOptions> resolve_run_options(const RunFlags& options) {
   return run;
 }
 
-Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
-                                                const client::RunOptions& run) {
+Result<ModelList> resolve_models(const RunFlags& flags, const client::RunOptions& run) {
   if (!flags.revisions.empty() && !run.revision.empty()) {
     return fail(Code::kInvalidArgument, "give either --revisions or revision= in --model_args");
   }
@@ -59,7 +58,7 @@ Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
       get_or_null(flags.benchmark.settings, "task_type") == eval::kDivergenceTask;
   MUSTER_TRY(ModelList list, list_models(words, flags.revisions, has_baseline));
   std::ranges::for_each(list.notes, print_run_note);
-  return std::move(list.models);
+  return list;
 }
 
 // Checks that --tasks names built-in tasks, and prints the notes on them.
@@ -287,10 +286,12 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   if (plan.served) {
     MUSTER_TRY_STATUS(set_template_args(plan.run.options.lm_eval().template_args(), *plan.served));
     plan.served->proxy = flags.server.proxy;
-    plan.models = flags.lm_eval.llm_names;
+    plan.typed_models = plan.models = flags.lm_eval.llm_names;
     plan.keep = flags.keep;
   } else {
-    MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
+    MUSTER_TRY(ModelList list, resolve_models(flags, plan.run));
+    plan.models = std::move(list.models);
+    plan.typed_models = std::move(list.typed);
   }
   MUSTER_TRY(plan.scorer, ChosenScorer::from_flags(flags.scorer, plan.run, flags.server.proxy,
                                                    plan.served ? &plan.served->url : nullptr));

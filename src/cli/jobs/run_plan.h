@@ -39,10 +39,11 @@ struct RunFlags {
 
 // One job for each model of a command.
 struct RunPlan {
-  client::RunOptions run;               // pin_job() replaces its model.
-  std::vector<std::string> models;      // At least one, as in client::RunOptions::model.
-  std::vector<eval::TaskData> files;    // The user's own benchmarks. Empty: named tasks.
-  std::vector<std::string> model_args;  // As typed.
+  client::RunOptions run;                 // pin_job() replaces its model.
+  std::vector<std::string> models;        // At least one, as in client::RunOptions::model.
+  std::vector<std::string> typed_models;  // The same, as in ModelList::typed.
+  std::vector<eval::TaskData> files;      // The user's own benchmarks. Empty: named tasks.
+  std::vector<std::string> model_args;    // As typed.
   std::optional<client::ShareOptions> share;
   std::optional<client::ShareOptions> cache;  // Set if submit_job() only downloads the model.
   ChatFlags chat;

@@ -31,6 +31,7 @@ constexpr std::chrono::minutes kMaxIdleSubmitWait{5};
 std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
   std::vector<SweepJob> jobs;
   std::vector<std::string> members;  // Of the group that --name gives.
+  const std::vector<std::string>& typed = plans.front().typed_models;
   for (const std::string& model : plans.front().models) {
     size_t variants = 0;
     for (size_t index = 0; index < plans.size(); ++index) {
@@ -40,6 +41,8 @@ std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
                       .plan = index,
                       .variant = plan.variant,
                       .prompt = plan.prompt});
+      jobs.back().typed_place =
+          static_cast<size_t>(std::ranges::find(typed, model) - typed.begin());
       if (plan.part > 0) continue;
       members.push_back(model.substr(0, model.find_last_not_of('/') + 1));
       if (!plan.variant.is_null()) members.back() += "/v" + std::to_string(++variants);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdio>
 #include <iterator>
+#include <numeric>
 #include <set>
 #include <thread>
 #include <utility>
@@ -84,7 +85,7 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
                     .reason = job.error ? printable(job.error->message, 4000) : "",
                     .results_file = job.results_file.string(),
                     .run = std::move(run),
-                    .grouped = (deciding - job.part)->grouped,
+                    .grouped = (deciding - job.part)->grouped(),
                     .variant = job.variant});
   }
   return results::Summary(std::move(rows));
@@ -132,14 +133,16 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
 // run.
 std::vector<results::SummaryRow> rows_with_variants(const results::Summary& summary,
                                                     const std::optional<results::Ranking>& ranking,
-                                                    const std::vector<SweepJob>& jobs) {
+                                                    const SweepReader& reader) {
+  const std::span<const SweepJob> jobs = reader.jobs();
   const size_t parts = jobs.back().part + 1;
   std::vector<results::SummaryRow> rows = summary.rows();
   for (size_t i = 0; i < rows.size(); ++i) rows[i].variant = jobs[i * parts].shown_variant();
   if (!ranking) return rows;
   for (const results::Ranking::Task& task : ranking->tasks) {
     for (const results::Ranking::Row& row : task.rows) {
-      if (Json& variant = rows[row.index / parts].variant; variant.empty()) variant = row.variant;
+      if (Json& variant = rows[reader.job_of_run(row.index) / parts].variant; variant.empty())
+        variant = row.variant;
     }
   }
   return rows;
@@ -148,9 +151,9 @@ std::vector<results::SummaryRow> rows_with_variants(const results::Summary& summ
 // Empty unless two of the jobs have answers without a score.
 std::string how_to_compare_answers(const std::vector<SweepJob>& jobs) {
   std::vector<std::string> ids;
-  for (const SweepJob& job : jobs) {
-    if (std::ranges::any_of(job.row.result().tasks(), wire::is_ungraded))
-      ids.push_back(job.row.job());
+  for (const size_t index : typed_order(jobs)) {
+    if (std::ranges::any_of(jobs[index].row.result().tasks(), wire::is_ungraded))
+      ids.push_back(jobs[index].row.job());
   }
   if (ids.size() < 2 || !runs_are_kept()) return "";
   return "questions without targets get no score; to compare the answers: muster compare " +
@@ -221,6 +224,13 @@ bool are_template_notes_due(const SweepJob& job, const pb::JobRow& row) {
 
 }  // namespace
 
+std::vector<size_t> typed_order(std::span<const SweepJob> jobs) {
+  std::vector<size_t> order(jobs.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, {}, [&](size_t index) { return jobs[index].typed_place; });
+  return order;
+}
+
 Result<pb::JobRow> current_row(client::PoolClient& pool, const std::string& job,
                                const std::function<bool(const pb::JobUpdate&)>& keep_watching) {
   Result<pb::JobRow> row = fail(Code::kUnavailable, kLostServer);
@@ -272,11 +282,17 @@ void Sweep::print_event(const SweepJob& job, Json line) const {
 
 void Sweep::record_as(const RecordedCommand& command, const std::string& name) {
   recorder_.emplace(pool_, command, name);
-  for (const SweepJob& job : jobs_) recorder_->plan(job.model, job.variant, job.part, job.run_name);
+  for (const size_t index : typed_order(jobs_)) {
+    const SweepJob& job = jobs_[index];
+    recorder_->plan(job.model, job.variant, job.part, job.run_name);
+  }
 }
 
 void Sweep::record(const SweepJob& job, const std::string& id, uint32_t run) {
-  if (recorder_) recorder_->record(static_cast<size_t>(&job - jobs_.data()), id, run);
+  if (!recorder_) return;
+  const std::vector<size_t> order = typed_order(jobs_);
+  const auto place = std::ranges::find(order, static_cast<size_t>(&job - jobs_.data()));
+  recorder_->record(static_cast<size_t>(place - order.begin()), id, run);
 }
 
 Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
@@ -438,15 +454,15 @@ Status Sweep::write_model_files(const SweepJob& job) {
   std::vector<pb::ItemScores> item_scores;
   for (const SweepJob& part : parts)
     item_scores.insert(item_scores.end(), part.item_scores.begin(), part.item_scores.end());
-  Json& grouped = parts.front().grouped;
   Status status;  // The files are written even if the scores cannot be grouped.
-  if (has_scores(runs)) {
-    status = read_grouped_scores(pool_, runs, item_scores, output_.group_by, output_.lead)
-                 .map([&](const Json& scores) { grouped = scores; });
+  if (has_scores(runs) && !job.lacks_columns) {
+    status =
+        read_run_columns(pool_, runs, item_scores, output_.group_by, output_.lead)
+            .map([&](results::TaskColumns&& read) { parts.front().columns = std::move(read); });
   }
   if (output_.output_path.empty()) return status;
-  MUSTER_TRY(const Path file,
-             write_job_files(pool_, runs, item_scores, grouped, job.names, output_, view_));
+  MUSTER_TRY(const Path file, write_job_files(pool_, runs, item_scores, parts.front().grouped(),
+                                              job.names, output_, view_));
   for (SweepJob& part : parts) part.results_file = file;
   return status;
 }
@@ -589,13 +605,13 @@ void Sweep::print_model_lines() {
   for (const SweepJob* job : failed) {
     Json line = done_line(job->row);
     if (job == failed.back() && has_scores(runs))
-      line["partial"] = results_fields(pool_, runs, jobs_.front().names, jobs_.front().grouped);
+      line["partial"] = results_fields(pool_, runs, jobs_.front().names, jobs_.front().grouped());
     print_event(*job, std::move(line));
   }
   if (!failed.empty() || runs.size() < jobs_.size()) return;
   Json line{{"type", "done"}, {"state", "done"}};
   const SweepJob* quoted = job_with_example(jobs_);
-  line.update(results_fields(pool_, runs, jobs_.front().names, jobs_.front().grouped,
+  line.update(results_fields(pool_, runs, jobs_.front().names, jobs_.front().grouped(),
                              quoted != nullptr ? quoted->example : ""));
   print_json_line(line);
 }
@@ -606,13 +622,12 @@ void Sweep::print_model_results() {
   if (!has_scores(runs)) return;
   if (SweepReader reader(pool_, jobs_, output_); ends_with_summary(reader)) {
     print_terminal_summary(reader, std::nullopt, output_, experiment_id());
-    std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
     return;
   }
   const pb::JobRow joined = joined_run(runs);
   std::printf("%s", results_table(joined).c_str());
   if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
-  std::printf("%s", grouped_scores_text(jobs_.front().grouped).c_str());
+  std::printf("%s", grouped_scores_text(jobs_.front().grouped()).c_str());
   std::fflush(stdout);
   for (const std::string& advice : partial_run_advice(joined)) view_.say(advice);
   for (const SweepJob& job : jobs_) {
@@ -653,7 +668,7 @@ Status Sweep::print_summary() {
                            return job.row.has_result() && !job.error &&
                                   std::ranges::none_of(job.row.result().tasks(), wire::is_ungraded);
                          });
-  const auto rows = rows_with_variants(summary, ranking, jobs_);
+  const auto rows = rows_with_variants(summary, ranking, reader);
   const std::string scores = summary_text(rows);
   const std::string ranks = is_ranked ? ranking_text(*ranking) : "";
   // Write the files before the table, because stdout may be a closed pipe.
@@ -679,11 +694,9 @@ Status Sweep::print_summary() {
     line["summary"] = results::summary_json(reader.models(), reader.summary());
     if (reader.models().size() == 1 && exit_status())
       line["joined"] =
-          results_fields(pool_, ended_runs(jobs_), jobs_.back().names, jobs_.back().grouped);
+          results_fields(pool_, ended_runs(jobs_), jobs_.back().names, jobs_.back().grouped());
     print_json_line(line);
   } else if (is_summarized) {
-    if (const std::string grouped = grouped_summary_text(rows); !grouped.empty())
-      std::printf("%s\n", grouped.c_str());
     print_terminal_summary(reader, ranking, output_, experiment_id());
   } else {
     if (!ranks_all || !invocation().is_brief) {
@@ -694,8 +707,9 @@ Status Sweep::print_summary() {
     }
     std::printf("%s%s", ranks.c_str(), grouped_summary_text(rows).c_str());
     std::fflush(stdout);
-    std::printf("%s",
-                verdict_paragraph(reader.summary(), invocation().is_brief && !ranks_all).c_str());
+    const results::ExperimentSummary whole = reader.summary();
+    std::printf("%s%s", value_changes_paragraph(whole).c_str(),
+                verdict_paragraph(whole, invocation().is_brief && !ranks_all).c_str());
     std::fflush(stdout);
     name_next_steps();
   }

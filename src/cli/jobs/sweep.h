@@ -17,6 +17,7 @@
 #include "client/pool_client.h"
 #include "results/ranking/ranking.h"
 #include "results/results_file.h"
+#include "results/task_columns.h"
 #include "wire/pb.h"
 
 namespace muster::cli {
@@ -39,13 +40,17 @@ struct SweepJob {
   EarlyScores early_scores;
   std::vector<pb::ItemScores> item_scores;  // As in client::ScoredRun.
   std::string example;                      // See quoted_disagreement().
-  Json grouped{};                           // The scores of --group_by, in a model's first job.
+  results::TaskColumns columns{};           // Those of --group_by, in a model's first job.
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
   Json found_variant{};  // Without `variant`: how it differs from the other jobs. Only for labels.
   std::string own_page{};     // As in pb::SubmitReply.
   bool was_finished = false;  // The pool already had its result.
   bool has_read_notes = false;
+  size_t typed_place = 0;      // Of its model, as in ModelList::typed.
+  bool lacks_columns = false;  // --group_by applies only to other jobs of `muster results`.
+
+  [[nodiscard]] Json grouped() const { return results::task_columns_json(columns); }
 
   [[nodiscard]] const Json& shown_variant() const {
     return variant.is_null() ? found_variant : variant;
@@ -56,6 +61,9 @@ struct SweepJob {
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
 };
+
+// The indices of the jobs, beginning with those of the baseline.
+std::vector<size_t> typed_order(std::span<const SweepJob> jobs);
 
 // The job's latest run, with its progress. `job` is a whole id. With `keep_watching`, it returns
 // the first update for which that is false.

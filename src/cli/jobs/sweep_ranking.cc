@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -17,7 +18,7 @@ namespace muster::cli {
 SweepReader::SweepReader(client::PoolClient& pool, std::span<const SweepJob> jobs,
                          const JobOutput& output)
     : pool_(pool), jobs_(jobs), lead_(output.lead), layout_(output.models), places_(jobs.size()) {
-  for (size_t i = 0; output.models.empty() && i < jobs.size(); ++i) {
+  for (const size_t i : output.models.empty() ? typed_order(jobs) : std::vector<size_t>()) {
     if (jobs[i].part == 0) layout_.push_back({jobs[i].model, jobs[i].variant});
     layout_.back().jobs.push_back(i);
   }
@@ -38,12 +39,19 @@ SweepReader::SweepReader(client::PoolClient& pool, std::span<const SweepJob> job
     }
     models_.push_back(std::move(model));
   }
+  order_.resize(jobs.size());
+  std::iota(order_.begin(), order_.end(), 0);
+  if (models_[places_.front().model].name == models_.front().name) return;
+  std::stable_partition(order_.begin(), order_.end(), [&](size_t job) {
+    return models_[places_[job].model].name == models_.front().name;
+  });
 }
 
 std::vector<results::RankedRun> SweepReader::runs_so_far() const {
   std::vector<results::RankedRun> runs;
-  for (const SweepJob& job : jobs_) {
-    const Place& place = places_[runs.size()];
+  for (const size_t index : order_) {
+    const SweepJob& job = jobs_[index];
+    const Place& place = places_[index];
     runs.push_back({job.model, models_[place.model].parts[place.part].row, runs.size() - job.part});
   }
   return runs;
@@ -88,12 +96,15 @@ std::vector<results::RankedRun> SweepReader::runs() {
 
 results::ExperimentSummary SweepReader::summary() {
   if (models_.size() > 1) read_items();
-  return summarize_readable(models_, lead_);
+  results::TaskColumns columns;
+  for (const size_t job : layout_.front().jobs)
+    columns.insert(columns.end(), jobs_[job].columns.begin(), jobs_[job].columns.end());
+  return summarize_readable(models_, lead_, columns);
 }
 
-Result<std::span<const results::RunItems>> SweepReader::items_of(size_t job) {
+Result<std::span<const results::RunItems>> SweepReader::items_of(size_t run) {
   read_items();
-  const Place& place = places_[job];
+  const Place& place = places_[order_[run]];
   MUSTER_TRY_STATUS(place.read);
   return std::span<const results::RunItems>(&models_[place.model].parts[place.part], 1);
 }
@@ -104,8 +115,8 @@ Result<std::vector<results::TaskComparison>> SweepReader::compare(size_t a, size
   return compare_readable(of_a, of_b, "", lead_);
 }
 
-Result<results::AnswerSource> SweepReader::answers(size_t job, const std::string& task) {
-  MUSTER_TRY(const auto items, items_of(job));
+Result<results::AnswerSource> SweepReader::answers(size_t run, const std::string& task) {
+  MUSTER_TRY(const auto items, items_of(run));
   return open_answers(items, task);
 }
 
@@ -116,7 +127,7 @@ std::optional<results::Ranking> read_sweep_ranking(SweepReader& reader) {
   const std::vector<results::RankedRun> runs = reader.runs();
   const bool is_quantized = results::has_quantized_model(runs);
   const auto is_done = [](const SweepJob& job) { return job.row.state() == pb::JOB_STATE_DONE; };
-  if (std::ranges::all_of(jobs.first(jobs.back().part + 1), is_done)) {
+  if (std::ranges::all_of(jobs.subspan(reader.job_of_run(0), jobs.back().part + 1), is_done)) {
     const auto pair = [&](size_t a, size_t b) { return reader.compare(a, b); };
     const auto answers = [&](size_t job, const std::string& task) {
       return reader.answers(job, task);

@@ -15,8 +15,8 @@
 
 namespace muster::cli {
 
-// Reads the finished jobs of a sweep, by the gradings that they show. Arguments are indices of
-// jobs.
+// Reads the finished jobs of a sweep, by the gradings that they show. The arguments of its methods
+// are indices into runs(), which has the baseline's jobs first, and then the others in their order.
 class SweepReader {
  public:
   // `pool` and `jobs` must outlive the reader, which must outlive the sources that it opens.
@@ -25,7 +25,8 @@ class SweepReader {
   [[nodiscard]] std::span<const SweepJob> jobs() const { return jobs_; }
   [[nodiscard]] std::span<const results::ModelResult> models() const { return models_; }
   [[nodiscard]] wire::Lead lead() const { return lead_; }
-  [[nodiscard]] size_t model_of(size_t job) const { return places_[job].model; }
+  [[nodiscard]] size_t job_of_run(size_t run) const { return order_[run]; }
+  [[nodiscard]] size_t model_of(size_t run) const { return places_[order_[run]].model; }
   // Whether the jobs measure a KL divergence, or have a quantized model after the first.
   [[nodiscard]] bool compares_files() const;
   // Whether they do that, or are variants.
@@ -35,7 +36,7 @@ class SweepReader {
   std::vector<results::RankedRun> runs();
   results::ExperimentSummary summary();
   Result<std::vector<results::TaskComparison>> compare(size_t a, size_t b);
-  Result<results::AnswerSource> answers(size_t job, const std::string& task);
+  Result<results::AnswerSource> answers(size_t run, const std::string& task);
 
  private:
   struct Place {
@@ -45,7 +46,7 @@ class SweepReader {
 
   void read_items();
   [[nodiscard]] std::vector<results::RankedRun> runs_so_far() const;
-  Result<std::span<const results::RunItems>> items_of(size_t job);  // It has one element.
+  Result<std::span<const results::RunItems>> items_of(size_t run);  // It has one element.
 
   client::PoolClient& pool_;
   std::span<const SweepJob> jobs_;
@@ -53,6 +54,7 @@ class SweepReader {
   std::vector<ModelJobs> layout_;
   std::vector<results::ModelResult> models_;
   std::vector<Place> places_;  // By job.
+  std::vector<size_t> order_;  // The job of each run.
   bool has_items_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "cli/jobs/sweep_summary.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cctype>
 #include <cstdio>
@@ -13,10 +14,15 @@
 #include "cli/output/invocation.h"
 #include "cli/output/job_list.h"
 #include "cli/output/plot_link.h"
+#include "cli/output/shell_word.h"
 #include "cli/output/terminal.h"
 #include "cli/summary/summary_text.h"
+#include "results/comparison/comparison_words.h"
+#include "wire/results/document_count.h"
 #include "wire/results/full_run_time.h"
 #include "wire/results/partial_result.h"
+#include "wire/runs/submitters.h"
+#include "wire/short_id.h"
 
 namespace muster::cli {
 namespace {
@@ -54,6 +60,44 @@ std::vector<std::string> summary_hints(std::span<const SweepJob> jobs, const Job
   return hints;
 }
 
+// What `muster compare` takes for a model's job with such a task. Empty if it has none.
+std::string name_of_unscored_job(const results::ModelResult& model) {
+  for (const results::RunItems& part : model.parts) {
+    if (std::ranges::none_of(part.row.result().tasks(), wire::is_ungraded)) continue;
+    const std::string name = wire::own_run_name(part.row);
+    return name.empty() ? wire::short_id(part.row.job()) : shell_word(name);
+  }
+  return "";
+}
+
+// Tasks without targets have no row, so these lines say what became of them.
+void add_unscored_tasks(std::span<const results::ModelResult> models, const std::string& experiment,
+                        SummaryFooter& footer) {
+  std::vector<std::string> tasks;
+  int64_t count = 0;
+  for (const results::RunItems& part : models.front().parts) {
+    for (const pb::TaskResult& task : part.row.result().tasks()) {
+      if (!wire::is_ungraded(task)) continue;
+      tasks.push_back(task.task());
+      count += wire::document_count(task);
+    }
+  }
+  if (tasks.empty()) return;
+  footer.remarks.push_back(
+      fmt::format("{}: {} {} answered. Without targets there is no score; --scorer judge:MODEL "
+                  "with --rubric gives one.",
+                  results::names_in_words(tasks), results::in_thousands(count),
+                  count == 1 ? "question" : "questions"));
+  const std::string first = name_of_unscored_job(models.front()),
+                    last = name_of_unscored_job(models.back());
+  if (models.size() < 2 || last.empty() || !runs_are_kept()) return;
+  const bool is_named = !wire::own_run_name(models.front().parts.front().row).empty();
+  const bool takes_experiment = models.size() == 2 && !experiment.empty() && !is_named;
+  footer.hints.push_back("Compare the answers: muster compare " +
+                         (takes_experiment ? wire::short_id(experiment) : first + " " + last) +
+                         invocation().pool_flags + " --show changed");
+}
+
 }  // namespace
 
 bool ends_with_summary(const SweepReader& reader) {
@@ -62,7 +106,7 @@ bool ends_with_summary(const SweepReader& reader) {
   const auto needs_own_table = [&](const SweepJob& job) {
     return has_provisional_scores(job.row) ||
            std::ranges::any_of(wire::scores_of(job.row).tasks(), [&](const pb::TaskResult& task) {
-             return task.metrics().empty() || task.provisional() ||
+             return (task.metrics().empty() && !wire::is_ungraded(task)) || task.provisional() ||
                     (task.listed_tokens() > 0 && !compares_files);
            });
   };
@@ -77,8 +121,9 @@ void print_terminal_summary(SweepReader& reader, const std::optional<results::Ra
                             const JobOutput& output, const std::string& experiment) {
   const results::ExperimentSummary summary = reader.summary();
   ScreenText screen = ScreenText::for_stdout();
-  const SummaryFooter footer{runs_locally() ? !computes_alone() : !output.is_local,
-                             summary_hints(reader.jobs(), output, experiment)};
+  SummaryFooter footer{runs_locally() ? !computes_alone() : !output.is_local,
+                       summary_hints(reader.jobs(), output, experiment)};
+  add_unscored_tasks(reader.models(), experiment, footer);
   if (ranking && reader.models().size() > 1 && reader.compares_files()) {
     add_ranking(*ranking, screen);
     add_summary_end(summary, footer, screen);

@@ -8,8 +8,8 @@
 
 namespace muster::cli {
 
-// Whether the command ends with the terminal's summary. Scores that are not final and tasks without
-// a score have tables of their own.
+// Whether the command ends with the terminal's summary. Scores that are not final have tables of
+// their own.
 bool ends_with_summary(const SweepReader& reader);
 
 // Answers that cannot be read give a warning. Quantized files and KL divergences show `ranking` in

@@ -98,6 +98,15 @@ std::string scored_text_paragraph(const client::ScoredResponses& scored, size_t 
          listed_field("response: ", marked_excerpt(set.texts[text].text, grade, kListedTextBytes));
 }
 
+std::vector<std::string> scored_notes(const client::ScoredResponses& scored) {
+  std::vector<std::string> notes = scored.notes;
+  pb::TaskResult counts;
+  for (const pb::Grade& grade : scored.grades) wire::count_grade(grade, counts);
+  if (const std::string misses = wire::misses_in_words(counts); !misses.empty())
+    notes.insert(notes.begin(), misses);
+  return notes;
+}
+
 void ScoreSummary::add(const client::ScoredResponses& scored) {
   for (bool is_first = true; const pb::Metric& metric : scored.metrics) {
     const std::string name =
@@ -108,11 +117,8 @@ void ScoreSummary::add(const client::ScoredResponses& scored) {
                      is_first ? std::to_string(scored.grades.size()) : ""});
     is_first = false;
   }
-  pb::TaskResult counts;
-  for (const pb::Grade& grade : scored.grades) wire::count_grade(grade, counts);
-  if (const std::string misses = wire::misses_in_words(counts); !misses.empty())
-    notes_.push_back(scored_title(scored) + ": " + misses);
-  for (const std::string& note : scored.notes) notes_.push_back(scored_title(scored) + ": " + note);
+  for (const std::string& note : scored_notes(scored))
+    notes_.push_back(scored_title(scored) + ": " + note);
 }
 
 std::string ScoreSummary::text() const {

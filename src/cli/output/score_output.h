@@ -16,6 +16,9 @@ Json scored_text_json(const client::ScoredResponses& scored, size_t text);
 // A paragraph with the text's place, target and reason, and the text with its answer marked.
 std::string scored_text_paragraph(const client::ScoredResponses& scored, size_t text);
 
+// The causes of the misses, and the scorer's notes.
+std::vector<std::string> scored_notes(const client::ScoredResponses& scored);
+
 // The table of all tasks, with their misses and notes below it.
 class ScoreSummary {
  public:

@@ -31,6 +31,9 @@ class ScreenText {
 
   // As lines_of_words() breaks it.
   void add_paragraph(const std::string& text, Ink ink = Ink::kPlain);
+  // One line with its spaces. It must fit.
+  void add_line(const std::string& text) { text_ += text + "\n"; }
+
   // Aligns the cells, without a frame and without the empty columns. Rows have equally many cells.
   // The first column is shortened if that makes the rows fit. Otherwise the columns that have no
   // room continue in a further block.

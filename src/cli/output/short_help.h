@@ -13,7 +13,8 @@ struct ShortHelp {
 
 inline constexpr ShortHelp kShortHelps[] = {
     {"muster", "run view jobs results compare score ls serve worker up",
-     "  muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU\n"
+     "  muster run --local HuggingFaceTB/SmolLM2-135M-Instruct --tasks questions.csv "
+     "--apply_chat_template\n"
      "  muster view\n"},
     {"muster run",
      "--local --llm_name --tasks --apply_chat_template --limit --subset --num_fewshot --scorer "
@@ -33,7 +34,8 @@ inline constexpr ShortHelp kShortHelps[] = {
     {"muster score", "--local --show --scorer --task --gold_column --response_column --json",
      "  muster score --local first --show misses\n"
      "  muster score answers.csv --scorer number\n"},
-    {"muster compare", "--local --show --task --metric --grading --html --json"},
+    {"muster compare",
+     "--local --show --max_drop --group_by --task --metric --grading --html --json"},
     {"muster requests", "--limit --num_fewshot --prompt --llm_name --apply_chat_template"},
     {"muster worker", "--ip --port --token_file --owner --device --threads --memory --hours"},
     {"muster doctor", "--ip --port --token_file --device --benchmark --json"},

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/runs/model_jobs.h"
+#include "cli/runs/run_store.h"
 #include "client/pool_client.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
@@ -14,16 +14,22 @@
 namespace muster::cli {
 
 struct NamedRuns {
-  std::vector<pb::ExperimentEntry> entries;  // As from wire::resolve_name().
-  // Their runs that exist, in order and each once. A row's own name is the one that it has here.
+  std::vector<pb::ExperimentEntry> entries;  // As from wire::resolve_name(). The baseline is first.
+  // Their runs that exist, each once, in the order in which their command has submitted them. A
+  // row's own name is the one that it has here.
   std::vector<pb::JobRow> rows;
 };
-// What a name means. Empty: the text names nothing, and may be an id or a model. kNotFound: all
-// its runs are missing.
-Result<NamedRuns> find_named_runs(client::PoolClient& pool, const std::string& text);
 
-// The same for the entries of the caller's latest experiment.
-Result<NamedRuns> find_latest_runs(client::PoolClient& pool);
+// What a name means. A training's name is its last checkpoint, unless `as_training` asks for all.
+// Empty: the text names nothing, and may be an id or a model. kNotFound: all its runs are missing.
+Result<NamedRuns> find_named_runs(RunStore& store, const std::string& text,
+                                  bool as_training = false);
+
+// The same for all entries of an experiment.
+Result<NamedRuns> runs_of_experiment(RunStore& store, const pb::Experiment& experiment);
+
+// The same for one of its entries.
+Result<NamedRuns> runs_of_entry(RunStore& store, const pb::ExperimentEntry& entry);
 
 // The rows of a name, with a warning for each run that is missing.
 Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const std::string& text);
@@ -34,19 +40,8 @@ std::string missing_runs_note(const std::string& text, const NamedRuns& runs);
 // Makes `name` the row's own name, unless it is empty.
 void show_under_name(const std::string& name, pb::JobRow& row);
 
-struct ResolvedJob {
-  std::string job;   // JOB.RUN, or a text that names no run, for the server to judge.
-  std::string name;  // Empty if the text was no name.
-};
-struct ResolvedJobs {
-  std::vector<ResolvedJob> jobs;
-  std::vector<ModelJobs> models;
-};
-// Replaces each name by its runs, and each model by those of its latest command. No text at all
-// stands for the latest experiment.
-Result<ResolvedJobs> resolve_jobs(client::PoolClient& pool, const std::vector<std::string>& texts);
-// The same where only one job makes sense. kInvalidArgument lists the jobs of a group.
-Result<std::string> resolve_job(client::PoolClient& pool, const std::string& text);
+// kInvalidArgument, with a list of the jobs that `text` fits.
+Error ambiguous_jobs(const std::string& text, std::vector<pb::JobRow> rows);
 
 // `job` is a whole id.
 Result<pb::JobRow> find_latest_run(client::PoolClient& pool, const std::string& job);

@@ -11,6 +11,7 @@
 #include "results/comparison/rules_editions.h"
 #include "results/item_scores.h"
 #include "results/summary/model_pairs.h"
+#include "results/summary/value_rows.h"
 #include "wire/results/merge_scores.h"
 #include "wire/route.h"
 
@@ -70,7 +71,8 @@ results::CompareSources readable_sources(const std::string& metric, wire::Lead l
       },
       .with_groups = true,
       .lead = lead,
-      .answers = compared_chunks};
+      .answers = compared_chunks,
+      .texts = compared_chunks};
 }
 
 Result<results::Regrading> regrade_readable(RunItems& run) {
@@ -96,10 +98,12 @@ RunItems readable_in_pool(client::PoolClient& pool, RunItems run) {
 
 Result<std::vector<results::TaskComparison>> compare_readable(
     std::span<const RunItems> a, std::span<const RunItems> b, const std::string& metric,
-    wire::Lead lead, results::Insight insight, KnownQuestions* known) {
+    wire::Lead lead, results::Insight insight, KnownQuestions* known,
+    const results::SideNames& names) {
   Status failure;
   results::CompareSources sources = readable_sources(metric, lead, known, failure);
   sources.insight = [insight](const std::string&) { return insight; };
+  sources.names = names;
   auto tasks = results::compare_runs(a, b, sources);
   MUSTER_TRY_STATUS(failure);
   return tasks;
@@ -112,17 +116,29 @@ Status align_readable(std::span<results::ModelResult> models) {
 }
 
 results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,
-                                              wire::Lead lead) {
+                                              wire::Lead lead,
+                                              std::span<const results::TaskColumn> columns) {
   KnownQuestions known;
-  const auto compare = [&](const results::ModelResult& a, const results::ModelResult& b) {
-    auto paired = compare_readable(a.parts, b.parts, "", lead, results::Insight::kBits, &known);
+  const auto compare = [&](const results::ModelResult& a, const results::ModelResult& b,
+                           const results::SideNames& names) {
+    auto paired =
+        compare_readable(a.parts, b.parts, "", lead, results::Insight::kBits, &known, names);
     // Only the first model's questions are needed again.
     for (const RunItems& part : b.parts) {
       for (const pb::TaskResult& task : part.row.result().tasks()) known.erase(&task);
     }
     return paired;
   };
-  return results::pair_and_summarize(models, {regrade_readable, compare}, lead);
+  return results::pair_and_summarize(models, {regrade_readable, compare}, lead, columns);
+}
+
+Result<results::TaskColumns> read_readable_columns(const results::ModelResult& model,
+                                                   const std::vector<std::string>& names,
+                                                   wire::Lead lead) {
+  return results::read_model_columns(model, names, lead,
+                                     [](const RunItems& run, const std::string& task) {
+                                       return open_answers({&run, 1}, task);
+                                     });
 }
 
 Result<results::AnswerSource> open_answers(std::span<const RunItems> parts,

@@ -10,6 +10,7 @@
 #include "results/answer_row.h"
 #include "results/comparison/run_comparison.h"
 #include "results/summary/experiment_summary.h"
+#include "results/task_columns.h"
 
 // Compares runs whose items a client can read.
 namespace muster::cli {
@@ -25,14 +26,20 @@ using KnownQuestions = std::map<const pb::TaskResult*, results::TaskQuestions>;
 Result<std::vector<results::TaskComparison>> compare_readable(
     std::span<const results::RunItems> a, std::span<const results::RunItems> b,
     const std::string& metric, wire::Lead lead, results::Insight insight = results::Insight::kBits,
-    KnownQuestions* known = nullptr);
+    KnownQuestions* known = nullptr, const results::SideNames& names = {});
 
 // results::align_rules_editions(), with its notes on stderr. The only error is an interruption.
 Status align_readable(std::span<results::ModelResult> models);
 
 // results::pair_and_summarize().
 results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,
-                                              wire::Lead lead);
+                                              wire::Lead lead,
+                                              std::span<const results::TaskColumn> columns = {});
+
+// results::read_model_columns().
+Result<results::TaskColumns> read_readable_columns(const results::ModelResult& model,
+                                                   const std::vector<std::string>& names,
+                                                   wire::Lead lead);
 
 // A finished task of one of these runs, which have their readers and must outlive the result.
 // kNotFound: none has it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 #include <map>
 #include <set>
 #include <tuple>
@@ -12,8 +13,10 @@
 #include "client/model_shorthand.h"
 #include "eval/gguf_name.h"
 #include "eval/model_name.h"
+#include "results/comparison/comparison_words.h"
 #include "results/results_file.h"
 #include "results/run_settings.h"
+#include "results/summary/model_result.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
@@ -145,6 +148,31 @@ Status check_one_model(const JobRows& rows, const std::string& text) {
                                           "; give the revision, more of the path, or a job id");
 }
 
+// `rows` are those among `jobs` that `text` fits.
+Result<JobRows> latest_finished_runs(const pb::JobList& jobs, JobRows rows,
+                                     const std::string& text) {
+  if (rows.empty()) {
+    return fail(Code::kNotFound, "no job, experiment or model is called '" + text + "'" +
+                                     (jobs.left_out() == 0 ? "; 'muster jobs' lists them"
+                                                           : " among the latest " +
+                                                                 std::to_string(jobs.rows_size()) +
+                                                                 " jobs; give the job's id"));
+  }
+  prefer_rows(rows, [](const auto& row) { return results::typed_names(row).revision == "main"; });
+  const pb::JobRow latest = rows.front();
+  std::erase_if(rows, [](const auto& row) { return row.state() != pb::JOB_STATE_DONE; });
+  if (rows.empty()) {
+    return fail(Code::kFailed, "'" + text + "' has no finished job; the state of its latest, " +
+                                   latest.job() + ", is " + std::string(wire::state_word(latest)));
+  }
+  prefer_rows(rows, [](const auto& row) { return !wire::has_options(row.model().options()); });
+  prefer_rows(rows, [](const auto& row) { return row.request().options().dtype().empty(); });
+  MUSTER_TRY_STATUS(check_one_model(rows, text));
+  const std::string commit = rows.front().model().commit();
+  std::erase_if(rows, [&](const auto& row) { return row.model().commit() != commit; });
+  return rows;
+}
+
 struct ScoredTask {
   int64_t documents = 0;
   int32_t shots = 0;
@@ -206,27 +234,31 @@ bool may_be_job_id(const std::string& text) {
 }
 
 Result<std::vector<pb::JobRow>> find_model_runs(const pb::JobList& jobs, const std::string& text) {
-  JobRows rows = rows_named(jobs, text);
-  if (rows.empty()) {
-    const std::string where = jobs.left_out() == 0
-                                  ? "in this pool; 'muster jobs' lists them"
-                                  : "among the pool's latest " + std::to_string(jobs.rows_size()) +
-                                        " jobs; give the job's id";
-    return fail(Code::kNotFound, "no job '" + text + "' and no model of that name is " + where);
+  return latest_finished_runs(jobs, rows_named(jobs, text), text);
+}
+
+Result<std::vector<pb::JobRow>> find_short_model_runs(const pb::JobList& jobs,
+                                                      const std::string& text) {
+  std::set<std::string> whole_names;
+  JobRows labelled;
+  for (const pb::JobRow& row : jobs.rows()) {
+    const std::string label = wire::model_label(row.model());
+    const std::vector<results::ModelResult> alone{{label, {}}};
+    if (text == label || text == results::short_names(alone).front()) labelled.push_back(row);
+    const std::string name = row.model().path().empty()
+                                 ? row.model().name()
+                                 : wire::shared_hub_name(row.model(), row.model().path());
+    if (const size_t slash = name.rfind('/'); slash != std::string::npos)
+      whole_names.insert(name.substr(0, slash + 1) + text);
   }
-  prefer_rows(rows, [](const auto& row) { return results::typed_names(row).revision == "main"; });
-  const pb::JobRow latest = rows.front();
-  std::erase_if(rows, [](const auto& row) { return row.state() != pb::JOB_STATE_DONE; });
-  if (rows.empty()) {
-    return fail(Code::kFailed, "'" + text + "' has no finished job; the state of its latest, " +
-                                   latest.job() + ", is " + std::string(wire::state_word(latest)));
-  }
-  prefer_rows(rows, [](const auto& row) { return !wire::has_options(row.model().options()); });
-  prefer_rows(rows, [](const auto& row) { return row.request().options().dtype().empty(); });
-  MUSTER_TRY_STATUS(check_one_model(rows, text));
-  const std::string commit = rows.front().model().commit();
-  std::erase_if(rows, [&](const auto& row) { return row.model().commit() != commit; });
-  return rows;
+  std::erase_if(whole_names,
+                [&](const std::string& name) { return rows_named(jobs, name).empty(); });
+  if (whole_names.empty()) return latest_finished_runs(jobs, std::move(labelled), text);
+  if (whole_names.size() == 1) return find_model_runs(jobs, *whole_names.begin());
+  return fail(Code::kInvalidArgument,
+              "'" + text + "' fits " +
+                  results::names_in_words({whole_names.begin(), whole_names.end()}) +
+                  "; give one of those");
 }
 
 RunPair best_pair(const std::vector<pb::JobRow>& of_a, const std::vector<pb::JobRow>& of_b,
@@ -245,6 +277,23 @@ RunPair best_pair(const std::vector<pb::JobRow>& of_a, const std::vector<pb::Job
     }
   }
   return best;
+}
+
+std::vector<RunPair> pairs_with_task(const std::vector<pb::JobRow>& of_a,
+                                     const std::vector<pb::JobRow>& of_b, const std::string& task) {
+  std::vector<std::map<std::string, ScoredTask>> tasks_of_b;
+  for (const pb::JobRow& b : of_b) tasks_of_b.push_back(scored_tasks(b, task));
+  std::multimap<TaskOverlap, RunPair, std::greater<>> by_overlap;  // Equal keys keep their order.
+  for (const pb::JobRow& a : of_a) {
+    const auto tasks_of_a = scored_tasks(a, task);
+    for (size_t i = 0; i < of_b.size(); ++i) {
+      if (const TaskOverlap overlap = overlap_of(tasks_of_a, tasks_of_b[i]); overlap.tasks > 0)
+        by_overlap.emplace(overlap, RunPair{&a, &of_b[i]});
+    }
+  }
+  std::vector<RunPair> pairs;
+  for (const auto& entry : by_overlap) pairs.push_back(entry.second);
+  return pairs;
 }
 
 }  // namespace muster::cli

@@ -32,6 +32,10 @@ bool may_be_job_id(const std::string& text);
 // text fits several models, which the message lists.
 Result<std::vector<pb::JobRow>> find_model_runs(const pb::JobList& jobs, const std::string& text);
 
+// The same for a name as a summary prints it: without its organization, or with its options.
+Result<std::vector<pb::JobRow>> find_short_model_runs(const pb::JobList& jobs,
+                                                      const std::string& text);
+
 struct RunPair {
   const pb::JobRow *a = nullptr, *b = nullptr;
 };
@@ -40,5 +44,9 @@ struct RunPair {
 // list may be empty.
 RunPair best_pair(const std::vector<pb::JobRow>& of_a, const std::vector<pb::JobRow>& of_b,
                   const std::string& task);
+
+// All pairs of runs that both have the task, in that order of preference.
+std::vector<RunPair> pairs_with_task(const std::vector<pb::JobRow>& of_a,
+                                     const std::vector<pb::JobRow>& of_b, const std::string& task);
 
 }  // namespace muster::cli

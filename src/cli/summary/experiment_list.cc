@@ -31,6 +31,7 @@ struct ListedExperiment {
   int64_t started_at_ms = 0;
   std::vector<results::ModelResult> models{};
   std::vector<const pb::JobRow*> runs{};  // Those that exist.
+  std::string id{};                       // Empty for a run that is in no experiment.
 
   [[nodiscard]] bool is_in_progress() const {
     return std::ranges::any_of(runs, [](const pb::JobRow* row) {
@@ -41,6 +42,7 @@ struct ListedExperiment {
 
 ListedExperiment with_listed_runs(const pb::Experiment& experiment, const pb::JobList& list) {
   ListedExperiment listed{experiment.name(), experiment.started_at_ms()};
+  listed.id = experiment.id();
   for (const pb::ExperimentEntry& entry : experiment.entries()) {
     results::ModelResult model{entry.model(), {}, results::entry_variant(entry)};
     for (const pb::ExperimentRun& run : entry.runs()) {
@@ -160,7 +162,7 @@ size_t add_experiment_list(std::span<const pb::Experiment> experiments, const pb
     if (rows.size() > kLatestExperiments && !listed.is_in_progress()) continue;
     const pb::JobRow& first = *listed.runs.front();
     std::string name = printable(listed.name);
-    if (name.empty()) name = listed.runs.size() == 1 ? wire::short_id(first.job()) : "-";
+    if (name.empty()) name = wire::short_id(listed.runs.size() == 1 ? first.job() : listed.id);
     if (!first.researcher().empty()) rows.front()[4].text = "USER";
     rows.push_back({{name + (first.request().is_private() ? " (private)" : "")},
                     {listed_models(listed)},
@@ -170,9 +172,7 @@ size_t add_experiment_list(std::span<const pb::Experiment> experiments, const pb
                     {listed_age(now_ms - listed.started_at_ms), Ink::kDim}});
     const auto noted = std::ranges::find_if(
         listed.runs, [](const pb::JobRow* row) { return !listed_job_note(*row).empty(); });
-    if (noted != listed.runs.end())
-      reasons.push_back((name == "-" ? wire::short_id((*noted)->job()) : name) + ": " +
-                        listed_job_note(**noted));
+    if (noted != listed.runs.end()) reasons.push_back(name + ": " + listed_job_note(**noted));
   }
   for (ScreenText::Cell& cell : rows.front()) cell.ink = Ink::kBold;
   for (auto& row : rows) {

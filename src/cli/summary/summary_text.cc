@@ -5,10 +5,13 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <utility>
 
 #include "base/printable.h"
 #include "cli/comparison/comparison_text.h"
+#include "cli/output/terminal.h"
+#include "results/column_scores.h"
 #include "results/comparison/comparison_words.h"
 #include "results/score_interval.h"
 #include "results/summary/summary_notes.h"
@@ -42,15 +45,44 @@ std::string with_unit(double value, bool is_share) {
   return results::summary_number(value, is_share) + (is_share ? "%" : "");
 }
 
-// Empty unless the score is the share of the task's documents that are right.
-std::string count_of_right(const pb::TaskResult& task, const pb::Metric& metric) {
-  const int64_t documents = wire::document_count(task);
-  const double right = metric.value() * static_cast<double>(documents);
-  if (!wire::traits_of(task.task(), metric).is_proportion() ||
-      std::abs(right - std::round(right)) > 1e-6)
-    return "";
+// Empty unless the score is the share of these documents that are right.
+std::string count_of_right(double score, int64_t documents) {
+  const double right = score * static_cast<double>(documents);
+  if (std::abs(right - std::round(right)) > 1e-6) return "";
   return fmt::format("{} of {} right", results::in_thousands(std::llround(right)),
                      results::in_thousands(documents));
+}
+
+// Appends the values of a task, indented below its row. `cells_of` gives those after the label. A
+// terminal has only the worst of many, and the lines for below the table say so.
+void append_value_rows(const SummaryScore& task,
+                       const std::function<ScreenRow(const SummaryScore::Value&)>& cells_of,
+                       ScreenText::Rows& rows, std::vector<std::string>& below) {
+  const size_t width = rows.back().size();
+  for (const SummaryScore::Column& column : task.columns) {
+    const size_t shown = shows_summary() ? column.shown : column.values.size();
+    const std::string indent = "  " + (task.columns.size() > 1 ? column.name + ": " : "");
+    for (const SummaryScore::Value& value : std::span(column.values).first(shown)) {
+      ScreenRow& row = rows.emplace_back(cells_of(value));
+      row.insert(row.begin(), {indent + results::value_label(value.value)});
+      row.resize(width);
+    }
+    if (shown < column.values.size())
+      below.push_back(fmt::format("{} shows the worst {} of {} values of {}; --verbose lists all.",
+                                  task.task, shown, column.values.size(), column.name));
+    for (const std::string& note : column.notes) below.push_back(task.task + ": " + note);
+  }
+}
+
+void add_rows_with_notes(ScreenText::Rows rows, const std::vector<std::string>& below,
+                         ScreenText& screen) {
+  screen.add_columns(std::move(rows));
+  for (const std::string& line : below) screen.add_paragraph(line, Ink::kDim);
+}
+
+// A value in the form of its task's row.
+SummaryScore row_of_value(const SummaryScore& task, const SummaryScore::Value& value) {
+  return {.task = "", .metric = "", .is_share = task.is_share, .cells = value.cells};
 }
 
 // The last cell has the task's other metrics.
@@ -63,44 +95,25 @@ ScreenRow row_of_one_model(const pb::TaskResult& task, const SummaryScore& score
       others.push_back(metric_in_words(metric.name()) + " " + value);
       continue;
     }
-    if (score.is_share) row[1] = {count_of_right(task, metric)};
+    if (score.is_share && wire::traits_of(task.task(), metric).is_proportion())
+      row[1] = {count_of_right(metric.value(), wire::document_count(task))};
     row[2] = {value, Ink::kBold};
     if (const auto interval = results::interval_of(task, metric)) {
-      row[3] = {
-          fmt::format("({} to {})", results::summary_number(interval->wide.low, score.is_share),
-                      results::summary_number(interval->wide.high, score.is_share)),
-          Ink::kDim, true};
+      row[3] = {"(" + results::summary_range(interval->wide, score.is_share) + ")", Ink::kDim,
+                true};
     }
   }
   row.push_back({fmt::to_string(fmt::join(others, ", ")), Ink::kDim, true});
   return row;
 }
 
-void add_one_model(const results::ModelResult& model, const ExperimentSummary& summary,
-                   ScreenText& screen) {
-  ScreenText::Rows rows;
-  for (const results::RunItems& part : model.parts) {
-    for (const pb::TaskResult& task : wire::outermost_scores(wire::scores_of(part.row))) {
-      const auto score =
-          std::ranges::find(summary.tasks, printable(task.task()), &SummaryScore::task);
-      if (score != summary.tasks.end()) rows.push_back(row_of_one_model(task, *score));
-    }
-  }
-  if (summary.mean)
-    rows.push_back(
-        {{"mean"}, {}, {with_unit(*summary.mean->cells[0].score, true), Ink::kBold}, {}, {}, {}});
-  // The longest lists of other metrics move below the table until it fits.
-  std::vector<std::string> moved(rows.size());
-  while (!screen.fits(rows)) {
-    const auto widest = std::ranges::max_element(
-        rows, {}, [](const ScreenRow& row) { return row.back().text.size(); });
-    if (widest->back().text.empty()) break;
-    moved[static_cast<size_t>(widest - rows.begin())] =
-        widest->front().text + ": " + std::exchange(widest->back().text, "");
-  }
-  screen.add_columns(std::move(rows));
-  std::erase(moved, "");
-  if (!moved.empty()) screen.add_paragraph(fmt::to_string(fmt::join(moved, "; ")), Ink::kDim);
+ScreenRow cells_of_own_value(const SummaryScore::Value& value, bool is_share, bool has_counts) {
+  const SummaryScore::Cell& cell = value.cells.front();
+  if (!cell.score) return {{}, {"incomplete", Ink::kDim}};
+  return {{has_counts ? count_of_right(*cell.score, value.questions) : ""},
+          {with_unit(*cell.score, is_share)},
+          {cell.interval ? "(" + results::summary_range(*cell.interval, is_share) + ")" : "",
+           Ink::kDim, true}};
 }
 
 ScreenText::Cell score_cell(const ExperimentSummary& summary, const SummaryScore& row,
@@ -129,15 +142,22 @@ void add_two_models(const ExperimentSummary& summary, ScreenText& screen) {
   constexpr size_t kMinNameColumns = 10;
   ScreenText::Rows rows{
       {{}, {}, {}, {"change"}, {"95% interval"}, {}, {summary.has_losses() ? "loss" : ""}}};
-  const auto add_row = [&](const SummaryScore& row, Ink ink) {
-    ScreenRow cells{
-        {task_label(row), ink}, score_cell(summary, row, 0), score_cell(summary, row, 1)};
+  std::vector<std::string> below;
+  const auto cells_of = [&](const SummaryScore& row) {
+    ScreenRow cells{score_cell(summary, row, 0), score_cell(summary, row, 1)};
     append_change(row, 1, cells);
     cells.emplace_back();
-    if (const auto& change = row.cells[1].change; change && change->loss_ratio)
+    if (const auto& change = row.cells[1].change;
+        change && change->loss_ratio && summary.has_losses())
       cells.back() = {fmt::format("{:.2f}x", *change->loss_ratio),
                       change->has_far_higher_loss ? Ink::kBad : Ink::kDim};
-    rows.push_back(std::move(cells));
+    return cells;
+  };
+  const auto add_row = [&](const SummaryScore& row, Ink ink) {
+    ScreenRow& cells = rows.emplace_back(cells_of(row));
+    cells.insert(cells.begin(), {task_label(row), ink});
+    append_value_rows(
+        row, [&](const auto& value) { return cells_of(row_of_value(row, value)); }, rows, below);
   };
   for (const SummaryScore& row : summary.tasks)
     add_row(row, row.is_at_chance ? Ink::kDim : Ink::kPlain);
@@ -148,7 +168,47 @@ void add_two_models(const ExperimentSummary& summary, ScreenText& screen) {
     rows[0][2] = {names[1], Ink::kBold};
     if (screen.fits(rows)) break;
   }
-  screen.add_columns(std::move(rows));
+  add_rows_with_notes(std::move(rows), below, screen);
+}
+
+// An arrow marks a clear change.
+ScreenText::Cell marked_score_cell(const ExperimentSummary& summary, const SummaryScore& row,
+                                   size_t model) {
+  ScreenText::Cell cell = score_cell(summary, row, model);
+  if (const auto& change = row.cells[model].change; change && change->trend != Trend::kUnclear)
+    return {(change->difference > 0 ? "↑ " : "↓ ") + cell.text, ink_of(change->trend)};
+  return cell;
+}
+
+// The tasks that have values, with a column for each model. A few models also have their changes.
+void add_values_of_many_models(const ExperimentSummary& summary, ScreenText& screen) {
+  constexpr size_t kMaxModelsWithChanges = 4;
+  const bool has_changes = summary.models.size() <= kMaxModelsWithChanges;
+  ScreenText::Rows rows{{{}}};
+  for (const ExperimentSummary::Model& model : summary.models) {
+    const bool is_first = rows[0].size() == 1;
+    rows[0].push_back({model.name, Ink::kBold});
+    if (has_changes && !is_first) rows[0].insert(rows[0].end(), {{"change"}, {"95% interval"}, {}});
+  }
+  const auto cells_of = [&](const SummaryScore& row) {
+    ScreenRow cells;
+    for (size_t model = 0; model < summary.models.size(); ++model) {
+      cells.push_back((has_changes ? score_cell : marked_score_cell)(summary, row, model));
+      if (has_changes && model > 0) append_change(row, model, cells);
+    }
+    return cells;
+  };
+  std::vector<std::string> below;
+  for (const SummaryScore& row : summary.tasks) {
+    if (row.columns.empty()) continue;
+    ScreenRow& cells = rows.emplace_back(cells_of(row));
+    cells.insert(cells.begin(), {task_label(row)});
+    append_value_rows(
+        row, [&](const auto& value) { return cells_of(row_of_value(row, value)); }, rows, below);
+  }
+  if (rows.size() == 1) return;
+  screen.add_paragraph("");
+  add_rows_with_notes(std::move(rows), below, screen);
 }
 
 // The mean, or the only task, has its change. A sign marks the clear changes of other tasks.
@@ -167,11 +227,8 @@ void add_many_models(const ExperimentSummary& summary, ScreenText& screen) {
   for (const std::string& label : labels) tasks.front().push_back({label});
   for (size_t model = 0; model < summary.models.size(); ++model) {
     ScreenRow& cells = tasks.emplace_back(ScreenRow{{summary.models[model].name}});
-    for (const SummaryScore& row : summary.tasks) {
-      ScreenText::Cell& cell = cells.emplace_back(score_cell(summary, row, model));
-      if (const auto& change = row.cells[model].change; change && change->trend != Trend::kUnclear)
-        cell = {(change->difference > 0 ? "↑ " : "↓ ") + cell.text, ink_of(change->trend)};
-    }
+    for (const SummaryScore& row : summary.tasks)
+      cells.push_back(marked_score_cell(summary, row, model));
     if (main != nullptr)
       append_change(
           *main, model,
@@ -190,6 +247,37 @@ void add_many_models(const ExperimentSummary& summary, ScreenText& screen) {
 
 }  // namespace
 
+void add_task_rows(std::span<const pb::TaskResult> tasks, const ExperimentSummary& summary,
+                   ScreenText& screen) {
+  ScreenText::Rows rows;
+  std::vector<std::string> below;
+  for (const pb::TaskResult& task : tasks) {
+    const auto score =
+        std::ranges::find(summary.tasks, printable(task.task()), &SummaryScore::task);
+    if (score == summary.tasks.end()) continue;
+    const bool has_counts = !rows.emplace_back(row_of_one_model(task, *score))[1].text.empty();
+    append_value_rows(
+        *score,
+        [&](const auto& value) { return cells_of_own_value(value, score->is_share, has_counts); },
+        rows, below);
+  }
+  if (summary.mean)
+    rows.push_back(
+        {{"mean"}, {}, {with_unit(*summary.mean->cells[0].score, true), Ink::kBold}, {}, {}, {}});
+  // The longest lists of other metrics move below the table until it fits.
+  std::vector<std::string> moved(rows.size());
+  while (!screen.fits(rows)) {
+    const auto widest = std::ranges::max_element(
+        rows, {}, [](const ScreenRow& row) { return row.back().text.size(); });
+    if (widest->back().text.empty()) break;
+    moved[static_cast<size_t>(widest - rows.begin())] =
+        widest->front().text + ": " + std::exchange(widest->back().text, "");
+  }
+  add_rows_with_notes(std::move(rows), below, screen);
+  std::erase(moved, "");
+  if (!moved.empty()) screen.add_paragraph(fmt::to_string(fmt::join(moved, "; ")), Ink::kDim);
+}
+
 void add_summary(std::span<const results::ModelResult> models, const ExperimentSummary& whole,
                  const SummaryFooter& footer, ScreenText& screen) {
   ExperimentSummary summary = whole;
@@ -198,11 +286,38 @@ void add_summary(std::span<const results::ModelResult> models, const ExperimentS
   names = shortened(std::move(names), screen.columns() / 2);
   for (size_t i = 0; i < names.size(); ++i) summary.models[i].name = names[i];
 
-  if (models.size() == 1) add_one_model(models.front(), summary, screen);
-  if (models.size() == 2) add_two_models(summary, screen);
-  if (models.size() > 2) add_many_models(summary, screen);
-  screen.add_paragraph(results::summary_caption(models, summary, footer.shows_checks), Ink::kDim);
+  if (models.size() == 1) {
+    std::vector<pb::TaskResult> tasks;
+    for (const results::RunItems& part : models.front().parts) {
+      for (const pb::TaskResult& task : wire::outermost_scores(wire::scores_of(part.row)))
+        tasks.push_back(task);
+    }
+    add_task_rows(tasks, summary, screen);
+  } else if (models.size() == 2 && !summary.tasks.empty()) {
+    add_two_models(summary, screen);
+  } else if (!summary.tasks.empty()) {
+    add_many_models(summary, screen);
+    add_values_of_many_models(summary, screen);
+  }
+  for (const std::string& remark : footer.remarks)
+    screen.add_paragraph(printable(remark, kMaxSummaryLineBytes));
+  if (const std::string caption = results::summary_caption(models, summary, footer.shows_checks);
+      !caption.empty())
+    screen.add_paragraph(caption, Ink::kDim);
   add_summary_end(summary, footer, screen);
+}
+
+std::string value_changes_paragraph(const ExperimentSummary& summary) {
+  if (summary.models.size() < 2) return "";
+  ScreenText screen = ScreenText::for_stdout();
+  ExperimentSummary grouped{summary.models, summary.tasks, std::nullopt, {}};
+  std::erase_if(grouped.tasks, [](const SummaryScore& row) { return row.columns.empty(); });
+  if (grouped.tasks.empty() || grouped.models.size() > 2) {
+    add_values_of_many_models(grouped, screen);
+    return screen.text();
+  }
+  add_two_models(grouped, screen);
+  return "\n" + screen.text();
 }
 
 void add_summary_end(const ExperimentSummary& summary, const SummaryFooter& footer,
@@ -233,8 +348,8 @@ void add_gate(const results::Gate& gate, ScreenText& screen) {
     screen.add_paragraph("warning: " + printable(warning, kMaxSummaryLineBytes), Ink::kWarning);
   std::vector<std::string> small;
   int64_t enough = 0;
-  for (const results::TaskGate& task : gate.tasks) {
-    if (task.has_too_few_questions) small.push_back(task.task);
+  for (const results::TaskGate& task : gate.all_checks()) {
+    if (task.has_too_few_questions) small.push_back(task.label());
     enough = std::max(enough, task.enough_questions);
   }
   if (!small.empty()) {
@@ -250,7 +365,17 @@ void add_gate(const results::Gate& gate, ScreenText& screen) {
     screen.add_paragraph(printable(failures[i], kMaxSummaryLineBytes));
   if (failures.size() > kMaxFailures)
     screen.add_paragraph(fmt::format("--verbose lists all {} failures.", failures.size()));
+  screen.add_paragraph(gate.scope_sentence());
   screen.add_paragraph(gate_headline(gate), failures.empty() ? Ink::kGood : Ink::kBad);
+}
+
+std::string reported_gate(const results::Gate& gate) {
+  std::string text = gate_headline(gate) + " " + gate.scope_sentence() + "\n";
+  for (const std::string& failure : gate.all_failures())
+    text += printable(failure, kMaxSummaryLineBytes) + "\n";
+  for (const std::string& warning : gate.warnings)
+    text += "warning: " + printable(warning, kMaxSummaryLineBytes) + "\n";
+  return text;
 }
 
 }  // namespace muster::cli

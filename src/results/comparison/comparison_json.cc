@@ -1,5 +1,6 @@
 #include "results/comparison/comparison_json.h"
 
+#include <array>
 #include <set>
 #include <string>
 
@@ -36,6 +37,11 @@ Json compared_side_json(std::span<const RunItems> parts) {
   return json;
 }
 
+const char* trend_key(Trend trend) {
+  constexpr std::array kKeys = {"unclear", "better", "worse", "mixed"};  // By Trend.
+  return kKeys.at(static_cast<size_t>(trend));
+}
+
 Json comparison_json(const TaskComparison& one) {
   Json json{{"task", one.task},       {"same_items", one.same_items},
             {"items_a", one.items_a}, {"items_b", one.items_b},
@@ -70,6 +76,7 @@ Json comparison_json(const TaskComparison& one) {
   }
   json["questions"] = result.items;
   json["notes"] = one.notes;
+  if (one.trend) json["trend"] = trend_key(*one.trend);
   if (one.bits) json[kBitsMetric] = bits_json(*one.bits);
   return json;
 }

@@ -16,6 +16,7 @@ std::string name_of_parts(std::span<const RunItems> parts);
 // Describes one side by its first job.
 Json compared_side_json(std::span<const RunItems> parts);
 
+const char* trend_key(Trend trend);
 Json comparison_json(const TaskComparison& one);
 Json bits_json(const RightAnswerBits& bits);
 

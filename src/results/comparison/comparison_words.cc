@@ -10,40 +10,35 @@
 namespace muster::results {
 namespace {
 
-// Rounded as browsers do it: halves go up, so that 0.625 is 0.63 everywhere.
-std::string p_in_words(double p) {
-  char text[64];
-  const double power = p < 0.01 ? 1000 : 100;
-  std::snprintf(text, sizeof text, p < 0.01 ? "p = %.3f" : "p = %.2f",
-                std::floor(p * power + 0.5) / power);
-  return p < 0.001 ? "p < 0.001" : text;
+std::string trend_clause(const TaskComparison& one) {
+  const double p = one.result->p_value;
+  const char* clause = "";
+  if (one.trend == Trend::kBetter) clause = ", which is clearly better";
+  if (one.trend == Trend::kWorse) clause = ", which is clearly worse";
+  if (one.trend == Trend::kMixed) clause = ", which is a clear change";
+  if (one.trend == Trend::kUnclear)
+    clause = p < kSignificance ? ", which is no clear difference among this many tests"
+                               : ", which is no clear difference";
+  if (one.a_wrote_nothing) clause = ", but A wrote nothing, so there is no verdict";
+  return clause + (" (" + p_in_words(p) + ")");
 }
 
-std::string chance_among_tests(const TaskComparison& one) {
-  const double alone = one.result->p_value;
-  if (alone >= kSignificance || one.has_clearly_changed())
-    return "that " + chance_of(one.p_adjusted);
-  return "taken alone, that " + chance_of(alone) + ", but one of this many " +
-         (one.is_group ? "groups" : "tasks") + " may differ so by chance (adjusted " +
-         p_in_words(one.p_adjusted) + ")";
-}
-
-std::string about_values(double difference, const std::string& chance) {
+std::string about_values(double difference, const std::string& trend) {
   if (difference == 0) return "A and B have the same score.";
   char text[64];
-  std::snprintf(text, sizeof text, "B scores %.4f %s than A; ", std::abs(difference),
+  std::snprintf(text, sizeof text, "B scores %.4f %s than A", std::abs(difference),
                 difference > 0 ? "higher" : "lower");
-  return text + chance + ".";
+  return text + trend + ".";
 }
 
-std::string about_loglikelihoods(double difference, const std::string& chance) {
+std::string about_loglikelihoods(double difference, const std::string& trend) {
   if (difference == 0) return "A and B have the same perplexity.";
-  return std::string("B has a ") + (difference > 0 ? "lower" : "higher") + " perplexity than A; " +
-         chance + ".";
+  return std::string("B has a ") + (difference > 0 ? "lower" : "higher") + " perplexity than A" +
+         trend + ".";
 }
 
-std::string about_divergence(const eval::Divergence& divergence) {
-  std::string text = std::string("the KL divergence of B from A is ") +
+std::string about_divergence(const eval::Divergence& divergence, const SideNames& names) {
+  std::string text = "the KL divergence of " + names.b + " from " + names.a + " is " +
                      (divergence.is_lower_bound ? "at least " : "") +
                      divergence_number(divergence.mean) + " nats per token";
   if (const auto& interval = divergence.interval) {
@@ -57,12 +52,12 @@ std::string about_divergence(const eval::Divergence& divergence) {
          (divergence.is_lower_bound ? " The models are too far apart for an estimate." : "");
 }
 
-std::string about_counts(const eval::PairedCounts& counts, const std::string& chance) {
+std::string about_counts(const eval::PairedCounts& counts, const std::string& trend) {
   const int64_t more = counts.only_b - counts.only_a;
   if (more == 0 && counts.only_a == 0) return "A and B have the same correct answers.";
   if (more == 0) return "A and B have the same score but differ on some items.";
   return "B answers " + in_thousands(std::abs(more)) + (more > 0 ? " more" : " fewer") +
-         " correctly than A; " + chance + ".";
+         " correctly than A" + trend + ".";
 }
 
 std::string bits_number(const char* format, double value) {
@@ -97,12 +92,16 @@ std::string names_in_words(const std::vector<std::string>& names) {
                                : text + " and " + std::to_string(names.size() - shown) + " more";
 }
 
-std::string chance_of(double p) {
-  return (p < kSignificance ? "is unlikely to be chance (" : "may be chance (") + p_in_words(p) +
-         ")";
+// Rounded as browsers do it: halves go up, so that 0.625 is 0.63 everywhere.
+std::string p_in_words(double p) {
+  char text[64];
+  const double power = p < 0.01 ? 1000 : 100;
+  std::snprintf(text, sizeof text, p < 0.01 ? "p = %.3f" : "p = %.2f",
+                std::floor(p * power + 0.5) / power);
+  return p < 0.001 ? "p < 0.001" : text;
 }
 
-std::string sentence_of(const TaskComparison& comparison) {
+std::string sentence_of(const TaskComparison& comparison, const SideNames& names) {
   const auto counted = [&](int64_t count) {
     return in_thousands(count) + (comparison.has_samples ? " document" : " item") +
            (count == 1 ? "" : "s");
@@ -117,7 +116,8 @@ std::string sentence_of(const TaskComparison& comparison) {
            " that both answered cannot be compared: " + comparison.obstacle + ".";
   }
   if (!comparison.result) {
-    return "A has " + counted(comparison.items_a) + " and B has " + counted(comparison.items_b) +
+    return names.a + " has " + counted(comparison.items_a) + " and " + names.b + " has " +
+           counted(comparison.items_b) +
            (comparison.obstacle.empty()
                 ? ", but the items differ."
                 : ", and their questions cannot be paired: " + comparison.obstacle + ".");
@@ -134,28 +134,32 @@ std::string sentence_of(const TaskComparison& comparison) {
   const std::string on = comparison.left_out_a() + comparison.left_out_b() == 0
                              ? "On the same " + units + ", "
                              : "On the " + units + " that both answered, ";
-  const std::string chance = chance_among_tests(comparison);
-  if (comparison.divergence) return on + about_divergence(*comparison.divergence);
-  if (comparison.by_loglikelihood) return on + about_loglikelihoods(result.difference, chance);
+  const std::string trend = trend_clause(comparison);
+  if (comparison.divergence) return on + about_divergence(*comparison.divergence, names);
+  if (comparison.by_loglikelihood) return on + about_loglikelihoods(result.difference, trend);
   const std::string warning =
       comparison.judge_warning.empty() ? "" : " (" + comparison.judge_warning + ")";
   if (!result.counts || counts_questions || comparison.lower_is_better ||
       comparison.direction_is_unknown)
-    return on + about_values(result.difference, chance) + warning;
-  return on + about_counts(*result.counts, chance) + warning;
+    return on + about_values(result.difference, trend) + warning;
+  return on + about_counts(*result.counts, trend) + warning;
 }
 
 std::vector<std::string> notes_of(const TaskComparison& comparison) {
   std::vector<std::string> notes = comparison.notes;
   if (!comparison.bits) return notes;
   const auto& [values, result, left_out] = *comparison.bits;
-  std::string text = "Bits per byte of the right answers (lower is better): A " +
-                     bits_number("%.4f", values.mean_of(values.a)) + ", B " +
-                     bits_number("%.4f", values.mean_of(values.b)) + "; B - A " +
-                     bits_number("%+.4f", result.difference);
+  const SideNames& names = comparison.names;
+  const char* format = names.are_letters() ? "%.4f" : "%.2f";
+  const char* signed_format = names.are_letters() ? "%+.4f" : "%+.2f";
+  std::string text = "Bits per byte of the right answers (lower is better): " + names.a + " " +
+                     bits_number(format, values.mean_of(values.a)) + ", " + names.b + " " +
+                     bits_number(format, values.mean_of(values.b)) +
+                     (names.are_letters() ? "; B - A " : "; change ") +
+                     bits_number(signed_format, result.difference);
   if (result.interval) {
-    text += ", 95% interval " + bits_number("%+.4f", result.interval->low) + " to " +
-            bits_number("%+.4f", result.interval->high);
+    text += ", 95% interval " + bits_number(signed_format, result.interval->low) + " to " +
+            bits_number(signed_format, result.interval->high);
   }
   notes.insert(notes.begin(),
                text + (left_out > 0 ? "; " + in_thousands(left_out) + " left out." : "."));

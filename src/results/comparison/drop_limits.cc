@@ -45,22 +45,60 @@ std::optional<LimitedTask> own_limit(const DropLimits& limits, const std::string
   return found;
 }
 
-Status check_limit_names(std::span<const RunItems> base, const DropLimits& limits) {
+// The baseline's tasks, and the names that a limit may have besides patterns.
+struct LimitNames {
   std::vector<std::string> tasks, names;
-  for (const RunItems& part : base) {
-    const auto& own = part.row.request().tasks();
-    tasks.insert(tasks.end(), own.begin(), own.end());
-    for (const pb::GroupResult& group : wire::scores_of(part.row).groups())
-      names.push_back(group.group());
+
+  explicit LimitNames(std::span<const RunItems> base) {
+    for (const RunItems& part : base) {
+      const auto& own = part.row.request().tasks();
+      tasks.insert(tasks.end(), own.begin(), own.end());
+      for (const pb::GroupResult& group : wire::scores_of(part.row).groups())
+        names.push_back(group.group());
+    }
+    names.insert(names.end(), tasks.begin(), tasks.end());
   }
-  names.insert(names.end(), tasks.begin(), tasks.end());
+
+  [[nodiscard]] bool has(const std::string& name) const {
+    const auto fits = [&](const std::string& task) { return limit_names_task(name, task); };
+    return std::ranges::count(names, name) > 0 || std::ranges::any_of(tasks, fits);
+  }
+};
+
+Status check_limit_names(std::span<const RunItems> base, const DropLimits& limits) {
+  const LimitNames known(base);
   for (const auto& entry : limits.named) {
-    const auto fits = [&](const std::string& task) { return limit_names_task(entry.first, task); };
-    if (std::ranges::count(names, entry.first) > 0 || std::ranges::any_of(tasks, fits)) continue;
+    if (known.has(entry.first)) continue;
     return fail(Code::kInvalidArgument, "--max_drop names " + printable(entry.first) +
-                                            ", but the baseline has only " + names_in_words(names));
+                                            ", but the baseline has only " +
+                                            names_in_words(known.names));
   }
   return {};
+}
+
+// `name` is TASK:VALUE, with its colon at `colon`. The value is a pattern unless a row has it.
+Result<std::vector<LimitedValue>> values_named(const std::string& name, size_t colon, double limit,
+                                               std::span<const TaskColumn> columns) {
+  const std::string task = name.substr(0, colon), typed = eval::strip(name.substr(colon + 1));
+  std::vector<LimitedValue> equal, matching;
+  std::vector<std::string> known;
+  for (const TaskColumn& column : columns) {
+    if (task != column.task && !limit_names_task(task, column.task)) continue;
+    for (const std::string& value : column.cells.groups) {
+      known.push_back(value_label(value));
+      if (typed == value_label(value) || typed == value) {
+        equal.push_back({&column, value, limit, name});
+      } else if (fnmatch(typed.c_str(), value.c_str(), FNM_NOESCAPE) == 0) {
+        matching.push_back({&column, value, limit, name});
+      }
+    }
+  }
+  if (!equal.empty() || !matching.empty()) return equal.empty() ? matching : equal;
+  return fail(
+      Code::kInvalidArgument,
+      "--max_drop names " + printable(name) + ", but " +
+          (known.empty() ? "that task has no groups; add --group_by COLUMN"
+                         : "the baseline's groups of that task are " + names_in_words(known)));
 }
 
 }  // namespace
@@ -70,6 +108,10 @@ Result<DropLimits> parse_drop_limits(const std::string& text) {
   bool has_rest = false;
   std::istringstream parts(text + ",");
   for (std::string part; std::getline(parts, part, ',');) {
+    // The value in TASK:VALUE may have commas.
+    for (std::string more; part.find(':') != std::string::npos &&
+                           part.find('=') == std::string::npos && std::getline(parts, more, ',');)
+      part.append(",").append(more);
     const size_t equals = part.rfind('=');
     const bool has_name = equals != std::string::npos;
     const std::string name = has_name ? eval::strip(part.substr(0, equals)) : "";
@@ -88,6 +130,36 @@ Result<DropLimits> parse_drop_limits(const std::string& text) {
     has_rest |= !has_name;
   }
   return limits;
+}
+
+Result<std::vector<LimitedValue>> take_value_limits(std::span<const RunItems> base,
+                                                    std::span<const TaskColumn> columns,
+                                                    DropLimits& limits) {
+  const LimitNames known(base);
+  std::vector<LimitedValue> all;
+  for (const auto& [name, limit] : std::map(limits.named)) {
+    size_t colon = name.find(':');
+    while (colon != std::string::npos && !known.has(name.substr(0, colon)))
+      colon = name.find(':', colon + 1);
+    if (colon == std::string::npos || known.has(name)) continue;
+    limits.named.erase(name);
+    MUSTER_TRY(const auto values, values_named(name, colon, limit, columns));
+    for (const LimitedValue& one : values) {
+      const auto same = std::ranges::find_if(all, [&](const LimitedValue& other) {
+        return other.column == one.column && other.value == one.value;
+      });
+      // As for tasks, a value's own name takes precedence, and otherwise the strictest pattern.
+      const auto rank = [](const LimitedValue& of) {
+        return std::pair(!of.named_as.ends_with(":" + value_label(of.value)), of.limit);
+      };
+      if (same == all.end()) {
+        all.push_back(one);
+      } else if (rank(one) < rank(*same)) {
+        *same = one;
+      }
+    }
+  }
+  return all;
 }
 
 Result<std::vector<LimitedTask>> limited_tasks(std::span<const RunItems> base,

@@ -1,12 +1,16 @@
 #include "results/comparison/gate.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdio>
 #include <map>
+#include <set>
 
+#include "base/printable.h"
 #include "results/comparison/comparison_words.h"
+#include "results/comparison/value_comparison.h"
 #include "wire/results/grades.h"
 #include "wire/results/judge_check.h"
 #include "wire/results/partial_result.h"
@@ -69,7 +73,17 @@ int64_t questions_for_limit(const TaskComparison& one, const TaskGate& gate) {
   return std::llround(std::ceil(count / step) * step);
 }
 
-void measure_drop(const TaskComparison& one, TaskGate& gate) {
+std::string drop_in_words(const TaskComparison& one, const GateRule& rule, const TaskGate& gate) {
+  if (!rule.speaks_in_points || !one.is_share)
+    return gate_number(*gate.drop) + ", and the limit is " + gate_number(gate.max_drop);
+  const double points = 100 * *gate.drop, limit = 100 * gate.max_drop;
+  // One decimal must not make the drop look as small as its limit.
+  return fmt::format("{} points, and the limit is {}",
+                     points - limit < 0.1 ? gate_number(points) : fmt::format("{:.1f}", points),
+                     gate_number(limit));
+}
+
+void measure_drop(const TaskComparison& one, const GateRule& rule, TaskGate& gate) {
   const double max_drop = gate.max_drop;
   if (one.direction_is_unknown) {
     gate.failures.push_back("neither run says whether a higher " + one.metric +
@@ -82,10 +96,9 @@ void measure_drop(const TaskComparison& one, TaskGate& gate) {
     return;
   }
   gate.drop = one.lower_is_better ? *one.score_b - *one.score_a : *one.score_a - *one.score_b;
-  if (*gate.drop > max_drop + kGateRounding) {
-    gate.failures.push_back(one.metric + " is worse by " + gate_number(*gate.drop) +
-                            ", and the limit is " + gate_number(max_drop));
-  }
+  gate.has_zero_baseline = *one.score_a == 0 && !one.lower_is_better;
+  if (*gate.drop > max_drop + kGateRounding)
+    gate.failures.push_back(one.metric + " is worse by " + drop_in_words(one, rule, gate));
   if (!one.result) return;
   gate.has_too_few_questions = max_drop > 0 && !one.result->interval;
   if (!one.result->interval) return;
@@ -122,7 +135,15 @@ void check_task_gate(const TaskComparison& one, const pb::Metric* leading, const
     gate.failures.push_back("the new run lacks the baseline's leading score, " + leading->name());
     return;
   }
-  measure_drop(one, gate);
+  measure_drop(one, rule, gate);
+  if (one.a_wrote_nothing) {
+    gate.failures.emplace_back(
+        "the baseline wrote only white space, so its score measures nothing");
+  } else if (one.fits_no_rule) {
+    gate.failures.emplace_back(
+        "both runs have 0, and no rule fits targets that are sentences, so the score measures "
+        "nothing; grade both with --scorer judge:MODEL or a function");
+  }
 }
 
 void check_judge_passed(const char* side, std::span<const RunItems> parts, TaskGate& gate) {
@@ -148,7 +169,8 @@ Status check_limits_can_fail(const std::vector<LimitedTask>& checked,
     Scores& scores = by_limit[task.named_as];
     scores.limit = task.limit;
     const bool is_share = found->is_share && *found->score_a <= 1 && found->result;
-    if (is_share) scores.shares.push_back(task.task);
+    if (is_share && std::ranges::count(scores.shares, task.task) == 0)
+      scores.shares.push_back(task.task);
     scores.has_others |= !is_share;
   }
   for (const auto& [name, scores] : by_limit) {
@@ -168,23 +190,109 @@ Status check_limits_can_fail(const std::vector<LimitedTask>& checked,
   return {};
 }
 
+// The checks of a task cover its targets, its judge and its empty replies, so those fail once.
+void check_value_gates(const std::vector<LimitedValue>& limited,
+                       const std::vector<TaskComparison>& comparisons, const GateRule& rule,
+                       Gate& gate) {
+  std::map<const TaskColumn*, std::map<std::string, TaskComparison>> by_column;
+  for (const LimitedValue& one : limited) {
+    const TaskColumn& column = *one.column;
+    TaskGate& checked = gate.values.emplace_back(
+        TaskGate{.task = column.task, .metric = "", .max_drop = one.limit});
+    checked.column = column.cells.name;
+    checked.value = one.value;
+    const auto task = std::ranges::find(comparisons, column.task, &TaskComparison::task);
+    if (task == comparisons.end()) {
+      checked.failures.emplace_back("the runs have no score of it in common");
+      continue;
+    }
+    if (!by_column.contains(&column)) by_column[&column] = compare_by_value(*task, column);
+    check_task_gate(by_column[&column].at(one.value), nullptr, rule, checked);
+  }
+}
+
+// Names what the gate cannot guard.
+void add_gate_warnings(std::span<const RunItems> base, std::span<const RunItems> changed,
+                       const std::vector<TaskComparison>& comparisons, const GateRule& rule,
+                       Gate& gate) {
+  std::vector<std::string> at_zero;
+  for (const TaskGate& one : gate.all_checks()) {
+    if (one.has_zero_baseline && one.failures.empty()) at_zero.push_back(one.label());
+  }
+  if (!at_zero.empty())
+    gate.warnings.push_back(fmt::format("{} has 0 on {}, so no drop can show there", rule.names.a,
+                                        names_in_words(at_zero)));
+  if (!rule.task.empty()) return;
+  std::set<std::string> covered;
+  for (const RunItems& part : base)
+    covered.insert(part.row.request().tasks().begin(), part.row.request().tasks().end());
+  for (const TaskComparison& one : comparisons) covered.insert(one.task_of_b);
+  gate.unchecked = rule.unchecked;
+  for (const RunItems& part : changed) {
+    for (const pb::TaskResult& task : wire::scores_of(part.row).tasks()) {
+      if (!covered.contains(task.task())) gate.unchecked.emplace(task.task(), Omission::kOnlyInB);
+    }
+  }
+  for (std::string& sentence : omission_sentences(gate.unchecked, rule.names, "checked"))
+    gate.warnings.push_back(std::move(sentence));
+}
+
+Json task_gate_json(const TaskGate& task) {
+  return {{"task", task.task},
+          {"metric", task.metric},
+          {"passed", task.failures.empty()},
+          {"drop", task.drop ? Json(*task.drop) : Json()},
+          {"low", task.interval ? Json(task.interval->low) : Json()},
+          {"high", task.interval ? Json(task.interval->high) : Json()},
+          {"too_few_questions", task.has_too_few_questions},
+          {"max_drop", task.max_drop},
+          {"zero_baseline", task.has_zero_baseline}};
+}
+
 }  // namespace
+
+std::string TaskGate::label() const {
+  return column.empty() ? task : task + ":" + value_label(value);
+}
+
+std::vector<TaskGate> Gate::all_checks() const {
+  std::vector<TaskGate> all = tasks;
+  all.insert(all.end(), values.begin(), values.end());
+  return all;
+}
+
+std::string Gate::scope_sentence() const {
+  const auto counted = [](size_t count, const char* noun) {
+    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+  };
+  return fmt::format("Checked {} against the baseline {} on {}{}.", names.b, names.a,
+                     counted(tasks.size(), "task"),
+                     values.empty() ? "" : " and " + counted(values.size(), "group"));
+}
 
 bool Gate::has_passed() const { return all_failures().empty(); }
 
 std::vector<std::string> Gate::all_failures() const {
   std::vector<std::string> all = failures;
-  for (const TaskGate& task : tasks) {
-    for (const std::string& failure : task.failures) all.push_back(task.task + ": " + failure);
+  for (const TaskGate& task : all_checks()) {
+    for (const std::string& failure : task.failures) all.push_back(task.label() + ": " + failure);
   }
   return all;
 }
 
 Result<Gate> check_gate(std::span<const RunItems> base, std::span<const RunItems> changed,
                         const std::vector<TaskComparison>& comparisons, const GateRule& rule) {
-  MUSTER_TRY(const std::vector<LimitedTask> checked, limited_tasks(base, rule.limits, rule.task));
-  Gate gate{.max_drop = rule.limits.rest, .failures = {}, .tasks = {}};
-  MUSTER_TRY_STATUS(check_limits_can_fail(checked, comparisons, gate));
+  DropLimits limits = rule.limits;
+  MUSTER_TRY(std::vector<LimitedValue> values, take_value_limits(base, rule.columns, limits));
+  std::erase_if(values, [&](const LimitedValue& one) {
+    return !rule.task.empty() && one.column->task != rule.task;
+  });
+  MUSTER_TRY(const std::vector<LimitedTask> checked, limited_tasks(base, limits, rule.task));
+  Gate gate{.max_drop = limits.rest, .failures = {}, .tasks = {}, .names = rule.names};
+  std::vector<LimitedTask> all_limits = checked;
+  for (const LimitedValue& one : values)
+    all_limits.push_back({one.column->task, one.limit, one.named_as});
+  MUSTER_TRY_STATUS(check_limits_can_fail(all_limits, comparisons, gate));
   check_is_final("baseline", base, gate);
   check_is_final("new run", changed, gate);
   if (checked.empty()) gate.failures.emplace_back("the baseline has no task");
@@ -203,6 +311,8 @@ Result<Gate> check_gate(std::span<const RunItems> base, std::span<const RunItems
       task.failures.emplace_back("the runs have no score of it in common");
     }
   }
+  check_value_gates(values, comparisons, rule, gate);
+  add_gate_warnings(base, changed, comparisons, rule, gate);
   return gate;
 }
 
@@ -211,17 +321,17 @@ Json gate_json(const Gate& gate) {
             {"max_drop", gate.max_drop},
             {"failures", gate.all_failures()},
             {"tasks", Json::array()}};
-  for (const TaskGate& task : gate.tasks) {
-    json["tasks"].push_back({{"task", task.task},
-                             {"metric", task.metric},
-                             {"passed", task.failures.empty()},
-                             {"drop", task.drop ? Json(*task.drop) : Json()},
-                             {"low", task.interval ? Json(task.interval->low) : Json()},
-                             {"high", task.interval ? Json(task.interval->high) : Json()},
-                             {"too_few_questions", task.has_too_few_questions},
-                             {"max_drop", task.max_drop}});
-  }
+  for (const TaskGate& task : gate.tasks) json["tasks"].push_back(task_gate_json(task));
   json["warnings"] = gate.warnings;
+  json["baseline"] = gate.names.a;
+  json["candidate"] = gate.names.b;
+  json["sentence"] = gate.scope_sentence();
+  json["unchecked"] = Json::array();
+  for (const auto& entry : gate.unchecked) json["unchecked"].push_back(entry.first);
+  for (const TaskGate& one : gate.values) {
+    json["group_by"].push_back(task_gate_json(one));
+    json["group_by"].back().update({{"column", one.column}, {"value", one.value}});
+  }
   return json;
 }
 

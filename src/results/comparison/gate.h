@@ -9,6 +9,7 @@
 #include "eval/statistics/interval.h"
 #include "results/comparison/drop_limits.h"
 #include "results/comparison/run_comparison.h"
+#include "results/comparison/unchecked_tasks.h"
 
 // Decides whether a new run may replace a baseline (docs/reference/comparisons.md#the-gate).
 // Whatever cannot be checked fails.
@@ -16,8 +17,12 @@ namespace muster::results {
 
 struct GateRule {
   DropLimits limits;
-  std::string task{};           // A task or a group. Empty: every task of the baseline.
-  bool follows_leading = true;  // False if the user has chosen the metric.
+  std::string task{};                     // A task or a group. Empty: every task of the baseline.
+  bool follows_leading = true;            // False if the user has chosen the metric.
+  SideNames names{};                      // Of the baseline and the candidate.
+  bool speaks_in_points = false;          // Failures give the drop of a share in points.
+  std::span<const TaskColumn> columns{};  // The baseline's columns of --group_by.
+  UncheckedTasks unchecked{};             // What the models have run besides the compared jobs.
 };
 
 struct TaskGate {
@@ -30,21 +35,35 @@ struct TaskGate {
   bool has_too_few_questions = false;
   std::vector<std::string> failures{};  // Phrases for a person.
   int64_t enough_questions = 0;  // If there are too few: about how many would do. 0: unknown.
+  bool has_zero_baseline = false;
+  std::string column{}, value{};  // Only in Gate::values.
+
+  // "tickets" or "tickets:fraud". It is not yet printable().
+  [[nodiscard]] std::string label() const;
 };
 
 struct Gate {
   double max_drop = 0;                // Of the tasks without a limit of their own.
   std::vector<std::string> failures;  // Those of a whole run.
   std::vector<TaskGate> tasks;
-  std::vector<std::string> warnings{};  // They name the tasks whose limit no score can exceed.
+  // They name the tasks whose limit no score can exceed, and those that are not checked.
+  std::vector<std::string> warnings{};
+  std::vector<TaskGate> values{};  // The values of --group_by that have a limit.
+  SideNames names{};
+  UncheckedTasks unchecked{};
 
+  // `tasks`, and then `values`.
+  [[nodiscard]] std::vector<TaskGate> all_checks() const;
+  // "Checked tuned against the baseline base on 3 tasks." It is printable.
+  [[nodiscard]] std::string scope_sentence() const;
   [[nodiscard]] bool has_passed() const;
   // Every failure with its task, those of whole runs first.
   [[nodiscard]] std::vector<std::string> all_failures() const;
 };
 
 // `comparisons` are those of compare_runs(base, changed), with the groups.
-// kInvalidArgument: a limit names no task, or none of the scores that it checks can exceed it.
+// kInvalidArgument: a limit names no task or value, or none of the scores that it checks can exceed
+// it.
 Result<Gate> check_gate(std::span<const RunItems> base, std::span<const RunItems> changed,
                         const std::vector<TaskComparison>& comparisons, const GateRule& rule);
 

@@ -100,7 +100,12 @@ void add_group_part(const TaskComparison& part, TaskComparison& out) {
   out.same_items &= part.same_items;
   out.is_share &= part.is_share;
   out.prompts_differ |= part.prompts_differ;
+  out.generation_differs |= part.generation_differs;
   out.targets_differ |= part.targets_differ;
+  out.a_wrote_nothing |= part.a_wrote_nothing;
+  out.b_wrote_nothing |= part.b_wrote_nothing;
+  out.fits_no_rule |= part.fits_no_rule;
+  out.names = part.names;
   out.has_samples |= part.has_samples;
   out.reported |= part.reported;
   out.is_reweighted |= part.is_reweighted;

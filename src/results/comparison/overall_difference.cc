@@ -56,36 +56,30 @@ std::string about_mean(const OverallDifference& overall) {
   std::array<char, 64> change{}, interval{};
   std::snprintf(change.data(), change.size(), "%.4f %s than", std::abs(result.difference),
                 result.difference > 0 ? "higher" : "lower");
-  std::snprintf(interval.data(), interval.size(), " (95%% interval of B - A: %+.4f to %+.4f)",
+  std::snprintf(interval.data(), interval.size(), " (95%% interval of B - A: %+.4f to %+.4f",
                 result.interval->low, result.interval->high);
   const bool is_equal = result.difference == 0;
   return std::string("B scores ") + (is_equal ? "the same as" : change.data()) + " A on " +
          (overall.averaged.size() == 1 ? names_in_words(overall.averaged)
                                        : "the mean of " + std::to_string(overall.averaged.size()) +
                                              " equally weighted tasks") +
-         interval.data() + (is_equal ? "" : ", which " + chance_of(result.p_value));
+         interval.data() + (is_equal ? "" : "; " + p_in_words(result.p_value)) + ")";
 }
 
 }  // namespace
 
-std::string OverallDifference::sentence() const {
+std::string OverallDifference::mean_sentence() const {
   std::string text = "Overall, " + about_mean(*this);
-  if (!worse.empty()) text += "; B is clearly worse on " + names_in_words(worse);
-  if (!better.empty()) text += "; B is clearly better on " + names_in_words(better);
-  if (!changed.empty()) text += "; B clearly differs on " + names_in_words(changed);
-  if (worse.empty() && better.empty() && changed.empty() &&
-      averaged.size() + not_averaged.size() > 1)
-    text += "; no task alone has clearly changed";
   if (!with_more_bits.empty())
-    text += "; but B needs more bits per byte for the right answers of " +
-            names_in_words(with_more_bits);
+    text +=
+        "; B needs more bits per byte for the right answers of " + names_in_words(with_more_bits);
   if (result && !not_averaged.empty())
     text += "; the mean leaves out " + names_in_words(not_averaged);
   return text + ".";
 }
 
-Json OverallDifference::json() const {
-  return {{"sentence", sentence()},
+Json OverallDifference::json(const std::string& verdict) const {
+  return {{"sentence", verdict + (verdict.empty() ? "" : " ") + mean_sentence()},
           {"difference", result ? Json(result->difference) : Json()},
           {"low", result ? Json(result->interval->low) : Json()},
           {"high", result ? Json(result->interval->high) : Json()},
@@ -107,12 +101,10 @@ std::optional<OverallDifference> overall_difference(
   const std::vector<const TaskComparison*> named = outermost_comparisons(a, comparisons);
   for (const TaskComparison* one : named) {
     if (std::string rise = rise_of_bits(*one, named.size());
-        !rise.empty() && (!one->has_clearly_changed() || one->is_better()))
+        !rise.empty() && (!one->differs_by_holm() || one->is_better()))
       overall.with_more_bits.push_back(std::move(rise));
-    if (one->has_clearly_changed()) {
-      std::vector<std::string>& known = one->is_better() ? overall.better : overall.worse;
-      (one->direction_is_unknown ? overall.changed : known).push_back(one->task);
-    }
+    if (one->differs_by_holm() && !one->direction_is_unknown)
+      (one->is_better() ? overall.better : overall.worse).push_back(one->task);
     (can_be_averaged(*one) ? overall.averaged : overall.not_averaged).push_back(one->task);
     if (!can_be_averaged(*one)) continue;
     values.push_back(&one->tested);

@@ -9,7 +9,7 @@
 #include "eval/statistics/comparison.h"
 #include "results/comparison/run_comparison.h"
 
-// One verdict on several tasks (docs/reference/comparisons.md#the-overall-difference).
+// The mean difference of several tasks (docs/reference/comparisons.md#the-overall-difference).
 namespace muster::results {
 
 // The comparisons of the groups, and of the tasks that none of those covers, in the order of `a`.
@@ -20,14 +20,16 @@ std::vector<const TaskComparison*> outermost_comparisons(std::span<const RunItem
 struct OverallDifference {
   std::vector<std::string> averaged, not_averaged;
   std::optional<eval::Comparison> result;  // None if nothing is averaged.
-  // Those that have clearly changed. The last list has metrics of unknown direction.
-  std::vector<std::string> worse, better, changed;
-  // Those that are not `worse`, but whose bits per byte have clearly risen, as in "piqa (+1.25)".
+  // Those whose p_adjusted is below 5%. They are released keys, and no sentence follows them.
+  std::vector<std::string> worse, better;
+  // Those that are not `worse`, but whose bits per byte have risen, as in "piqa (+1.25)".
   // A ruined model can beat a baseline that is below chance.
   std::vector<std::string> with_more_bits;
 
-  [[nodiscard]] std::string sentence() const;  // Printable, and of bounded length.
-  [[nodiscard]] Json json() const;
+  // The figures, without a judgement. It is printable, and of bounded length.
+  [[nodiscard]] std::string mean_sentence() const;
+  // `verdict` is the summary's, with which the key `sentence` begins.
+  [[nodiscard]] Json json(const std::string& verdict) const;
 };
 
 // `comparisons` are of compare_runs(), with the groups. None if there are fewer than two.

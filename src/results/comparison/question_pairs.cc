@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "eval/answers/conventions.h"
 #include "eval/files/prompt.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
@@ -94,6 +95,14 @@ std::optional<uint64_t> key_of_target(const eval::Item& item, bool is_row) {
   if (item.requests.size() > 1 && item.lengths.size() == item.requests.size())
     return key_of_text(std::to_string(item.gold));
   return item.target.empty() ? std::nullopt : std::optional(key_of_text(item.target));
+}
+
+bool asks_for_sentence(const eval::Item& item) {
+  if (item.requests.front().kind != eval::Kind::kGenerate) return false;
+  const Json& list = get_or_null(item.doc, "target");
+  std::vector<std::string> targets{item.target};
+  if (list.is_array()) targets = eval::files::texts_of(list).value_or(targets);
+  return eval::answers::has_only_sentences({"", {}, std::move(targets)});
 }
 
 std::optional<RightChoice> right_choice_of(const eval::Item& item) {
@@ -315,6 +324,7 @@ TaskQuestions read_questions(const eval::TaskData& task, const pb::TaskResult& r
     const bool is_row = prompt_of_row(item.doc) != nullptr;
     questions.are_rows &= is_row;
     questions.has_inputs |= is_row && item.doc.contains(kInputKey);
+    questions.sentence_targets += asks_for_sentence(item) ? 1 : 0;
   }
   return questions;
 }

@@ -36,7 +36,8 @@ struct TaskQuestions {
   std::string prompt_template;
   std::vector<std::string> columns;  // Those of its placeholders. Empty without a template.
   bool are_rows = true;              // They come from a user's file.
-  bool has_inputs = false;  // It is a table of responses with more than a question in some row.
+  bool has_inputs = false;      // It is a table of responses with more than a question in some row.
+  size_t sentence_targets = 0;  // The documents whose targets no rule fits.
 };
 
 // Reads the first item of each document. `prompt_template` is as in pb::JobRequest. A file's

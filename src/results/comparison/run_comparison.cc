@@ -8,6 +8,7 @@
 #include "eval/statistics/holm.h"
 #include "results/comparison/compared_task.h"
 #include "results/comparison/comparison_words.h"
+#include "results/comparison/empty_scores.h"
 #include "results/comparison/group_comparison.h"
 #include "results/comparison/model_distance.h"
 #include "results/comparison/question_tests.h"
@@ -33,21 +34,21 @@ std::optional<ComparedTask> only_task_of(std::span<const RunItems> parts) {
 }
 
 // Fails unless both runs have this metric of muster's from the same scorer.
-Status check_same_scorer(const pb::TaskResult& a, const pb::TaskResult& b,
-                         const std::string& name) {
+Status check_same_scorer(const pb::TaskResult& a, const pb::TaskResult& b, const std::string& name,
+                         const SideNames& names) {
   const pb::Metric *of_a = named_metric(a.metrics(), name),
                    *of_b = counterpart_of_any_scorer(b, name);
   if (of_a == nullptr || of_b == nullptr) {
     const bool has_scorer = wire::scorer_metric((of_a == nullptr ? a : b).metrics()) != nullptr;
     return fail(Code::kFailed,
-                std::string("run ") + (of_a == nullptr ? "A" : "B") + " has no " +
-                    without_scorer(name) +
+                names.run(of_a == nullptr) + " has no " + without_scorer(name) +
                     (has_scorer ? "" : "; repeat its command with --scorer to score it again"));
   }
   const std::string scorer_a = wire::split_metric_name(of_a->name()).filter,
                     scorer_b = wire::split_metric_name(of_b->name()).filter;
   if (scorer_a != scorer_b) {
-    return fail(Code::kFailed, "run A used the scorer " + scorer_a + " and run B used " + scorer_b +
+    return fail(Code::kFailed, names.run(true) + " used the scorer " + scorer_a + " and " +
+                                   names.run(false) + " used " + scorer_b +
                                    "; repeat one command with the other's --scorer");
   }
   if (!wire::is_same_grading(a, b)) {
@@ -79,34 +80,38 @@ void add_sentence(const std::string& sentence, std::string& text) {
 }
 
 // Empty unless just one run is a subset.
-std::string extent_difference(const pb::TaskResult& a, const pb::TaskResult& b) {
-  if (wire::is_subset(a) == wire::is_subset(b)) return "";
-  const auto extent = [](const pb::TaskResult& task) {
-    if (wire::is_subset(task)) return "a random subset";
-    return wire::document_count(task) < task.documents() ? "the first items" : "all items";
+std::string extent_difference(const ComparedTask& a, const ComparedTask& b,
+                              const SideNames& names) {
+  if (wire::is_subset(a.result) == wire::is_subset(b.result)) return "";
+  const auto extent = [](const ComparedTask& side) {
+    if (wire::is_subset(side.result)) return "a random subset";
+    if (wire::document_count(side.result) >= side.result.documents()) return "all items";
+    return wire::route_of(side.run.row).records_settings() ? "the first items"
+                                                           : "some of the items";
   };
-  return std::string("A has ") + extent(a) + ", and B has " + extent(b) + ".";
+  return names.a + " has " + extent(a) + ", and " + names.b + " has " + extent(b) + ".";
 }
 
 // Empty unless one run generated its answers, and the other chose them.
-std::string choosing_difference(const pb::TaskResult& a, const pb::TaskResult& b) {
+std::string choosing_difference(const pb::TaskResult& a, const pb::TaskResult& b,
+                                const SideNames& names) {
   const bool a_chooses = has_choices(a);
   if (a_chooses == has_choices(b) ||
       (a_chooses ? b : a).output_type() != eval::to_string(eval::Output::kGenerate))
     return "";
-  return std::string(a_chooses ? "A" : "B") + " chose by log-likelihood and " +
-         (a_chooses ? "B" : "A") + " generated its choices, so their scores are not comparable";
+  return names.of(a_chooses) + " chose by log-likelihood and " + names.of(!a_chooses) +
+         " generated its choices, so their scores are not comparable";
 }
 
 void note_repeated_rows(TaskComparison& out) {
   const int64_t rows_a = out.common + out.further_a, rows_b = out.common + out.further_b;
   const auto questions = static_cast<int64_t>(out.questions.count);
   if (!out.is_reweighted && !eval::has_many_repeats(questions, std::max(rows_a, rows_b))) return;
-  out.notes.push_back("Rows with the same question count as its samples: A has " +
-                      in_thousands(rows_a) + " rows, and B has " + in_thousands(rows_b) + "." +
-                      (out.is_reweighted
-                           ? " These scores are means over the questions, and not over the rows."
-                           : ""));
+  out.notes.push_back(
+      "Rows with the same question count as its samples: " + out.names.a + " has " +
+      in_thousands(rows_a) + " rows, and " + out.names.b + " has " + in_thousands(rows_b) + "." +
+      (out.is_reweighted ? " These scores are means over the questions, and not over the rows."
+                         : ""));
 }
 
 void leave_out_failed_pairs(const ComparedTask& a, const ComparedTask& b, TaskComparison& out) {
@@ -138,26 +143,32 @@ class RunComparer {
     out.has_samples = a.has_samples() || b.has_samples();
     out.reported = a.result.reported() || b.result.reported();
     out.task_of_b = b.result.task();
+    out.names = sources_.names;
     if (wire::route_of(a.run.row).records_settings() &&
         wire::route_of(b.run.row).records_settings())
-      out.settings_difference = describe_difference(score_settings(a.run.row, a.result),
-                                                    score_settings(b.run.row, b.result));
+      out.settings_difference =
+          describe_difference(score_settings(a.run.row, a.result),
+                              score_settings(b.run.row, b.result), out.names.a, out.names.b);
     const std::string mode_a = wire::thinking_mode(a.result),
                       mode_b = wire::thinking_mode(b.result);
     if (!mode_a.empty() && !mode_b.empty() && mode_a != mode_b) {
-      add_sentence("Thinking differs: in A it was " + mode_a + "; in B it was " + mode_b + ".",
+      add_sentence("Thinking differs: in " + out.names.a + " it was " + mode_a + "; in " +
+                       out.names.b + " it was " + mode_b + ".",
                    out.settings_difference);
     }
-    if (const std::string extents = extent_difference(a.result, b.result); !extents.empty())
-      add_sentence(extents, out.settings_difference);
     pair_documents(a, b, out);
+    // Imported samples do not say that they are a subset, so only other questions show a
+    // difference.
+    if (const std::string extents = extent_difference(a, b, out.names);
+        !extents.empty() && !out.same_items)
+      add_sentence(extents, out.settings_difference);
     leave_out_failed_pairs(a, b, out);
-    if (const std::string ways = choosing_difference(a.result, b.result);
+    if (const std::string ways = choosing_difference(a.result, b.result, out.names);
         !ways.empty() && out.obstacle.empty())
       add_sentence(ways, out.common == 0 ? out.obstacle : out.settings_difference);
     if (out.common == 0) return out;
     if (out.task != out.task_of_b)
-      add_sentence("In B, the task is named " + printable(out.task_of_b) + ".",
+      add_sentence("In " + out.names.b + ", the task is named " + printable(out.task_of_b) + ".",
                    out.settings_difference);
     if (out.targets_differ) {
       add_sentence("The questions are the same, but each run is scored by its own targets.",
@@ -181,8 +192,9 @@ class RunComparer {
     }
     note_repeated_rows(out);
     if (!out.metric_of_b.empty()) {
-      add_sentence("The answers were extracted differently: A is scored by " +
-                       printable(out.metric) + " and B by " + printable(out.metric_of_b) + ".",
+      add_sentence("The answers were extracted differently: " + out.names.a + " is scored by " +
+                       printable(out.metric) + " and " + out.names.b + " by " +
+                       printable(out.metric_of_b) + ".",
                    out.settings_difference);
     }
     if (out.metric.starts_with(wire::kScorerMetric)) {
@@ -226,7 +238,24 @@ class RunComparer {
     out.prompts_differ = out.same_items && a.result.repeats() == b.result.repeats()
                              ? !same_prompts
                              : a.result.num_fewshot() != b.result.num_fewshot();
+    if (out.prompts_differ && out.same_items) look_for_other_requests(a, b, out);
     return true;
+  }
+
+  // The digest of a request to generate also covers the model's own end tokens, which are no
+  // setting of the user's.
+  void look_for_other_requests(const ComparedTask& a, const ComparedTask& b,
+                               TaskComparison& out) const {
+    if (!a.result.has_generation() || !b.result.has_generation() || !a.questions(sources_) ||
+        !b.questions(sources_) ||
+        !std::ranges::equal(a.questions(sources_)->documents, b.questions(sources_)->documents, {},
+                            &QuestionKeys::prompt, &QuestionKeys::prompt))
+      return;
+    const pb::Generation &of_a = a.result.generation(), &of_b = b.result.generation();
+    out.generation_differs = !generates_alike(of_a, of_b) ||
+                             !std::ranges::equal(of_a.until(), of_b.until()) ||
+                             (of_a.do_sample() && of_a.seed() != of_b.seed());
+    out.prompts_differ = out.generation_differs;
   }
 
   [[nodiscard]] Status pair_by_question(const ComparedTask& a, const ComparedTask& b,
@@ -273,9 +302,9 @@ class RunComparer {
       MUSTER_TRY(out.divergence,
                  read_divergence(answers, static_cast<size_t>(out.common), pair, may_read));
     } else if (in_a || in_b) {
-      add_sentence(std::string("Run ") + (in_a ? "B" : "A") +
-                       " has no token lists, so there is no KL divergence.",
-                   out.settings_difference);
+      add_sentence(
+          "There is no KL divergence, because " + out.names.run(!in_a) + " has no token lists.",
+          out.settings_difference);
     } else if (has_quantized_weights(a.run.row.model()) ||
                has_quantized_weights(b.run.row.model())) {
       out.other_inputs = count_other_inputs(answers).value_or(0);
@@ -291,8 +320,7 @@ class RunComparer {
                in_b = wire::leading_metric(b, sources_.lead) != wire::main_metric(b);
     if (!in_a && !in_b) return "";
     if (in_a == in_b || out.lacks_targets) return wire::kScorerMetric;
-    add_sentence(std::string("Only run ") + (in_a ? "A" : "B") +
-                     " has muster_acc, so this is lm-eval's metric.",
+    add_sentence("Only " + out.names.run(in_a) + " has muster_acc, so this is lm-eval's metric.",
                  out.settings_difference);
     return "";
   }
@@ -318,7 +346,7 @@ class RunComparer {
     const pb::Metric* of_a = named_metric(a.result.metrics(), out.metric);
     if (asked == kBitsMetric && of_a == nullptr) return read_bits_as_metric(a, b, out);
     if (asked.starts_with(wire::kScorerMetric))
-      MUSTER_TRY_STATUS(check_same_scorer(a.result, b.result, out.metric));
+      MUSTER_TRY_STATUS(check_same_scorer(a.result, b.result, out.metric, out.names));
     if (of_a != nullptr) out.metric = of_a->name();
     if (asked.empty()) out.metric_of_b = main_with_other_filter(b.result, out.metric);
     const std::string in_b = out.metric_of_b.empty() ? out.metric : out.metric_of_b;
@@ -366,6 +394,7 @@ std::vector<TaskComparison> compare_runs(std::span<const RunItems> a, std::span<
       return;
     TaskComparison one = comparer.compare_task(of_a, of_b);
     if (one.common == 0 && one.task != one.task_of_b) return;
+    find_empty_scores(of_a, of_b, sources, one);
     all.push_back(std::move(one));
     sides.emplace_back(std::move(of_a), std::move(of_b));
   };

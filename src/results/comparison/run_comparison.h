@@ -20,6 +20,26 @@ namespace muster::results {
 
 inline constexpr double kSignificance = 0.05;
 
+// What a test shows after the correction for all models and tasks. Only summarize() decides it.
+enum class Trend : uint8_t {
+  kUnclear,
+  kBetter,
+  kWorse,
+  kMixed  // Of a model: better and worse. Of a task: changed, in an unknown direction.
+};
+
+// What sentences call the two runs. The names are printable.
+struct SideNames {
+  std::string a = "A", b = "B";
+
+  [[nodiscard]] bool are_letters() const { return a == "A" && b == "B"; }
+  [[nodiscard]] const std::string& of(bool is_a) const { return is_a ? a : b; }
+  // "run A", or a model's name.
+  [[nodiscard]] std::string run(bool is_a) const {
+    return (are_letters() ? "run " : "") + of(is_a);
+  }
+};
+
 // A run that is done, and what became of its items.
 struct RunItems {
   pb::JobRow row;
@@ -54,8 +74,8 @@ struct TaskComparison {
   // None if nothing is common, or if `obstacle` is set. For a perplexity it compares the items'
   // log-likelihoods, so a positive difference always means that B is better.
   std::optional<eval::Comparison> result;
-  // The result's p value, after Holm over all tasks of the two runs: by this one they differ, or it
-  // may be chance. Groups are adjusted among themselves.
+  // The result's p value, after Holm over all tasks of the two runs. Groups are adjusted among
+  // themselves. Programs read it, but `trend` says what is clear.
   double p_adjusted = 1;
   std::string metric;             // As in pb::Metric; empty if it is not known.
   bool by_loglikelihood = false;  // The metric is a perplexity or bits per byte.
@@ -100,13 +120,21 @@ struct TaskComparison {
   std::optional<double> chance{};    // The accuracy of guessing. It is known only with `bits`.
   // In place of `bits` for a task with one continuation, such as lambada. They are in nats.
   std::optional<RightAnswerBits> loglikelihoods{};
+  SideNames names{};                // Those in `obstacle`, `settings_difference` and `notes`.
+  bool generation_differs = false;  // The reason for `prompts_differ` lies in these settings alone.
+  // The run generated only white space for the task, or for one task of the group.
+  bool a_wrote_nothing = false, b_wrote_nothing = false;
+  // Both runs have 0, and were scored by rules that cannot judge most of the targets. For a group,
+  // that holds for one of its tasks.
+  bool fits_no_rule = false;
+  std::optional<Trend> trend{};  // Set by adopt_trends(), if the summary has a row for it.
 
   [[nodiscard]] int64_t left_out_a() const { return items_a - common - further_a; }
   [[nodiscard]] int64_t left_out_b() const { return items_b - common - further_b; }
   [[nodiscard]] size_t pair_count() const {
     return static_cast<size_t>(common + further_a + further_b);
   }
-  [[nodiscard]] bool has_clearly_changed() const { return result && p_adjusted < kSignificance; }
+  [[nodiscard]] bool differs_by_holm() const { return result && p_adjusted < kSignificance; }
   // Whether B's score is the better one. There is a result.
   [[nodiscard]] bool is_better() const {
     return (result->difference > 0) != (lower_is_better && !by_loglikelihood);
@@ -150,6 +178,9 @@ struct CompareSources {
   // it, there is no `divergence` and no count of `other_inputs`.
   std::function<wire::ChunkReader(const RunItems& run, const pb::TaskResult& task)> answers{};
   std::function<Insight(const std::string& task)> insight{};  // Null: none for any task.
+  // As `answers`, with their texts. Without it, no run is found to have written nothing.
+  std::function<wire::ChunkReader(const RunItems& run, const pb::TaskResult& task)> texts{};
+  SideNames names{};
 };
 
 // Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their

@@ -46,33 +46,29 @@ TEST(RunComparison, CountsWhoIsRightOnTheSameItems) {
   EXPECT_EQ(all[0].common, 8);
   EXPECT_EQ(*all[0].result->counts, (eval::PairedCounts{1, 2, 5, 0}));
   EXPECT_DOUBLE_EQ(all[0].result->p_value, 2 * (1 + 7 + 21) / 128.0);
-  EXPECT_EQ(
-      said(all[0], 0.26),
-      "On the same 8 items, B answers 3 more correctly than A; that may be chance (p = 0.26).");
+  EXPECT_EQ(said(all[0], 0.26),
+            "On the same 8 items, B answers 3 more correctly than A (p = 0.26).");
 }
 
 TEST(RunComparison, ChanceIsRoundedAsThePagesDoIt) {
   const auto all = compare_runs(run_of({{"t", "10"}}), run_of({{"t", "11"}}));
-  EXPECT_EQ(
-      said(all[0], 0.625),
-      "On the same 2 items, B answers 1 more correctly than A; that may be chance (p = 0.63).");
-  EXPECT_EQ(
-      said(all[0], 0.0034),
-      "On the same 2 items, B answers 1 more correctly than A; that is unlikely to be chance (p = "
-      "0.003).");
+  EXPECT_EQ(said(all[0], 0.625),
+            "On the same 2 items, B answers 1 more correctly than A (p = 0.63).");
+  EXPECT_EQ(said(all[0], 0.0034),
+            "On the same 2 items, B answers 1 more correctly than A (p = 0.003).");
 }
 
 // By itself each task would be called hardly chance (p = 0.031).
 TEST(RunComparison, OfSeveralTasksOneMayDifferByChance) {
-  const auto all = compare_runs(run_of({{"t", "000000"}, {"u", "000000"}, {"v", ""}}),
-                                run_of({{"t", "111111"}, {"u", "111111"}, {"v", ""}}));
+  auto all = compare_runs(run_of({{"t", "000000"}, {"u", "000000"}, {"v", ""}}),
+                          run_of({{"t", "111111"}, {"u", "111111"}, {"v", ""}}));
   ASSERT_EQ(all.size(), 3u);
   EXPECT_DOUBLE_EQ(all[0].result->p_value, 0.03125);
   EXPECT_DOUBLE_EQ(all[0].p_adjusted, 0.0625) << "of the third there is no test";
-  EXPECT_EQ(
-      sentence_of(all[0]),
-      "On the same 6 items, B answers 6 more correctly than A; taken alone, that is unlikely to be "
-      "chance (p = 0.03), but one of this many tasks may differ so by chance (adjusted p = 0.06).");
+  all[0].trend = Trend::kUnclear;
+  EXPECT_EQ(sentence_of(all[0]),
+            "On the same 6 items, B answers 6 more correctly than A, which is no clear difference "
+            "among this many tests (p = 0.03).");
 }
 
 TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
@@ -80,11 +76,8 @@ TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
   EXPECT_FALSE(all[0].same_items);
   EXPECT_EQ(all[0].common, 2);
   EXPECT_EQ(*all[0].result->counts, (eval::PairedCounts{1, 1, 0, 0}));
-  EXPECT_EQ(
-      said(all[0], 0.0004),
-      "On the 2 items that both answered, B answers 1 fewer correctly than A; that is unlikely to "
-      "be chance "
-      "(p < 0.001).");
+  EXPECT_EQ(said(all[0], 0.0004),
+            "On the 2 items that both answered, B answers 1 fewer correctly than A (p < 0.001).");
   const auto none = compare_runs(mmlu_run("1100"), run_of({{"tinyMMLU", "01"}}));
   EXPECT_EQ(none[0].common, 0);
   EXPECT_FALSE(none[0].result);
@@ -112,11 +105,8 @@ TEST(RunComparison, ManyItemsAreCountedForPeople) {
   EXPECT_EQ(said(compare_runs(run, run)[0], 1),
             "On the same 14,042 items, A and B have the same correct answers.");
   const auto better = compare_runs(run_of({{"t", std::string(14042, '0')}}), run);
-  EXPECT_EQ(
-      said(better[0], 0),
-      "On the same 14,042 items, B answers 14,042 more correctly than A; that is unlikely to be "
-      "chance (p < "
-      "0.001).");
+  EXPECT_EQ(said(better[0], 0),
+            "On the same 14,042 items, B answers 14,042 more correctly than A (p < 0.001).");
 }
 
 pb::TaskResult& task_of(RunItems& run, int index = 0) {
@@ -149,9 +139,8 @@ TEST(RunComparison, MainMetricsThatDifferOnlyInTheirFilterAreComparedWithANote) 
   add_metric(task_of(extracted), "exact_match,extract").set_is_proportion(true);
   add_metric(task_of(other), "acc,extract").set_is_proportion(true);
   const TaskComparison compared = compare_runs(plain, extracted).at(0);
-  EXPECT_EQ(
-      said(compared, 1),
-      "On the same 3 items, B answers 2 more correctly than A; that may be chance (p = 1.00).");
+  EXPECT_EQ(said(compared, 1),
+            "On the same 3 items, B answers 2 more correctly than A (p = 1.00).");
   EXPECT_EQ(compared.settings_difference,
             "The answers were extracted differently: A is scored by exact_match and B by "
             "exact_match,extract.");
@@ -218,13 +207,9 @@ TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
         return Result<std::vector<double>>(std::vector<double>(count, &run == &a ? of_a : of_b));
       }};
   const auto sentence = [&] { return said(compare_runs(a, b, sources).at(0), 0.5); };
-  EXPECT_EQ(
-      sentence(),
-      "On the same 20 items, B has a lower perplexity than A; that may be chance (p = 0.50).");
+  EXPECT_EQ(sentence(), "On the same 20 items, B has a lower perplexity than A (p = 0.50).");
   sources.metric = "acc";
-  EXPECT_EQ(
-      sentence(),
-      "On the same 20 items, B answers 20 fewer correctly than A; that may be chance (p = 0.50).");
+  EXPECT_EQ(sentence(), "On the same 20 items, B answers 20 fewer correctly than A (p = 0.50).");
   sources.metric = "estimate";
   EXPECT_TRUE(
       sentence().ends_with("estimate is an estimate for the whole task; use its raw mean."));

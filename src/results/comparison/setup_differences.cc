@@ -76,18 +76,6 @@ bool has_other_template(const pb::ModelPin& a, const pb::ModelPin& b) {
          (!of_a.empty() && !of_b.empty() && of_a != of_b);
 }
 
-// The defaults of generation_config.json apply to the original, but a GGUF file lacks that file.
-bool generates_alike(const pb::Generation& a, const pb::Generation& b) {
-  const auto always = [](const pb::Generation& one) {
-    return std::tuple(one.do_sample(), one.max_tokens(),
-                      one.has_repetition_penalty() ? one.repetition_penalty() : 1.0);
-  };
-  const auto sampling = [](const pb::Generation& one) {
-    return std::tuple(one.temperature(), one.top_k(), one.top_p(), one.min_p());
-  };
-  return always(a) == always(b) && (!a.do_sample() || sampling(a) == sampling(b));
-}
-
 std::set<std::string> task_setup_differences(const pb::JobRow& baseline, const pb::JobRow& run) {
   std::set<std::string> found;
   for (const pb::TaskResult& a : baseline.result().tasks()) {
@@ -101,6 +89,8 @@ std::set<std::string> task_setup_differences(const pb::JobRow& baseline, const p
     }
     if (a.num_fewshot() != b->num_fewshot() || !describe_difference(of_a, of_b).empty())
       found.insert("the settings of the run");
+    // The defaults of generation_config.json apply to the original, but a GGUF file lacks that
+    // file.
     if (a.has_generation() && b->has_generation() &&
         !generates_alike(a.generation(), b->generation()))
       found.insert("the generation settings (set them with --gen_kwargs)");
@@ -110,6 +100,18 @@ std::set<std::string> task_setup_differences(const pb::JobRow& baseline, const p
 }
 
 }  // namespace
+
+bool generates_alike(const pb::Generation& a, const pb::Generation& b) {
+  const auto always = [](const pb::Generation& one) {
+    return std::tuple(one.do_sample(), one.max_tokens(),
+                      one.has_repetition_penalty() ? one.repetition_penalty() : 1.0,
+                      one.presence_penalty(), one.frequency_penalty());
+  };
+  const auto sampling = [](const pb::Generation& one) {
+    return std::tuple(one.temperature(), one.top_k(), one.top_p(), one.min_p());
+  };
+  return always(a) == always(b) && (!a.do_sample() || sampling(a) == sampling(b));
+}
 
 bool has_quantized_weights(const pb::ModelPin& model) {
   return !model.options().gguf_file().empty() || !model.quantization().empty();

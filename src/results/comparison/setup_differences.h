@@ -15,4 +15,7 @@ std::string setup_differences(const pb::JobRow& baseline, const pb::JobRow& run,
 // Whether it is a GGUF file, or has a config.json that names a quantization method.
 bool has_quantized_weights(const pb::ModelPin& model);
 
+// Whether both choose their tokens by the same method and within the same limit.
+bool generates_alike(const pb::Generation& a, const pb::Generation& b);
+
 }  // namespace muster::results

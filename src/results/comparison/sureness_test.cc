@@ -164,9 +164,8 @@ TEST(GateAdvice, TheAdvisedNumberOfQuestionsIsEnough) {
 TEST(RepeatedRows, AreTheSamplesOfTheirQuestion) {
   const TaskComparison found =
       compare_tables(TableRun(rows_with(5, 10, 8)), TableRun(rows_with(7, 10, 8))).at(0);
-  EXPECT_EQ(
-      sentence_of(found),
-      "On the same 10 questions, B scores 0.2000 higher than A; that may be chance (p = 0.50).");
+  EXPECT_EQ(sentence_of(found),
+            "On the same 10 questions, B scores 0.2000 higher than A (p = 0.50).");
   const Json json = comparison_json(found);
   EXPECT_EQ(json["common"], 80);
   EXPECT_EQ(json["counts"]["only_b"], 16);
@@ -220,18 +219,17 @@ TEST(OverallDifference, FindsWhatNoSmallTaskShows) {
     texts.mutable_metrics()->DeleteSubrange(0, 1);
     texts.mutable_metrics(0)->mutable_traits()->set_is_main(true);
   }
-  EXPECT_EQ(overall_difference(parts_of(a), compare_tables(a, b)).value().sentence(),
+  EXPECT_EQ(overall_difference(parts_of(a), compare_tables(a, b)).value().mean_sentence(),
             "Overall, B scores 0.2000 lower than A on the mean of 6 equally weighted tasks (95% "
-            "interval of B - A: -0.2800 to -0.1200), which is unlikely to be chance (p < 0.001); B "
-            "is clearly worse on texts; the mean leaves out texts.");
+            "interval of B - A: -0.2800 to -0.1200; p < 0.001); the mean leaves out texts.");
 }
 
 TEST(OverallDifference, DoesNotPraiseARuinedModelWithoutAWarning) {
   TableRun a(rows_with(1, 30)), b(rows_with(10, 30, 1, -9));
   a.add("u", rows_with(8, 30));
   b.add("u", rows_with(8, 30));
-  EXPECT_THAT(overall_difference(parts_of(a), compare_tables(a, b)).value().sentence(),
-              testing::EndsWith("clearly better on t; but B needs more bits per byte for the right "
+  EXPECT_THAT(overall_difference(parts_of(a), compare_tables(a, b)).value().mean_sentence(),
+              testing::EndsWith("; B needs more bits per byte for the right "
                                 "answers of t (+2.89)."));
 }
 
@@ -295,7 +293,7 @@ TEST(RightAnswerBits, ShowDamageAtChanceLevel) {
   EXPECT_THAT(notes_of(found),
               ElementsAre(HasSubstr("A 1.0000, B 3.0000; B - A +2.0000"),
                           StartsWith("A is not clearly better than guessing (0.2500)"),
-                          HasSubstr("clearly changed: perplexity from 16.0000 to 4096")));
+                          HasSubstr("has changed: perplexity from 16.0000 to 4096")));
   EXPECT_EQ(found.bits.value().left_out, 1);
   EXPECT_TRUE(gate_of_tables(a, b, "0").value().has_passed());
   EXPECT_FALSE(gate_of_tables(a, b, "1.5", kBitsMetric).value().has_passed());

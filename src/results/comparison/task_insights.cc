@@ -1,5 +1,6 @@
 #include "results/comparison/task_insights.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -54,10 +55,13 @@ TaskComparison pairs_only(const TaskComparison& one) {
           .further_a = one.further_a,
           .further_b = one.further_b,
           .questions = one.questions,
-          .keeps_row_weights = one.keeps_row_weights};
+          .keeps_row_weights = one.keeps_row_weights,
+          .names = one.names};
 }
 
-std::string noted_number(double value) {
+// Names go with percent, and letters with four decimals.
+std::string noted_score(double value, const TaskComparison& of) {
+  if (of.is_share && !of.names.are_letters()) return fmt::format("{:.1f}%", 100 * value);
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), std::abs(value) < 100 ? "%.4f" : "%.6g", value);
   return text.data();
@@ -132,14 +136,15 @@ void note_other_metrics(const ComparedTask& a, const ComparedTask& b, const Comp
     if (!other || !other->score_a || !other->score_b ||
         other->result->p_value * static_cast<double>(tasks * metrics.size()) >= kSignificance)
       continue;
-    if (out.has_clearly_changed() && other->by_loglikelihood == out.by_loglikelihood &&
+    if (out.differs_by_holm() && other->by_loglikelihood == out.by_loglikelihood &&
         other->is_better() == out.is_better())
       continue;  // It tells the same.
     changes.append(changes.empty() ? "" : "; ")
-        .append(printable(metric->name()) + " from " + noted_number(*other->score_a) + " to " +
-                noted_number(*other->score_b));
+        .append(printable(metric->name()) + " from " + noted_score(*other->score_a, *other) +
+                " to " + noted_score(*other->score_b, *other));
   }
-  if (!changes.empty()) out.notes.push_back("Another metric has clearly changed: " + changes + ".");
+  if (!changes.empty())
+    out.notes.push_back("Another metric, which the verdict ignores, has changed: " + changes + ".");
 }
 
 }  // namespace
@@ -189,7 +194,8 @@ void add_insights(const ComparedTask& a, const ComparedTask& b, const CompareSou
   if (sources.answers) add_loglikelihoods(a, b, with_optional_values(sources), out);
   if (insight != Insight::kNotes) return;
   if (only_guesses(out)) {
-    out.notes.push_back("A is not clearly better than guessing (" + noted_number(*out.chance) +
+    out.notes.push_back(out.names.a + " is not clearly better than guessing (" +
+                        noted_score(*out.chance, out) +
                         "), so even a ruined model may score as well or better.");
   }
   if (sources.answers) note_other_metrics(a, b, with_optional_values(sources), tasks, out);

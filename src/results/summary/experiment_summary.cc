@@ -18,7 +18,7 @@ namespace {
 constexpr double kFarHigherLoss = 1.5;
 
 Trend trend_of(const TaskComparison& one, double level) {
-  if (one.result->p_value >= level) return Trend::kUnclear;
+  if (one.result->p_value >= level || one.a_wrote_nothing) return Trend::kUnclear;
   if (one.direction_is_unknown) return Trend::kMixed;
   return one.is_better() ? Trend::kBetter : Trend::kWorse;
 }
@@ -32,23 +32,6 @@ void measure_loss(const eval::PairedValues& values, const eval::Comparison& test
   change.has_far_higher_loss =
       test.interval &&
       1 + std::min(test.interval->low / before, test.interval->high / before) >= kFarHigherLoss;
-}
-
-// The comparison has both scores.
-ScoreChange change_of(const TaskComparison& one, double level) {
-  ScoreChange change{.difference = *one.score_b - *one.score_a};
-  if (!one.result) return change;
-  change.trend = trend_of(one, level);
-  if (const auto& interval = one.result->interval) {
-    const double first = in_score_units(interval->low, one, *one.score_a),
-                 second = in_score_units(interval->high, one, *one.score_a);
-    change.interval = eval::Interval{std::min(first, second), std::max(first, second)};
-  }
-  if (one.bits) measure_loss(one.bits->values, one.bits->result, change);
-  if (one.loglikelihoods)
-    measure_loss(one.loglikelihoods->values, one.loglikelihoods->result, change);
-  if (one.by_loglikelihood) measure_loss(one.tested, *one.result, change);
-  return change;
 }
 
 class Summarizer {
@@ -146,6 +129,11 @@ class Summarizer {
     }
   }
 
+  void note_empty_task(size_t model, const std::string& task) {
+    std::vector<std::string>& tasks = summary_.models[model].wrote_nothing;
+    if (std::ranges::count(tasks, printable(task)) == 0) tasks.push_back(printable(task));
+  }
+
   // A weighted Bonferroni correction: the models share the 5% equally. Of a model's part, its mean
   // gets half, because a small loss on every task shows only there. Its tasks share the rest.
   void test_model(size_t model) {
@@ -154,13 +142,18 @@ class Summarizer {
     std::set<Trend> trends;
     std::vector<const eval::PairedValues*> averaged;
     bool is_whole = summary_.models.front().state.empty() && summary_.models[model].state.empty();
+    bool has_empty_baseline = false;
     for (SummaryScore& row : summary_.tasks) {
       const TaskComparison* one = paired(model, row.task);
       if (one == nullptr || one->metric != row.metric) {
         is_whole = false;
         continue;
       }
-      row.cells[model].change = change_of(*one, level / static_cast<double>(summary_.tasks.size()));
+      row.cells[model].change =
+          score_change(*one, level / static_cast<double>(summary_.tasks.size()));
+      if (one->a_wrote_nothing) note_empty_task(0, row.task);
+      if (one->b_wrote_nothing) note_empty_task(model, row.task);
+      has_empty_baseline |= one->a_wrote_nothing;
       if (!one->result) continue;
       row.is_at_chance |= only_guesses(*one);
       trends.insert(row.cells[model].change->trend);
@@ -171,11 +164,12 @@ class Summarizer {
         std::ssize(averaged) == std::ranges::count_if(summary_.tasks, &SummaryScore::is_share)) {
       const eval::Comparison test = eval::compare_over_tasks(averaged, eval::kCoverage95);
       ScoreChange change{test.difference, test.interval};
-      if (test.p_value < level) change.trend = test.difference > 0 ? Trend::kBetter : Trend::kWorse;
+      if (test.p_value < level && !has_empty_baseline)
+        change.trend = test.difference > 0 ? Trend::kBetter : Trend::kWorse;
       trends.insert(change.trend);
       summary_.mean->cells[model].change = change;
     }
-    if (!is_whole || trends.empty()) return;
+    if (!is_whole || has_empty_baseline || trends.empty()) return;
     if (trends.size() > 1) trends.erase(Trend::kUnclear);
     summary_.models[model].trend = trends.size() > 1 ? Trend::kMixed : *trends.begin();
   }
@@ -199,10 +193,34 @@ bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric) {
          !traits.direction_is_unknown() && metric.value() >= 0 && metric.value() <= 1;
 }
 
+ScoreChange score_change(const TaskComparison& one, double level) {
+  ScoreChange change{.difference = *one.score_b - *one.score_a};
+  if (!one.result) return change;
+  change.trend = trend_of(one, level);
+  if (const auto& interval = one.result->interval) {
+    const double first = in_score_units(interval->low, one, *one.score_a),
+                 second = in_score_units(interval->high, one, *one.score_a);
+    change.interval = eval::Interval{std::min(first, second), std::max(first, second)};
+  }
+  if (one.bits) measure_loss(one.bits->values, one.bits->result, change);
+  if (one.loglikelihoods)
+    measure_loss(one.loglikelihoods->values, one.loglikelihoods->result, change);
+  if (one.by_loglikelihood) measure_loss(one.tested, *one.result, change);
+  return change;
+}
+
 ExperimentSummary summarize(std::span<const ModelResult> models, std::span<const PairedTasks> pairs,
                             wire::Lead lead, bool only_paired) {
   MUSTER_CHECK(pairs.size() + 1 == models.size());
   return Summarizer(models, pairs).run(lead, only_paired);
+}
+
+void adopt_trends(const ExperimentSummary& summary, std::span<TaskComparison> comparisons) {
+  for (TaskComparison& one : comparisons) {
+    const auto row = std::ranges::find(summary.tasks, printable(one.task), &SummaryScore::task);
+    if (one.result && !one.a_wrote_nothing && row != summary.tasks.end() && row->cells[1].change)
+      one.trend = row->cells[1].change->trend;
+  }
 }
 
 }  // namespace muster::results

@@ -14,14 +14,6 @@
 // (docs/reference/comparisons.md#the-summary). It is pure, and all its texts are printable.
 namespace muster::results {
 
-// What a test shows after the correction for all models and tasks of the summary.
-enum class Trend : uint8_t {
-  kUnclear,
-  kBetter,
-  kWorse,
-  kMixed  // Of a model: better and worse. Of a task: changed, in an unknown direction.
-};
-
 // From the first model to another, on the questions that both answered.
 struct ScoreChange {
   double difference = 0;                     // In the score's unit.
@@ -36,20 +28,37 @@ struct SummaryScore {
   struct Cell {
     std::optional<double> score{};  // None if the model has no final score by this metric.
     std::optional<ScoreChange> change{};
+    std::optional<eval::Interval> interval{};  // 95%. Only of a value, if there is one model.
+  };
+
+  // The task's rows that have one value in a column of --group_by. Users call that a group.
+  struct Value {
+    std::string value;  // Not yet printable().
+    int64_t questions = 0;
+    std::vector<Cell> cells{};
+  };
+  struct Column {
+    std::string name;
+    std::vector<std::string> notes{};
+    std::vector<Value> values{};  // If a screen has no room for all, the worst come first.
+    size_t shown = 0;             // The number that a screen shows.
   };
   std::string task, metric;
   bool is_share = false;      // The scores lie between 0 and 1, and higher is better.
   bool is_at_chance = false;  // The first model is not clearly better than guessing.
   std::vector<Cell> cells{};  // By model.
+  std::vector<Column> columns{};
 };
 
 struct ExperimentSummary {
   struct Model {
     std::string name;
     std::string state{};  // ModelResult::unfinished_state().
-    // None for the first model, and if either model is unfinished or a task could not be paired.
+    // None for the first model, and if either model is unfinished, a task could not be paired, or
+    // the first wrote nothing.
     std::optional<Trend> trend{};
-    Json variant{};  // As in ModelResult.
+    Json variant{};                            // As in ModelResult.
+    std::vector<std::string> wrote_nothing{};  // The tasks with only white space.
   };
   std::vector<Model> models;
   std::vector<SummaryScore> tasks;
@@ -63,6 +72,9 @@ struct ExperimentSummary {
 // As SummaryScore::is_share.
 bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric);
 
+// The change is clear if its p-value is below `level`. The comparison has both scores.
+ScoreChange score_change(const TaskComparison& one, double level);
+
 // compare_runs() of the first model and a later one, with the groups.
 using PairedTasks = Result<std::vector<TaskComparison>>;
 
@@ -70,5 +82,8 @@ using PairedTasks = Result<std::vector<TaskComparison>>;
 // With `only_paired`, the tasks are those of `pairs`, because the user has selected them.
 ExperimentSummary summarize(std::span<const ModelResult> models, std::span<const PairedTasks> pairs,
                             wire::Lead lead, bool only_paired = false);
+
+// Gives each comparison the trend of its row. `summary` is of two models, with these as their pair.
+void adopt_trends(const ExperimentSummary& summary, std::span<TaskComparison> comparisons);
 
 }  // namespace muster::results

@@ -9,8 +9,12 @@
 #include <vector>
 
 #include "eval/metric.h"
+#include "results/comparison/comparison_words.h"
+#include "results/comparison/overall_difference.h"
+#include "results/summary/baseline_order.h"
 #include "results/summary/summary_notes.h"
 #include "results/summary/summary_words.h"
+#include "results/summary/value_rows.h"
 
 namespace muster::results {
 namespace {
@@ -82,8 +86,8 @@ TEST(SummaryVerdict, NamesTheOutcomeAndTheBoundsOfTheMean) {
               StartsWith("./new shows no clear difference from base"));
 }
 
-TEST(SummaryVerdict, LeadsWithTheLossOnlyIfThatIsFarHigherOnMostTasks) {
-  const auto models = from_50_to(60, 60);
+TEST(SummaryVerdict, NamesTheLossOnlyIfThatIsFarHigherOnMostTasks) {
+  auto models = from_50_to(60, 60);
   const auto with_ratios = [&](const std::vector<double>& ratios) {
     auto pairs = pairs_of(models);
     for (size_t i = 0; i < ratios.size(); ++i) {
@@ -94,9 +98,15 @@ TEST(SummaryVerdict, LeadsWithTheLossOnlyIfThatIsFarHigherOnMostTasks) {
     }
     return verdict_of(summarize(models, pairs, wire::Lead::kScorer));
   };
-  EXPECT_THAT(with_ratios({2, 4}), StartsWith("./new has 2.0 to 4.0 times the loss"));
-  EXPECT_THAT(with_ratios({1.3, 4}), StartsWith("./new is better"));
-  EXPECT_THAT(with_ratios({1.55, 1.55}), StartsWith("./new is better"));
+  EXPECT_THAT(with_ratios({2, 4}),
+              testing::AllOf(StartsWith("./new is better"),
+                             HasSubstr(", but has 2.0 to 4.0 times the loss")));
+  EXPECT_THAT(with_ratios({1.3, 4}), testing::Not(HasSubstr("loss")));
+  EXPECT_THAT(with_ratios({1.55, 1.55}), testing::Not(HasSubstr("loss")));
+  models = from_50_to(51, 49);
+  EXPECT_THAT(with_ratios({2, 4}),
+              testing::AllOf(StartsWith("./new has 2.0 to 4.0 times the loss"),
+                             HasSubstr("its score shows no clear difference")));
 }
 
 TEST(SummaryVerdict, NeedsEveryTaskAndFinalScores) {
@@ -113,6 +123,97 @@ TEST(SummaryVerdict, NeedsEveryTaskAndFinalScores) {
   models[1] = model_with("./new", {right_of_100(20)});
   EXPECT_EQ(verdict_of(summary_of(models)), "No verdict on ./new: t1 could not be compared.");
   EXPECT_FALSE(summary_of(models).mean->cells[1].score);
+}
+
+// Holm's correction alone calls 7 losses without a gain clear, and the summary's does not.
+TEST(SummaryVerdict, IsTheOnlyRuleThatSentencesFollow) {
+  for (size_t right = 36; right <= 50; ++right) {
+    const auto models = from_50_to(right, 50);
+    auto pairs = pairs_of(models);
+    const ExperimentSummary summary = summarize(models, pairs, wire::Lead::kScorer);
+    adopt_trends(summary, *pairs[0]);
+    const TaskComparison& task = pairs[0]->front();
+    EXPECT_EQ(sentence_of(task).find("clearly worse") != std::string::npos, right <= 42) << right;
+    EXPECT_EQ(summary.tasks[0].cells[1].change->trend == Trend::kWorse, right <= 42) << right;
+    const Json overall =
+        overall_difference(models[0].parts, *pairs[0])->json(verdict_text(summary));
+    EXPECT_THAT(overall["sentence"].get<std::string>(), StartsWith(verdict_of(summary)));
+    EXPECT_EQ(overall["worse"].size(), right <= 43 ? 1U : 0U) << right;
+  }
+}
+
+TEST(SummaryVerdict, SaysWhoWroteNothing) {
+  const auto models = from_50_to(0, 50);
+  auto pairs = pairs_of(models);
+  pairs[0]->at(0).b_wrote_nothing = true;
+  EXPECT_THAT(
+      verdict_of(summarize(models, pairs, wire::Lead::kScorer)),
+      testing::AllOf(StartsWith("./new is worse"), HasSubstr(", and wrote nothing on t0.")));
+  pairs[0]->at(1).a_wrote_nothing = true;
+  EXPECT_EQ(verdict_of(summarize(models, pairs, wire::Lead::kScorer)),
+            "No verdict on ./new, which wrote nothing on t0: base wrote nothing on t1.");
+}
+
+TEST(SummaryBaseline, IsTypedFirstUnlessAShellHasSortedATraining) {
+  using Names = std::vector<std::string>;
+  for (const Names& typed :
+       {Names{"lab/pythia-70m", "lab/pythia-14m"}, Names{"lab/pythia-160m", "lab/pythia-70m"},
+        Names{"r/checkpoint-900", "r/checkpoint-300"},
+        Names{"a/checkpoint-1000", "b/checkpoint-500"}, Names{"m@step90", "m@step10", "m@step20"}})
+    EXPECT_EQ(in_baseline_order(typed), typed);
+  EXPECT_THAT(in_baseline_order({"base", "r/checkpoint-1000/", "r/checkpoint-500/", "base"}),
+              ElementsAre("base", "r/checkpoint-500/", "r/checkpoint-1000/"));
+  EXPECT_THAT(in_baseline_order({"r/global_step100/hf", "r/global_step20/hf"}),
+              ElementsAre("r/global_step20/hf", "r/global_step100/hf"));
+  EXPECT_THAT(in_baseline_order({"step1000-hf", "step100-hf"}),
+              ElementsAre("step100-hf", "step1000-hf"));
+  // The first was typed, and a pattern has matched it again.
+  EXPECT_THAT(in_baseline_order({"ckpt-1000", "ckpt-1000", "ckpt-500"}),
+              ElementsAre("ckpt-1000", "ckpt-500"));
+}
+
+// Document i of t0 has the value i % count.
+TaskColumn column_of(const Answers& scores, size_t count) {
+  const auto cell = [&](size_t i) { return Json{{"topic", i % count}}; };
+  return {"t0", "acc", read_column(scores.size(), cell, "topic").value(), scores};
+}
+
+ExperimentSummary grouped_summary(const Answers& before, const Answers& after, size_t count) {
+  const std::vector models{model_with("a", {before}), model_with("b", {after})};
+  const auto pairs = pairs_of(models);
+  ExperimentSummary summary = summarize(models, pairs, wire::Lead::kScorer);
+  add_value_rows(std::vector{column_of(before, count)}, pairs, summary);
+  return summary;
+}
+
+TEST(SummaryGroups, ShowTheWorstOfManyAndChangeNoVerdict) {
+  Answers before(600, 1), after(600, 1);
+  for (size_t i = 7; i < 600; i += 30) after[i] = before[i + 2] = 0;
+  const ExperimentSummary summary = grouped_summary(before, after, 30);
+  const SummaryScore::Column& column = summary.tasks[0].columns.at(0);
+  EXPECT_EQ(std::pair(column.values.size(), column.shown), std::pair(size_t{30}, size_t{8}));
+  EXPECT_EQ(column.values.front().value, "7");
+  EXPECT_EQ(column.values.front().cells[1].change->difference, -1);
+  EXPECT_EQ(column.values.front().cells[1].change->trend, Trend::kWorse);
+  EXPECT_EQ(column.values.back().cells[1].change->trend, Trend::kBetter);
+  EXPECT_EQ(summary.models[1].trend, Trend::kUnclear);
+}
+
+TEST(SummaryGroups, AreRarelyClearForEqualModels) {
+  constexpr int kExperiments = 300;
+  std::mt19937 random(20);
+  int found = 0;
+  for (int i = 0; i < kExperiments; ++i) {
+    Answers before(2000), after(2000);
+    for (Answers* answers : {&before, &after}) {
+      for (double& value : *answers) value = random() % 2;
+    }
+    const auto values = grouped_summary(before, after, 20).tasks[0].columns.at(0).values;
+    found += std::ranges::any_of(
+        values, [](const auto& one) { return one.cells[1].change->trend != Trend::kUnclear; });
+  }
+  RecordProperty("found", found);
+  EXPECT_LE(found, 0.06 * kExperiments);
 }
 
 TEST(SummaryRows, AverageOnlyShares) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/printable.h"
+#include "results/summary/value_rows.h"
 
 namespace muster::results {
 
@@ -35,13 +36,17 @@ Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> mod
 }
 
 ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const AnswerReader& reader,
-                                     wire::Lead lead) {
+                                     wire::Lead lead, std::span<const TaskColumn> columns) {
   const auto aligned = align_rules_editions(models, reader);
   std::vector<PairedTasks> pairs;
-  for (const ModelResult& model : models.subspan(1))
-    pairs.push_back(
-        aligned.and_then([&](const auto&) { return reader.compare(models.front(), model); }));
+  const std::vector<std::string> names = short_names(models);
+  for (size_t i = 1; i < models.size(); ++i) {
+    pairs.push_back(aligned.and_then([&](const auto&) {
+      return reader.compare(models.front(), models[i], {names.front(), names[i]});
+    }));
+  }
   ExperimentSummary summary = summarize(models, pairs, lead);
+  add_value_rows(columns, pairs, summary);
   if (aligned) summary.warnings.insert(summary.warnings.end(), aligned->begin(), aligned->end());
   return summary;
 }

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "results/comparison/rules_editions.h"
 #include "results/summary/experiment_summary.h"
+#include "results/task_columns.h"
 
 // Regrades and pairs models, for the commands and the website alike.
 namespace muster::results {
@@ -17,7 +18,8 @@ struct AnswerReader {
   // As regrade_other_editions().
   std::function<Result<Regrading>(RunItems& run)> regrade;
   // As compare_runs(), with the groups and Insight::kBits. `a` is always the first model.
-  std::function<PairedTasks(const ModelResult& a, const ModelResult& b)> compare{};
+  std::function<PairedTasks(const ModelResult& a, const ModelResult& b, const SideNames& names)>
+      compare{};
 };
 
 // If different editions of the rules have scored the models, it scores them by the current one, in
@@ -26,7 +28,8 @@ Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> mod
                                                       const AnswerReader& reader);
 
 // Aligns the editions, and pairs each model with the first. Errors become warnings.
+// `columns` are the first model's, as for add_value_rows().
 ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const AnswerReader& reader,
-                                     wire::Lead lead);
+                                     wire::Lead lead, std::span<const TaskColumn> columns = {});
 
 }  // namespace muster::results

@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/printable.h"
+#include "results/comparison/comparison_json.h"
 #include "results/summary/summary_notes.h"
 #include "results/summary/summary_words.h"
 #include "wire/results/partial_result.h"
@@ -17,11 +17,6 @@ namespace muster::results {
 namespace {
 
 using RunsByTask = std::map<std::string, std::string>;  // JOB.RUN
-
-const char* trend_key(Trend trend) {
-  constexpr std::array kKeys = {"unclear", "better", "worse", "mixed"};  // By Trend.
-  return kKeys.at(static_cast<size_t>(trend));
-}
 
 RunsByTask runs_by_task(const ModelResult& model) {
   RunsByTask runs;
@@ -35,36 +30,61 @@ RunsByTask runs_by_task(const ModelResult& model) {
   return runs;
 }
 
+Json summary_interval_json(const eval::Interval& interval, const std::string& text) {
+  return {{"low", interval.low}, {"high", interval.high}, {"text", text}};
+}
+
 Json score_change_json(const ScoreChange& change, bool is_share) {
   Json json{{"difference", change.difference},
             {"text", summary_change(change.difference, is_share)},
             {"trend", trend_key(change.trend)}};
-  if (change.interval) {
-    json["interval"] = {{"low", change.interval->low},
-                        {"high", change.interval->high},
-                        {"text", summary_interval(*change.interval, is_share)}};
-  }
+  if (change.interval)
+    json["interval"] =
+        summary_interval_json(*change.interval, summary_interval(*change.interval, is_share));
   if (change.loss_ratio)
     json["loss"] = {{"ratio", *change.loss_ratio}, {"is_far_higher", change.has_far_higher_loss}};
   return json;
 }
 
+Json summary_cells_json(const std::vector<SummaryScore::Cell>& cells, bool is_share) {
+  Json all = Json::array();
+  for (const auto& [score, change, interval] : cells) {
+    Json cell{{"score", score ? Json(*score) : Json()},
+              {"text", score ? summary_number(*score, is_share) : ""}};
+    if (change) cell["change"] = score_change_json(*change, is_share);
+    if (interval)
+      cell["interval"] = summary_interval_json(*interval, summary_range(*interval, is_share));
+    all.push_back(std::move(cell));
+  }
+  return all;
+}
+
+Json summary_column_json(const SummaryScore::Column& column, bool is_share) {
+  Json values = Json::array();
+  for (const SummaryScore::Value& value : column.values) {
+    values.push_back({{"value", value.value},
+                      {"questions", value.questions},
+                      {"cells", summary_cells_json(value.cells, is_share)}});
+  }
+  return {{"column", column.name},
+          {"notes", column.notes},
+          {"shown", column.shown},
+          {"values", std::move(values)}};
+}
+
 // The mean has no `runs`.
 Json summarized_task_json(const SummaryScore& row, const std::vector<RunsByTask>& runs) {
-  Json cells = Json::array();
-  for (size_t model = 0; model < row.cells.size(); ++model) {
-    const auto& [score, change] = row.cells[model];
-    Json cell{{"score", score ? Json(*score) : Json()},
-              {"text", score ? summary_number(*score, row.is_share) : ""}};
-    if (change) cell["change"] = score_change_json(*change, row.is_share);
-    if (!runs.empty() && runs[model].contains(row.task)) cell["run"] = runs[model].at(row.task);
-    cells.push_back(std::move(cell));
+  Json json{{"task", row.task},
+            {"metric", row.metric},
+            {"is_share", row.is_share},
+            {"is_at_chance", row.is_at_chance},
+            {"cells", summary_cells_json(row.cells, row.is_share)}};
+  for (size_t model = 0; model < runs.size(); ++model) {
+    if (runs[model].contains(row.task)) json["cells"][model]["run"] = runs[model].at(row.task);
   }
-  return {{"task", row.task},
-          {"metric", row.metric},
-          {"is_share", row.is_share},
-          {"is_at_chance", row.is_at_chance},
-          {"cells", std::move(cells)}};
+  for (const SummaryScore::Column& column : row.columns)
+    json["group_by"].push_back(summary_column_json(column, row.is_share));
+  return json;
 }
 
 }  // namespace
@@ -78,12 +98,13 @@ Json summary_json(std::span<const ModelResult> models, const ExperimentSummary& 
             {"verdicts", Json::array()}};
   std::vector<RunsByTask> runs;
   for (size_t i = 0; i < models.size(); ++i) {
-    const auto& [name, state, trend, variant] = summary.models[i];
+    const auto& [name, state, trend, variant, wrote_nothing] = summary.models[i];
     json["models"].push_back({{"name", name},
                               {"model", models[i].name},
                               {"variant", variant.is_object() ? variant : Json::object()},
                               {"state", state.empty() ? "done" : state}});
     if (trend) json["models"].back()["trend"] = trend_key(*trend);
+    if (!wrote_nothing.empty()) json["models"].back()["wrote_nothing"] = wrote_nothing;
     runs.push_back(runs_by_task(models[i]));
   }
   for (const SummaryScore& row : summary.tasks)

@@ -34,7 +34,6 @@ bool has_setting(std::span<const ModelResult> models, wire::NoteKind kind) {
   });
 }
 
-// In these, the first model is A and the other is B.
 std::vector<std::string> pairing_warnings(const TaskComparison& one, bool are_variants) {
   if (one.common == 0 && one.obstacle.empty()) return {"no question is common"};
   std::vector<std::string> lines;
@@ -48,7 +47,8 @@ std::vector<std::string> pairing_warnings(const TaskComparison& one, bool are_va
   if (!one.settings_difference.empty()) {
     lines.push_back(one.settings_difference);
   } else if (one.prompts_differ) {
-    lines.emplace_back("the prompts or the generation settings differ");
+    lines.emplace_back(one.generation_differs ? "the generation settings differ"
+                                              : "the prompts differ");
   }
   return lines;
 }
@@ -185,9 +185,12 @@ std::vector<std::string> summary_warnings(std::span<const ModelResult> models,
     if (i > 0) of_pairs.add(summary.models[i].name, pairing_warnings(pairs[i - 1], i, summary));
   }
   std::vector<std::string> lines = of_runs.lines(models.size());
-  for (const std::string& line : of_pairs.lines())
-    lines.push_back(
-        fmt::format("A = {}, B = {}", summary.models.front().name, printable(line, 2000)));
+  const bool has_letters = std::ranges::any_of(pairs, [](const PairedTasks& pair) {
+    return pair && !pair->empty() && pair->front().names.are_letters();
+  });
+  const std::string key = has_letters ? "A = " + summary.models.front().name + ", B = " : "";
+  for (const std::string& line : of_pairs.lines(has_letters ? 0 : pairs.size()))
+    lines.push_back(key + printable(line, 2000));
   return lines;
 }
 
@@ -211,8 +214,9 @@ std::string summary_caption(std::span<const ModelResult> models, const Experimen
     phrases.emplace_back("with scores that their submitter computed");
   if (summary.mean && !std::ranges::all_of(summary.tasks, &SummaryScore::is_share))
     phrases.emplace_back("the mean is of the scores in %");
-  if (models.size() == 1) phrases.emplace_back("95% intervals");
+  if (models.size() == 1 && !summary.tasks.empty()) phrases.emplace_back("95% intervals");
   std::erase(phrases, "");
+  if (phrases.empty()) return "";
   std::string text = fmt::format("{}.", fmt::join(phrases, "; "));
   if (summary.has_losses()) text += " The loss is that on the right answers.";
   if (std::ranges::any_of(summary.tasks, &SummaryScore::is_at_chance))

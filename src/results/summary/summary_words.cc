@@ -39,14 +39,14 @@ std::string places_of(Trend trend, const ExperimentSummary& summary, size_t mode
 }
 
 // " (mean -6.9 to +1.9 points)", or nothing if no single score stands for the model.
-std::string bounds_in_words(const ExperimentSummary& summary, size_t model, const char* noun) {
+std::string bounds_in_words(const ExperimentSummary& summary, size_t model) {
   if (!summary.mean && summary.tasks.size() > 1) return "";
   const SummaryScore& row = summary.mean ? *summary.mean : summary.tasks.front();
   const auto& change = row.cells[model].change;
   if (!change || !change->interval) return "";
   const bool seems_clear =
       change->trend == Trend::kUnclear && (change->interval->low > 0 || change->interval->high < 0);
-  return fmt::format(" ({}{}{}{}{})", summary.mean ? "mean " : "", noun,
+  return fmt::format(" ({}{}{}{})", summary.mean ? "mean " : "",
                      summary_interval(*change->interval, row.is_share),
                      row.is_share ? " points" : "",
                      seems_clear ? ", which may be chance among this many tests" : "");
@@ -73,6 +73,27 @@ std::string outcome_in_words(const ExperimentSummary& summary, size_t model) {
   return fmt::format("is mixed against {}: {}", first, text);
 }
 
+// Empty if the model wrote something on every task.
+std::string silence_in_words(const ExperimentSummary& summary, size_t model) {
+  const std::vector<std::string>& tasks = summary.models[model].wrote_nothing;
+  if (tasks.empty()) return "";
+  return "wrote nothing" +
+         (tasks.size() < summary.tasks.size() ? " on " + names_in_words(tasks) : "");
+}
+
+// Empty unless the loss is far higher on most tasks.
+std::string loss_in_words(const ExperimentSummary& summary, size_t model) {
+  const std::vector<double> losses = far_higher_losses(summary, model);
+  if (losses.empty()) return "";
+  const std::string low = fmt::format("{:.1f}", std::ranges::min(losses)),
+                    high = fmt::format("{:.1f}", std::ranges::max(losses));
+  return fmt::format("has {} times the loss of {} on the right answers{}",
+                     low == high ? low : low + " to " + high, summary.models.front().name,
+                     summary.tasks.size() == 1
+                         ? ""
+                         : fmt::format(" in {} of {} tasks", losses.size(), summary.tasks.size()));
+}
+
 std::string why_no_verdict(const ExperimentSummary& summary, size_t model) {
   for (const size_t index : {model, size_t{0}}) {
     const ExperimentSummary::Model& one = summary.models[index];
@@ -80,6 +101,8 @@ std::string why_no_verdict(const ExperimentSummary& summary, size_t model) {
       return fmt::format("{} has no final result ({})", index == model ? "it" : one.name,
                          one.state);
   }
+  if (const std::string silence = silence_in_words(summary, 0); !silence.empty())
+    return summary.models.front().name + " " + silence;
   std::vector<std::string> tasks;
   for (const SummaryScore& row : summary.tasks) {
     if (!row.cells[model].change) tasks.push_back(row.task);
@@ -88,48 +111,58 @@ std::string why_no_verdict(const ExperimentSummary& summary, size_t model) {
                        : names_in_words(tasks) + " could not be compared";
 }
 
+// A clear trend comes first. Without one, the sentence begins with what else the reader must know.
 VerdictSentence sentence_on_model(const ExperimentSummary& summary, size_t model) {
-  const auto& [name, state, trend, variant] = summary.models[model];
-  if (!trend) return {fmt::format("No verdict on {}: {}.", name, why_no_verdict(summary, model))};
-  const std::vector<double> losses = far_higher_losses(summary, model);
-  if (losses.empty()) {
-    return {fmt::format("{} {}{}.", name, outcome_in_words(summary, model),
-                        bounds_in_words(summary, model, "")),
-            *trend};
+  const std::string& name = summary.models[model].name;
+  const std::optional<Trend> trend = summary.models[model].trend;
+  const std::string silence = silence_in_words(summary, model);
+  if (!trend) {
+    if (!silence.empty() && summary.models[model].wrote_nothing == summary.models[0].wrote_nothing)
+      return {fmt::format("No verdict on {}: both it and {} {}.", name, summary.models[0].name,
+                          silence)};
+    return {fmt::format("No verdict on {}{}: {}.", name,
+                        silence.empty() ? "" : ", which " + silence,
+                        why_no_verdict(summary, model))};
   }
-  const std::string low = fmt::format("{:.1f}", std::ranges::min(losses)),
-                    high = fmt::format("{:.1f}", std::ranges::max(losses));
-  const std::string tasks =
-      summary.tasks.size() == 1
-          ? ""
-          : fmt::format(" in {} of {} tasks", losses.size(), summary.tasks.size());
-  return {fmt::format("{} has {} times the loss of {} on the right answers{}{}.", name,
-                      low == high ? low : low + " to " + high, summary.models.front().name, tasks,
-                      bounds_in_words(summary, model, "score ")),
-          Trend::kWorse};
+  const std::string loss = loss_in_words(summary, model);
+  const std::string outcome = outcome_in_words(summary, model) + bounds_in_words(summary, model);
+  const std::string remark = silence + (silence.empty() || loss.empty() ? "" : " and ") + loss;
+  if (remark.empty()) return {fmt::format("{} {}.", name, outcome), *trend};
+  if (trend == Trend::kUnclear) {
+    return {fmt::format("{} {}, but its score {}.", name, remark, outcome),
+            loss.empty() ? Trend::kUnclear : Trend::kWorse};
+  }
+  return {
+      fmt::format("{} {}, {} {}.", name, outcome, trend == Trend::kBetter ? "but" : "and", remark),
+      *trend};
 }
 
 std::vector<VerdictSentence> sentences_by_outcome(const ExperimentSummary& summary) {
   std::map<std::optional<Trend>, std::vector<std::string>> names;
-  std::vector<std::string> with_higher_loss;
+  std::vector<std::string> with_higher_loss, silent;
   for (size_t i = 1; i < summary.models.size(); ++i) {
     const ExperimentSummary::Model& model = summary.models[i];
-    (model.trend && !far_higher_losses(summary, i).empty() ? with_higher_loss : names[model.trend])
-        .push_back(model.name);
+    names[model.trend].push_back(model.name);
+    if (model.trend && !far_higher_losses(summary, i).empty())
+      with_higher_loss.push_back(model.name);
+    if (!model.wrote_nothing.empty()) silent.push_back(model.name);
   }
   std::vector<VerdictSentence> sentences;
-  const auto add = [&](const char* lead, const std::vector<std::string>& models, Trend trend) {
+  const auto add = [&](const std::string& lead, const std::vector<std::string>& models,
+                       Trend trend) {
     if (!models.empty())
-      sentences.push_back(
-          {fmt::format("{} {}: {}.", lead, summary.models.front().name, names_in_words(models)),
-           trend});
+      sentences.push_back({fmt::format("{}: {}.", lead, names_in_words(models)), trend});
   };
-  add("On most tasks, at least 1.5 times the loss of", with_higher_loss, Trend::kWorse);
-  add("No verdict against", names[std::nullopt], Trend::kUnclear);
-  add("No clear difference from", names[Trend::kUnclear], Trend::kUnclear);
-  add("Mixed against", names[Trend::kMixed], Trend::kMixed);
-  add("Worse than", names[Trend::kWorse], Trend::kWorse);
-  add("Better than", names[Trend::kBetter], Trend::kBetter);
+  const std::string &first = summary.models.front().name, silence = silence_in_words(summary, 0);
+  add("No verdict against " + first + (silence.empty() ? "" : ", which " + silence),
+      names[std::nullopt], Trend::kUnclear);
+  add("No clear difference from " + first, names[Trend::kUnclear], Trend::kUnclear);
+  add("Mixed against " + first, names[Trend::kMixed], Trend::kMixed);
+  add("Worse than " + first, names[Trend::kWorse], Trend::kWorse);
+  add("Better than " + first, names[Trend::kBetter], Trend::kBetter);
+  add("On most tasks, at least 1.5 times the loss of " + first, with_higher_loss, Trend::kWorse);
+  add(summary.tasks.size() == 1 ? "Wrote nothing" : "Wrote nothing on a task", silent,
+      Trend::kUnclear);
   return sentences;
 }
 
@@ -154,6 +187,10 @@ std::string summary_interval(const eval::Interval& interval, bool is_share) {
   return summary_change(interval.low, is_share) + " to " + summary_change(interval.high, is_share);
 }
 
+std::string summary_range(const eval::Interval& interval, bool is_share) {
+  return summary_number(interval.low, is_share) + " to " + summary_number(interval.high, is_share);
+}
+
 std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary) {
   constexpr size_t kMaxOwnSentences = 3;
   if (summary.tasks.empty()) return {};
@@ -162,6 +199,13 @@ std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary)
   for (size_t i = 1; i < summary.models.size(); ++i)
     sentences.push_back(sentence_on_model(summary, i));
   return sentences;
+}
+
+std::string verdict_text(const ExperimentSummary& summary) {
+  std::string text;
+  for (const VerdictSentence& sentence : verdict_sentences(summary))
+    text.append(text.empty() ? "" : " ").append(sentence.text);
+  return text;
 }
 
 }  // namespace muster::results

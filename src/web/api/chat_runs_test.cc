@@ -164,7 +164,7 @@ TEST_P(ChatRunsTest, ComparisonsPairDocuments) {
   EXPECT_THAT(longer["sentence"].dump(),
               HasSubstr("2 documents that both answered, B scores 0.5000 higher"));
   EXPECT_EQ(longer["settings_difference"],
-            "The settings differ. Only A: 2 samples. Only B: 4 samples.");
+            "The settings differ. Only aa: 2 samples. Only bb: 4 samples.");
   EXPECT_EQ(longer["b"]["score"]["value"], 0.75);
   EXPECT_EQ(longer["items"][1]["b"]["samples"].dump(), R"({"first":4,"count":4,"right":2})");
   EXPECT_THAT(get(comparison(kFirst, kThird)).body, HasSubstr("B scores 0.2500 higher"))

@@ -12,6 +12,7 @@
 #include "results/comparison/overall_difference.h"
 #include "results/comparison/run_comparison.h"
 #include "results/summary/model_pairs.h"
+#include "results/summary/summary_words.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/comparison/summary_route.h"
@@ -24,6 +25,7 @@
 #include "web/request/parameters.h"
 #include "web/verdicts/regraded_runs.h"
 #include "wire/bounds.h"
+#include "wire/model/model_label.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
@@ -31,6 +33,7 @@
 #include "wire/results/subset_score.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
+#include "wire/runs/experiment.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::web {
@@ -359,6 +362,7 @@ void add_result(const TaskComparison& what, Json& json) {
   const eval::Comparison& result = *what.result;
   json["p"] = result.p_value;
   json["p_adjusted"] = what.p_adjusted;
+  if (what.trend) json["trend"] = results::trend_key(*what.trend);
   json["test"] = result.test == eval::PairedTest::kMcNemar ? "mcnemar" : "bootstrap";
   if (result.interval) {
     json["difference"] = {{"value", result.difference},
@@ -422,15 +426,26 @@ void follow_verdict(const pb::JobRow& run, const TaskComparison& what, CompareQu
   json.erase("whole_sentence");
 }
 
+// It has only what side_json() shows too.
+std::string name_of_side(const wire::JobViewer& viewer, const pb::JobRow& run) {
+  if (const std::string name = wire::run_name(viewer, run); !name.empty())
+    return wire::name_without_part(name);
+  const pb::ModelPin& model = run.model();
+  const bool is_main = model.revision().empty() || model.revision() == "main";
+  return model.name() + (is_main ? "" : "@" + model.revision());
+}
+
 Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request& request) {
   Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor", "verdict"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(query.viewer, job_viewer(sources, request));
-  std::vector<results::ModelResult> sides{{"run A", {}}, {"run B", {}}};
+  std::vector<results::ModelResult> sides(2);
   RunItems &a = sides[0].parts.emplace_back(), &b = sides[1].parts.emplace_back();
   MUSTER_ANSWER(a, find_run_items(sources, query.a, query.viewer));
   MUSTER_ANSWER(b, find_run_items(sources, query.b, query.viewer));
+  for (results::ModelResult& side : sides)
+    side.name = name_of_side(query.viewer, side.parts.front().row);
   wire::mark_readable_options(query.viewer, a.row);
   wire::mark_readable_options(query.viewer, b.row);
   MUSTER_ANSWER(const auto gradings_a,
@@ -462,14 +477,18 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
     };
     MUSTER_ANSWER(about_editions, results::align_rules_editions(sides, {regrade}));
   }
-  results::CompareSources compared = compare_sources(sources.archive, shown, may_read);
+  results::CompareSources compared = verdict_sources(sources.archive, shown, may_read);
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
   compared.lead = query.verdict.lead;
-  compared.with_groups = true;
+  const std::vector<std::string> names = results::short_names(sides);
+  compared.names = {names[0], names[1]};
   compared.insight = [&](const std::string& task) {
     return task == shown ? results::Insight::kNotes : results::Insight::kNone;
   };
-  const auto all = results::compare_runs(a, b, compared);
+  results::PairedTasks paired = results::compare_runs(a, b, compared);
+  const auto summary = results::summarize(sides, {&paired, 1}, compared.lead, query.by_scorer);
+  std::vector<TaskComparison>& all = *paired;
+  results::adopt_trends(summary, all);
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
   json["tasks"] = Json::array();
@@ -477,7 +496,7 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
     if (one.common > 0 && !one.is_group) json["tasks"].push_back(one.task);
   }
   if (const auto overall = results::overall_difference({&a, 1}, all))
-    json["overall"] = overall->json();
+    json["overall"] = overall->json(results::verdict_text(summary));
   if (query.verdict.is_asked) json["gradings"] = common_gradings_json(gradings_a, gradings_b);
   if (what != nullptr) {
     add_result(*what, json);

@@ -3,19 +3,23 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/printable.h"
 #include "results/summary/model_entries.h"
 #include "results/summary/model_pairs.h"
 #include "results/summary/summary_json.h"
+#include "results/summary/value_rows.h"
 #include "web/api/find_run.h"
 #include "web/experiments/listed_runs.h"
 #include "web/http/json_reply.h"
 #include "web/items/stored_task.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
+#include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 
@@ -23,7 +27,7 @@ namespace muster::web {
 namespace {
 
 constexpr size_t kMaxSummarizedRuns = 64, kMaxLocalSummarizedRuns = 1000;
-constexpr size_t kMaxExperimentsOfRun = 8;
+constexpr size_t kMaxExperimentsOfRun = 8, kMaxTasksWithColumns = 16;
 
 // Reads models as one request's sender may see them. The arguments must outlive it.
 class SummarizedModels {
@@ -74,7 +78,7 @@ class SummarizedModels {
   }
 
   // On a pool, all pairs share the limits of one comparison. In the viewer, each has its own.
-  Json summary(RegradedRuns& regraded) {
+  Json summary(RegradedRuns& regraded, const std::optional<std::string>& group_by) {
     const auto may_read = [access = access_](const pb::TaskResult& task) {
       return wire::may_read(access, task.gated());
     };
@@ -85,22 +89,48 @@ class SummarizedModels {
         return results::Regrading();
       return regraded.regrade(sources_.archive, run, may_read);
     };
-    const auto compare = [&](const results::ModelResult& a, const results::ModelResult& b) {
+    const auto compare = [&](const results::ModelResult& a, const results::ModelResult& b,
+                             const results::SideNames& names) {
       if (!compared.values || is_local())
-        compared = compare_sources(sources_.archive, "", may_read);
-      compared.with_groups = true;
+        compared = verdict_sources(sources_.archive, "", may_read);
+      compared.names = names;
       compared.lead = verdict_.lead;
       compared.insight = [](const std::string&) { return results::Insight::kBits; };
       return results::PairedTasks(results::compare_runs(a.parts, b.parts, compared));
     };
-    const auto whole = results::pair_and_summarize(models_, {regrade, compare}, verdict_.lead);
+    const StoredAnswers stored = stored_answers(sources_.archive, may_read);
+    const auto columns = results::read_model_columns(
+        models_.front(), group_by ? std::vector{*group_by} : std::vector<std::string>(),
+        verdict_.lead, [&](const results::RunItems& run, const std::string& task) {
+          return stored(run.row, task);
+        });
+    auto whole = results::pair_and_summarize(models_, {regrade, compare}, verdict_.lead,
+                                             columns.value_or(results::TaskColumns()));
+    if (!columns) whole.warnings.push_back(printable(columns.error().message, 1000));
     Json json = results::summary_json(models_, whole, !is_local());
+    if (const auto names = column_names(may_read); !names.empty()) json["columns"] = names;
     json["is_complete"] = is_complete_;
     return json;
   }
 
  private:
   [[nodiscard]] bool is_local() const { return sources_.accounts.policy().is_local(); }
+
+  // Those of the first model. Without them, a page only lacks the choice.
+  [[nodiscard]] std::set<std::string> column_names(
+      const std::function<bool(const pb::TaskResult&)>& may_read) const {
+    std::set<std::string> names;
+    size_t tasks = 0;
+    for (const results::RunItems& part : models_.front().parts) {
+      if (!wire::route_of(part.row).is_upload()) continue;
+      for (const pb::TaskResult& task : part.row.result().tasks()) {
+        if (!may_read(task) || ++tasks > kMaxTasksWithColumns) continue;
+        if (const auto own = read_column_names(sources_.archive, part.row, task))
+          names.insert(own->begin(), own->end());
+      }
+    }
+    return names;
+  }
 
   // Only the finished runs that the viewer can find anyway, and none of the owner's words. Without
   // a command, an experiment's id follows from its name alone, so a reply would confirm a guess.
@@ -186,7 +216,8 @@ class SummarizedModels {
 }  // namespace
 
 Answer get_summary(const ApiSources& sources, RegradedRuns& regraded, const Request& request) {
-  Parameters parameters(request, {"experiment", "a", "b", "verdict"});
+  Parameters parameters(request, {"experiment", "a", "b", "verdict", "group_by"});
+  const auto group_by = parameters.text("group_by", kMostText);
   const auto id = parameters.text("experiment", kMostText);
   const auto a = parameters.text("a", kMostText), b = parameters.text("b", kMostText);
   if (id ? a || b || !is_id(*id) : !a || !b)
@@ -196,7 +227,7 @@ Answer get_summary(const ApiSources& sources, RegradedRuns& regraded, const Requ
   MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
   SummarizedModels models(sources, request, viewer, verdict);
   MUSTER_ANSWER_DONE(id ? models.add_experiment(*id) : models.add_models_of_runs({*a, *b}));
-  Reply reply = json_reply(models.summary(regraded));
+  Reply reply = json_reply(models.summary(regraded, group_by));
   make_private(reply);
   return reply;
 }

@@ -127,6 +127,17 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
   return out;
 }
 
+Result<std::vector<std::string>> read_column_names(io::Archive& archive, const pb::JobRow& run,
+                                                   const pb::TaskResult& task) {
+  size_t budget = kMaxComparedBytes;
+  MUSTER_TRY(const eval::TaskData data, read_stored_task(archive, run, task.task(), 1, budget));
+  std::vector<std::string> names;
+  if (data.items.empty()) return names;
+  const eval::Item first = data.items.front();
+  for (const auto& column : first.columns.items()) names.push_back(column.key());
+  return names;
+}
+
 results::CompareSources compare_sources(
     io::Archive& archive, const std::string& shown,
     const std::function<bool(const pb::TaskResult&)>& may_read) {
@@ -165,6 +176,26 @@ results::CompareSources compare_sources(
               return read_compared_chunk(archive, run.row, task.task(), item, budget_of(task));
             };
           }};
+}
+
+results::CompareSources verdict_sources(
+    io::Archive& archive, const std::string& shown,
+    const std::function<bool(const pb::TaskResult&)>& may_read) {
+  results::CompareSources sources = compare_sources(archive, shown, may_read);
+  sources.with_groups = true;
+  sources.texts = [&archive, may_read, left = std::make_shared<size_t>(kMaxComparedResultBytes)](
+                      const results::RunItems& run,
+                      const pb::TaskResult& task) -> wire::ChunkReader {
+    return [&archive, &run, &task, left,
+            is_readable = may_read(task)](uint32_t item) -> Result<pb::ItemChunk> {
+      if (!is_readable) return fail(Code::kPermission, "you may not read the answers of this task");
+      if (*left == 0) return fail(Code::kUnsupported, "the answers are too long for the website");
+      MUSTER_TRY(pb::ItemChunk chunk, read_chunk(archive, run.row, task.task(), item));
+      *left -= std::min(*left, chunk.ByteSizeLong());
+      return chunk;
+    };
+  };
+  return sources;
 }
 
 StoredAnswers stored_answers(io::Archive& archive,

@@ -26,6 +26,10 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
                                         const pb::TaskResult& task, const pb::Metric& metric,
                                         const std::string& column);
 
+// The names of the user's columns in a task. Errors are those of Archive.
+Result<std::vector<std::string>> read_column_names(io::Archive& archive, const pb::JobRow& run,
+                                                   const pb::TaskResult& task);
+
 // What one comparison may read beyond the marks: items' values, and the first documents of the
 // longer run. Both are limited, so that a request stays short. The task `shown` has limits of its
 // own, so that the others cannot use them up. `archive` outlives the result.
@@ -33,6 +37,10 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
 // Which questions two runs share tells something about their texts, so only the tasks that
 // `may_read` accepts are paired by their questions.
 results::CompareSources compare_sources(io::Archive& archive, const std::string& shown,
+                                        const std::function<bool(const pb::TaskResult&)>& may_read);
+
+// The same for a comparison that ends in a verdict, which also needs the groups and the texts.
+results::CompareSources verdict_sources(io::Archive& archive, const std::string& shown,
                                         const std::function<bool(const pb::TaskResult&)>& may_read);
 
 // Opens a task of a run that is done, with its texts, if `may_read` accepts it. All that one such

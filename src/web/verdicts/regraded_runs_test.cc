@@ -71,7 +71,7 @@ TEST_P(RegradedRunsTest, TheEarlierRunIsScoredAgainOnceAndStaysAsItIs) {
     EXPECT_EQ(said["a"]["score"]["value"], 1);
     EXPECT_EQ(said["items"][1]["a"]["answer"], "new");
     EXPECT_EQ(said["items"][1]["a"]["text"]["right"], true);
-    EXPECT_THAT(said["notes"].dump(), HasSubstr("Another edition of the rules scored run A"));
+    EXPECT_THAT(said["notes"].dump(), HasSubstr("Another edition of the rules scored aa"));
   }
   EXPECT_EQ(calls_, 1);
   EXPECT_EQ(of_run("")["scores"][0]["muster_acc"]["value"], 0);
@@ -81,7 +81,7 @@ TEST_P(RegradedRunsTest, AScorerThatTheWebsiteLacksPointsToTheCommand) {
   save_both(done_run(kFirst), done_run(kSecond), "math");
   Json said = compared();
   EXPECT_EQ(said["difference"], nullptr);
-  EXPECT_THAT(said["notes"].dump(), HasSubstr("cannot score gsm8k of run A"));
+  EXPECT_THAT(said["notes"].dump(), HasSubstr("cannot score gsm8k of aa"));
 }
 
 TEST_P(RegradedRunsTest, NoTextIsReadForAVisitorWhoMayNotReadIt) {

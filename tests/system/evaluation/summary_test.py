@@ -73,7 +73,7 @@ class Summary(PoolTest):
         varied = self.screen(*vary, columns=80)
         self.assertRegex(varied.text, r"\n\nnum_fewshot=.?1.? (is|shows) ")
         listed = self.screen("jobs", "--local", columns=80).rows[1:-1]
-        self.assertRegex("\n".join(listed), r"^- +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*(now|ago)$")
+        self.assertRegex("\n".join(listed), r"^[0-9a-f]{8} +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*(now|ago)$")
         named = self.screen(*vary, "--name", "shots")
         self.assertIn("The variants are named shots/v1 to shots/v2.", named.rows)
 
@@ -84,7 +84,7 @@ class Summary(PoolTest):
         gate = ("compare", self.base, self.tuned, "--max_drop", "0.9")
         self.assertIn("2 machines agree on each answer", self.screen("run", "./base", *with_file).text)
         self.out("run", self.tuned, *tasks)
-        self.assertRegex(self.succeed(*gate).stderr, "only '.*base' has own, so that is not compared")
+        self.assertIn("not checked: own, which only base has", self.out(*gate))
 
         self.screen("run", "./tuned", *with_file)
         self.out("run", "--llm_name", self.base, self.tuned, *tasks)  # It shares a job, and must not hide the file.

@@ -1,0 +1,77 @@
+#include "results/comparison/value_comparison.h"
+
+#include <utility>
+#include <vector>
+
+#include "results/comparison/question_tests.h"
+
+namespace muster::results {
+namespace {
+
+// Collects the pairs of one value.
+struct ValuePairs {
+  TaskComparison out;
+  std::map<size_t, size_t> numbers{};  // Its questions' numbers, by those in the whole task.
+
+  void add(const TaskComparison& task, size_t index) {
+    const DocumentPair pair = task.pair(index);
+    out.pairs.push_back(pair);
+    out.common += pair.counts == DocumentPair::Counts::kBoth ? 1 : 0;
+    out.further_a += pair.counts == DocumentPair::Counts::kOnlyA ? 1 : 0;
+    out.further_b += pair.counts == DocumentPair::Counts::kOnlyB ? 1 : 0;
+    if (!task.result) return;
+    out.values_a.push_back(task.values_a[index]);
+    out.values_b.push_back(task.values_b[index]);
+    if (task.questions.count == 0) return;
+    const size_t next = numbers.size();
+    out.questions.of_row.push_back(
+        numbers.try_emplace(task.questions.of_row[index], next).first->second);
+    out.questions.count = numbers.size();
+  }
+};
+
+TaskComparison without_pairs(const TaskComparison& task) {
+  TaskComparison out{.task = task.task,
+                     .metric = task.metric,
+                     .by_loglikelihood = task.by_loglikelihood,
+                     .obstacle = task.obstacle,
+                     .lower_is_better = task.lower_is_better};
+  out.keeps_row_weights = task.keeps_row_weights;
+  out.is_share = task.is_share;
+  out.direction_is_unknown = task.direction_is_unknown;
+  out.names = task.names;
+  return out;
+}
+
+}  // namespace
+
+std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& task,
+                                                       const TaskColumn& column) {
+  const ColumnCells& cells = column.cells;
+  std::vector<ValuePairs> values(cells.groups.size(), {without_pairs(task)});
+  for (const std::vector<size_t>& of_document : cells.values) {
+    for (const size_t value : of_document) ++values[value].out.items_a;
+  }
+  for (size_t i = 0; i < task.pair_count(); ++i) {
+    if (task.pair(i).a >= cells.values.size()) continue;
+    for (const size_t value : cells.values[task.pair(i).a]) values[value].add(task, i);
+  }
+  std::map<std::string, TaskComparison> all;
+  for (size_t i = 0; i < values.size(); ++i) all.emplace(cells.groups[i], std::move(values[i].out));
+  // A perplexity does not follow from the log-likelihoods alone, so it is scaled from A's own.
+  if (task.by_loglikelihood && task.metric == column.metric && !cells.words.empty()) {
+    for (const ValueScore& own : scores_by_value(cells, column.scores)) {
+      if (TaskComparison& one = all.at(own.value); one.left_out_a() == 0) one.score_a = own.score;
+    }
+  }
+  for (auto& [value, one] : all) {
+    one.items_b = one.common + one.further_b;
+    if (!task.result || one.common == 0) continue;
+    average_by_question(one);
+    if (const Status tested = test_questions(one, /*may_resample=*/false); !tested)
+      one.obstacle = tested.error().message;
+  }
+  return all;
+}
+
+}  // namespace muster::results

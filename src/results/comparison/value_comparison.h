@@ -1,0 +1,17 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "results/comparison/run_comparison.h"
+#include "results/task_columns.h"
+
+namespace muster::results {
+
+// The comparison of a task on the rows with each value of one of A's columns. `column` is of that
+// task in A. There is an entry for each of its values. One has no `result` if the task has none, or
+// if B lacks all those rows. It takes linear time.
+std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& task,
+                                                       const TaskColumn& column);
+
+}  // namespace muster::results
