@@ -1,8 +1,9 @@
 """Compares two runs item by item, as `muster compare` does."""
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from types import EllipsisType
 from typing import Literal, Unpack
 
 from muster.api.answers import Row, with_columns
@@ -11,7 +12,7 @@ from muster.api.html_table import html_table
 from muster.api.options import JobLocation, StrPath, flags
 from muster.api.program import call
 from muster.api.results import Result
-from muster.api.sweeps import read_verdict
+from muster.api.summary import group_lines, group_rows, read_verdict, score_rows
 
 
 @dataclass(frozen=True)
@@ -21,7 +22,7 @@ class TaskComparison:
     They are None if the task has no scores to compare, and `summary` then says why. `score_a` and `score_b` are the
     runs' scores on those items, and `left_out_a` and `left_out_b` count their other items. `kl` is the KL divergence
     of B from A, if the task measures it. `bits_per_byte` is the change in those of the right choices, and `notes` say
-    how to read the result.
+    how to read the result. `trend` is "better", "worse", "mixed" or "unclear", if the verdict covers the task.
     """
 
     metric: str
@@ -41,6 +42,7 @@ class TaskComparison:
     bits_per_byte: float | None = None
     bits_per_byte_interval: tuple[float, float] | None = None
     notes: tuple[str, ...] = ()
+    trend: str | None = None
 
 
 @dataclass(frozen=True)
@@ -67,26 +69,38 @@ class TaskGate:
 
 @dataclass(frozen=True)
 class Gate:
-    """Whether B may replace A. It is true if it has passed, so `assert comparison.gate` works."""
+    """Whether B may replace A. It is true if it has passed, so `assert comparison.gate` works.
+
+    `unchecked` are the tasks that it leaves out, and `groups` the values of `group_by` with a limit, by "TASK:VALUE".
+    """
 
     passed: bool
     max_drop: float
     failures: tuple[str, ...]
     tasks: dict[str, TaskGate] = field(repr=False)
     warnings: tuple[str, ...] = ()
+    baseline: str = ""
+    candidate: str = ""
+    unchecked: tuple[str, ...] = ()
+    groups: dict[str, TaskGate] = field(default_factory=dict, repr=False)
+    _scope: str = field(default="", repr=False, compare=False)
 
     def __bool__(self) -> bool:
         return self.passed
 
     def __str__(self) -> str:
-        few = {name: task.max_drop for name, task in self.tasks.items() if task.too_few_questions}
+        few = {name: task.max_drop for name, task in (self.tasks | self.groups).items() if task.too_few_questions}
         notes = [f"{name}: too few questions to tell a drop of {limit:g} from chance" for name, limit in few.items()]
-        return "\n".join(["Gate passed." if self.passed else "Gate FAILED.", *self.failures, *self.warnings, *notes])
+        headline = f"{'Gate passed.' if self.passed else 'Gate FAILED.'} {self._scope}".rstrip()
+        return "\n".join([headline, *self.failures, *self.warnings, *notes])
 
 
 @dataclass(frozen=True)
 class Comparison:
-    """The differences between two runs, by task. `gate` is None without `max_drop`, and `overall` for one task."""
+    """The differences between two runs, by task. `gate` is None without `max_drop`, and `overall` for one task.
+
+    `rows` and `groups` are as in a `Ranking`. With more than two models, there are only these and the `verdict`.
+    """
 
     tasks: dict[str, TaskComparison]
     _arguments: list[str] = field(repr=False, compare=False)
@@ -94,6 +108,9 @@ class Comparison:
     overall: Overall | None = None
     warnings: tuple[str, ...] = ()
     verdict: str = ""  # The sentence with which `muster compare` ends.
+    rows: list[Row] = field(default_factory=list, repr=False)
+    groups: list[Row] = field(default_factory=list, repr=False)
+    _group_lines: Sequence[str] = field(default=(), repr=False, compare=False)
 
     def __bool__(self) -> bool:
         """False only if a gate has failed, so that `assert muster.compare(..., max_drop=0.02)` cannot pass then."""
@@ -104,7 +121,7 @@ class Comparison:
 
     def __str__(self) -> str:
         lines = [f"{name}: {task.summary}" for name, task in self.tasks.items()]
-        return "\n".join([*lines, *self.verdict.splitlines(), *self._notes()])
+        return "\n".join([*lines, *self._group_lines, *self.verdict.splitlines(), *self._notes()])
 
     def _notes(self) -> list[str]:
         notes = [f"{name}: {note}" for name, task in self.tasks.items() for note in task.notes]
@@ -114,8 +131,8 @@ class Comparison:
         rows = [
             (name, one.metric, one.items, one.difference, one.p_value, one.summary) for name, one in self.tasks.items()
         ]
-        title = self.verdict
-        return html_table(title, ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, self._notes())
+        title, notes = self.verdict, [*self._group_lines, *self._notes()]
+        return html_table(title, ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, notes)
 
     def answers(self, show: Literal["changed", "better", "worse", "texts", "all"] = "changed") -> list[Row]:
         """One row per document, with both answers. "better" and "worse" describe run B."""
@@ -125,15 +142,18 @@ class Comparison:
 
 def compare(
     a: Result | StrPath,
-    b: Result | StrPath,
+    b: Result | StrPath | EllipsisType = ...,
     *,
     task: str | None = None,
     metric: str | None = None,
     grading: str | None = None,
     max_drop: float | Mapping[str, float] | str | None = None,
+    group_by: Sequence[str] | str | None = None,
     **location: Unpack[JobLocation],
 ) -> Comparison:
-    """Each run is a result, a name, a job id or a folder of samples.
+    """Each run is a result, a name, a job id or a folder of samples. `a` is the baseline.
+
+    A name alone compares the models of an experiment, or the checkpoints of a training.
 
     The leading verdict decides, unless `metric` names another. With `max_drop`, the result has a `gate`, which fails if
     B is worse than A by more than that, is unfinished, or lacks questions of A. A failed gate raises no error.
@@ -148,13 +168,22 @@ def compare(
     shown = [one for result in results for one in result._gradings.values()]
     grading = grading or min(shown, key=lambda one: one == "default", default=None)
     options = {"task": task, "metric": metric, "verdict": None if metric else "muster", "grading": grading}
-    arguments = [_run_argument(a, where), _run_argument(b, where), *where, *flags(options | {"max_drop": max_drop})]
+    # A variable that is None must not select another comparison, so only an omitted `b` does.
+    runs = [_run_argument(run, where) for run in (a, b) if run is not ...]
+    arguments = [*runs, *where, *flags(options | {"max_drop": max_drop, "group_by": group_by})]
     document = _compared(arguments)
-    tasks = {one["task"]: _task_comparison(one) for one in document["tasks"]}
-    gate = _gate(document["gate"]) if "gate" in document else None
-    mean = document.get("overall")
-    overall = Overall(mean["difference"], _interval(mean), mean["p"], mean["sentence"]) if mean else None
-    return Comparison(tasks, arguments, gate, overall, tuple(document.get("warnings", ())), read_verdict(document))
+    mean, summary = document.get("overall"), document.get("summary", {})
+    return Comparison(
+        tasks={one["task"]: _task_comparison(one) for one in document.get("tasks", ())},
+        _arguments=arguments,
+        gate=_gate(document["gate"]) if "gate" in document else None,
+        overall=Overall(mean["difference"], _interval(mean), mean["p"], mean["sentence"]) if mean else None,
+        warnings=tuple(document.get("warnings", summary.get("warnings", ()))),
+        verdict=read_verdict(document),
+        rows=[row for one in summary.get("tasks", ()) for row in score_rows(one, summary["models"])],
+        groups=group_rows(summary),
+        _group_lines=group_lines(summary),
+    )
 
 
 def _run_argument(run: object, where: list[str]) -> str:
@@ -197,22 +226,27 @@ def _task_comparison(task: Row) -> TaskComparison:
         bits_per_byte=task.get("bits_per_byte", {}).get("difference"),
         bits_per_byte_interval=_interval(task.get("bits_per_byte", {})),
         notes=tuple(task.get("notes", ())),
+        trend=task.get("trend"),
     )
 
 
 def _gate(gate: Row) -> Gate:
-    tasks = {
-        one["task"]: TaskGate(
-            one["metric"],
-            one["passed"],
-            one["drop"],
-            _interval(one),
-            one["too_few_questions"],
-            one.get("max_drop", gate["max_drop"]),
-        )
-        for one in gate["tasks"]
-    }
-    return Gate(gate["passed"], gate["max_drop"], tuple(gate["failures"]), tasks, tuple(gate.get("warnings", ())))
+    def read(one: Row) -> TaskGate:
+        limit = one.get("max_drop", gate["max_drop"])
+        return TaskGate(one["metric"], one["passed"], one["drop"], _interval(one), one["too_few_questions"], limit)
+
+    return Gate(
+        passed=gate["passed"],
+        max_drop=gate["max_drop"],
+        failures=tuple(gate["failures"]),
+        tasks={one["task"]: read(one) for one in gate["tasks"]},
+        warnings=tuple(gate.get("warnings", ())),
+        baseline=gate.get("baseline", ""),
+        candidate=gate.get("candidate", ""),
+        unchecked=tuple(gate.get("unchecked", ())),
+        groups={f"{one['task']}:{one['value']}": read(one) for one in gate.get("group_by", ())},
+        _scope=gate.get("sentence", ""),
+    )
 
 
 def _pair_row(task: str, pair: Row) -> Row:

@@ -19,7 +19,7 @@ from muster.api.options import (
     Tasks,
     WaitOptions,
     flags,
-    is_kept_locally,
+    location_of,
     run_arguments,
     take_deferred_grading,
 )
@@ -71,9 +71,7 @@ def run(
     """
     if isinstance(model, list | tuple):
         return sweep(model, tasks, questions=questions, quiet=quiet, **options)
-    location = flags({name: value for name, value in options.items() if name in ConnectionOptions.__annotations__})
-    if is_kept_locally(options):
-        location = flags({"local": True, "no_keep": options.get("no_keep")})
+    location = location_of(options)
     with with_questions(tasks, questions) as named:
         output = check_job(call("run", run_arguments(model, named, options), quiet), location=location)
     return read_result(output.events("done"), output.warnings, location)
@@ -172,7 +170,7 @@ class Job:
                 failure = failure or error
             summary = next(iter(output.events("summary")), {})
             if summary and "joined" not in summary and not failure:
-                return read_ranking(summary, warnings)
+                return read_ranking(summary, warnings, self._connection)
             lines += [summary["joined"]] if "joined" in summary else output.events("done")
         if failure:
             failure.partial = read_partial(lines, warnings, self._connection)

@@ -122,6 +122,13 @@ def is_kept_locally(options: Mapping[str, object]) -> bool:
     return bool(options.get("local") or options.get("slurm")) or str(options.get("backend")).endswith("-completions")
 
 
+def location_of(options: Mapping[str, object]) -> list[str]:
+    """The flags with which other commands find the runs of `muster run`."""
+    if is_kept_locally(options):
+        return flags({"local": True, "no_keep": options.get("no_keep")})
+    return flags({name: value for name, value in options.items() if name in ConnectionOptions.__annotations__})
+
+
 def run_arguments(model: StrPath, tasks: Tasks, options: Mapping[str, object]) -> list[str]:
     """The arguments of `muster run` for one model."""
     if not isinstance(model, str | os.PathLike) or _is_sweep(os.fspath(model)) or options.get("revisions"):

@@ -5,12 +5,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Unpack
 
+from muster.api.answers import Row, read_answers, with_columns
 from muster.api.errors import UnsupportedError, UsageError
 from muster.api.html_table import html_table
-from muster.api.options import RunOptions, StrPath, Tasks, sweep_arguments
+from muster.api.options import RunOptions, StrPath, Tasks, location_of, sweep_arguments
 from muster.api.program import Event, call
 from muster.api.questions import Questions, with_questions
 from muster.api.results import check_job, read_result
+from muster.api.summary import group_lines, group_rows, read_verdict, score_rows
 
 
 @dataclass(frozen=True)
@@ -20,7 +22,8 @@ class Ranking:
     `rows` has a dictionary for each task and run, in the table's order, and `pandas.DataFrame` takes the list. `runs`
     has the `model`, `variant` and `job` of each run, in the order of submission, even if its questions have no score.
     `notes` has the runs' own warnings, such as a setting that a server refused. `means` has a row for each run if
-    several tasks can be averaged, and `verdict` is the text with which `muster run` ends.
+    several tasks can be averaged, and `verdict` is the text with which `muster run` ends. `groups` has a row for each
+    value of `group_by` and each run.
     """
 
     rows: list[dict[str, Any]]
@@ -30,16 +33,33 @@ class Ranking:
     notes: tuple[str, ...] = ()
     means: list[dict[str, Any]] = field(default_factory=list)
     verdict: str = ""
+    groups: list[dict[str, Any]] = field(default_factory=list, repr=False)
+    _group_lines: Sequence[str] = field(default=(), repr=False, compare=False)
+    _jobs: Sequence[Event] = field(default=(), repr=False, compare=False)  # As in `runs`, for all jobs of each.
+    _location: Sequence[str] = field(default=(), repr=False, compare=False)  # The flags that find them again.
 
     def __str__(self) -> str:
-        return f"{self.table}\n\n{self.verdict}".rstrip()
+        return "\n\n".join(filter(None, [self.table, "\n".join(self._group_lines), self.verdict]))
+
+    def answers(self, task: str | None = None) -> list[Row]:
+        """Fetches one row per answer of every run, as `Result.answers` does, with its `model` and `variant`."""
+        if "--no_keep" in self._location:
+            raise UsageError("the answers were not kept; omit no_keep, or pass output_path and log_samples")
+        rows = [
+            with_columns({"model": run["model"], "variant": run["variant"]}, row)
+            for run in self._jobs
+            for row in read_answers(run["job"], self._location, None, task)
+        ]
+        if task is not None and not rows:
+            raise KeyError(f"no run has answers to a task {task}")
+        return rows
 
     def _repr_html_(self) -> str:
         keys = ["task", "model", "variant", "score", "difference", "low", "high"]
         if any("kl" in row for row in self.rows):
             keys += ["bytes", "kl", "kl_low", "kl_high", "kl_is_lower_bound", "same_top_token"]
         rows = ([row.get(key) for key in keys] for row in self.rows + self.means)
-        return html_table(self.verdict, map(str.capitalize, keys), rows, self.notes)
+        return html_table(self.verdict, map(str.capitalize, keys), rows, [*self._group_lines, *self.notes])
 
 
 def sweep(
@@ -61,16 +81,23 @@ def sweep(
     with with_questions(tasks, questions) as named:
         output = check_job(call("run", sweep_arguments(models, named, vary or {}, options), quiet))
     if summaries := output.events("summary"):
-        return read_ranking(summaries[0], output.warnings)
+        finished = {event["job"] for event in output.events("done") if event["state"] == "done"}
+        jobs = [event for event in output.events("accepted") if event["job"] in finished]
+        return read_ranking(summaries[0], output.warnings, location_of(options), jobs)
     if isinstance(models, str | os.PathLike):
         raise UsageError("there is nothing to rank; give vary or a list of models")
     alone = read_result(output.events("done"), output.warnings)
     runs = [{"model": alone.model, "variant": {}, "job": alone.job_id}]
-    return Ranking(alone.rows, runs, alone.warnings, alone.table, alone.notes)
+    jobs = [runs[0] | {"job": job} for job in alone.job_id.split()]
+    return Ranking(
+        alone.rows, runs, alone.warnings, alone.table, alone.notes, _jobs=jobs, _location=location_of(options)
+    )
 
 
-def read_ranking(line: Event, warnings: Iterable[str]) -> Ranking:
-    """Reads the `summary` line of --json."""
+def read_ranking(
+    line: Event, warnings: Iterable[str], location: Sequence[str] = (), jobs: Sequence[Event] = ()
+) -> Ranking:
+    """Reads the `summary` line of --json. `jobs` are the `accepted` lines, because a model may have several."""
     summary = line.get("summary", {})  # An older program prints only the ranking.
     if ranking := line.get("ranking"):
         rows = [
@@ -79,34 +106,27 @@ def read_ranking(line: Event, warnings: Iterable[str]) -> Ranking:
             for row in task["models"]
         ]
     elif summary:
-        rows = [row for task in summary["tasks"] for row in _summary_rows(task, summary["models"])]
+        rows = [row for task in summary["tasks"] for row in score_rows(task, summary["models"])]
     else:
         raise UnsupportedError("the program 'muster' is too old to rank these models")
-    runs = [{"model": run["model"], "variant": run.get("variant", {}), "job": _job_id(run)} for run in line["models"]]
+    runs = list(map(_run_entry, line["models"]))
     return Ranking(
         rows,
         runs,
         warnings=tuple(warnings),
         table=line["table"].rstrip("\n"),
         notes=tuple(ranking.get("run_notes", ()) if ranking else summary["warnings"]),
-        means=_summary_rows(summary["mean"], summary["models"]) if "mean" in summary else [],
+        means=score_rows(summary["mean"], summary["models"]) if "mean" in summary else [],
         verdict=read_verdict(line),
+        groups=group_rows(summary),
+        _group_lines=group_lines(summary),
+        _jobs=list(map(_run_entry, jobs)) or runs,
+        _location=location,
     )
 
 
-def read_verdict(line: Event) -> str:
-    return "\n".join(sentence["text"] for sentence in line.get("summary", {}).get("verdicts", ()))
-
-
-def _summary_rows(task: Event, models: Sequence[Event]) -> list[dict[str, Any]]:
-    rows: list[dict[str, Any]] = []
-    for model, cell in zip(models, task["cells"], strict=True):
-        change = cell.get("change", {})
-        row = {"task": task["task"], "metric": task["metric"], "model": model["model"], "variant": model["variant"]}
-        row |= {"score": cell["score"], "difference": change.get("difference")}
-        row |= {end: change.get("interval", {}).get(end) for end in ("low", "high")}
-        rows.append(row | {"trend": change.get("trend"), "is_baseline": not rows, "job": cell.get("run")})
-    return rows
+def _run_entry(run: Event) -> dict[str, Any]:
+    return {"model": run["model"], "variant": run.get("variant", {}), "job": _job_id(run)}
 
 
 def _job_id(run: Mapping[str, Any]) -> str:
