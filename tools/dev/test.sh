@@ -8,6 +8,7 @@
 #: test roles          the roles' interaction scripts and unit tests
 #: test parts          only the roles' unit tests
 #: test website        the website's unit tests, API, accounts and pages, also in a browser
+#: test gate           the gate: its rules, and drawn experiments in memory and with real commands
 #: test mailer         the mailer's role, queue and emails, with a working and a failing mail server
 #: test insider        attacks by a malicious machine on a pool of real processes
 #: test faults         faults known from similar tools: unusual files, busy machines, addresses
@@ -188,6 +189,8 @@ cmd_test() {
     # These parts also have tests with other names.
     website) names='website|^web\.|^system\.(accounts|contract|items|tutorial|journey)' ;;
     mailer) names='[Mm]ail|Smtp|^io_database.OnPostgres' ;;
+    gate) names='[Gg]ate([^d]|$)' ;;
+    summary) names='[Ss]ummary|Lookup' ;;
     serve) names='^serve\.' ;;
     served) names='^served[._]' ;;
     models) names='^models\.' ;;
