@@ -193,7 +193,8 @@ void add_values_of_many_models(const ExperimentSummary& summary, ScreenText& scr
   const auto cells_of = [&](const SummaryScore& row) {
     ScreenRow cells;
     for (size_t model = 0; model < summary.models.size(); ++model) {
-      cells.push_back((has_changes ? score_cell : marked_score_cell)(summary, row, model));
+      cells.push_back(has_changes ? score_cell(summary, row, model)
+                                  : marked_score_cell(summary, row, model));
       if (has_changes && model > 0) append_change(row, model, cells);
     }
     return cells;
