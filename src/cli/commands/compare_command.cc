@@ -275,7 +275,7 @@ class ComparisonReport {
       const auto other = std::ranges::find(other_.tasks, one.task, &TaskComparison::task);
       if (other == other_.tasks.end() || one.metric.empty()) continue;
       print_run_note("warning: in this JSON, 'tasks' follows " + one.metric +
-                     ", but the leading score of " + one.task +
+                     ", and so does the verdict, but the leading score of " + one.task +
                      " is muster_acc; pass --grading with the run's scorer or 'default', or "
                      "--max_drop for a gate");
       return;
@@ -425,6 +425,11 @@ Status compare(CompareOptions options) {
   if (!found && options.grading == kLmEvalGrading) {
     options.grading.clear();
     options.verdict = wire::Lead::kLmEval;
+    found = find();
+  }
+  // No program expects lm-eval's metric of more than two models.
+  if (found && found->models.size() > 2 && options.is_plain_json()) {
+    options.verdict = wire::Lead::kScorer;
     found = find();
   }
   MUSTER_TRY_STATUS(found);

@@ -194,9 +194,11 @@ Status take_further_tasks(const std::optional<std::string>& grading, ComparedSid
   FurtherJobs in_a(a, grading), in_b(b, grading);
   MUSTER_TRY(const auto rows_a, in_a.own_rows());
   MUSTER_TRY(const auto rows_b, in_b.own_rows());
-  const TaskNames covered = asked_tasks(a.parts);
+  const TaskNames covered = asked_tasks(a.parts), answered = asked_tasks(b.parts);
   for (const std::string& task : scored_task_names(rows_b)) {
     if (!covered.contains(task)) unchecked[task] = Omission::kOnlyInB;
+    if (covered.contains(task) && !answered.contains(task))
+      unchecked[task] = Omission::kOtherCommand;
   }
   for (const std::string& task : scored_task_names(rows_a)) {
     if (covered.contains(task)) continue;

@@ -190,19 +190,29 @@ void check_verdict(FoundModels& found, const JudgedPair& judged, const DrawnTask
     const std::string sentence = results::sentence_of(one);
     const bool is_worse = sentence.find("clearly worse") != std::string::npos;
     const bool is_better = sentence.find("clearly better") != std::string::npos;
-    if (trend && is_worse)
+    if (trend && is_worse) {
       EXPECT_THAT(*trend, testing::AnyOf(Trend::kWorse, Trend::kMixed)) << sentence;
-    if (trend && is_better)
+    }
+    if (trend && is_better) {
       EXPECT_THAT(*trend, testing::AnyOf(Trend::kBetter, Trend::kMixed)) << sentence;
-    if (is_worse) EXPECT_FALSE(may_pass(base.at(one.task), changed.at(one.task), 0, ""));
-    if (is_silent(base.at(one.task))) EXPECT_THAT(verdict, testing::StartsWith("No verdict"));
-    if (is_silent(changed.at(one.task))) EXPECT_THAT(verdict, HasSubstr("wrote nothing"));
+    }
+    if (is_worse) {
+      EXPECT_FALSE(may_pass(base.at(one.task), changed.at(one.task), 0, ""));
+    }
+    if (is_silent(base.at(one.task))) {
+      EXPECT_THAT(verdict, testing::StartsWith("No verdict"));
+    }
+    if (is_silent(changed.at(one.task))) {
+      EXPECT_THAT(verdict, HasSubstr("wrote nothing"));
+    }
     outcomes["clearly worse"] += is_worse ? 1 : 0;
     outcomes["silent baseline"] += is_silent(base.at(one.task)) ? 1 : 0;
   }
   const bool has_drop = std::ranges::any_of(
       judged.tests.tasks, [](const auto& one) { return one.score_b < one.score_a; });
-  if (trend == Trend::kWorse) EXPECT_TRUE(has_drop) << verdict;
+  if (trend == Trend::kWorse) {
+    EXPECT_TRUE(has_drop) << verdict;
+  }
 }
 
 results::Gate check_pair(World& world, FoundModels found, const DrawnTasks& base,
@@ -210,7 +220,8 @@ results::Gate check_pair(World& world, FoundModels found, const DrawnTasks& base
   const double limit = std::array{0.0, 0.02, 0.125, 0.5, 0.9}[world.below(5)];
   PairRequest request{.limits = results::DropLimits{limit}, .is_for_people = world.below(2) == 0};
   const std::string grouped = world.below(3) == 0 ? base.begin()->first : "";
-  if (!grouped.empty()) request.limits->named[grouped + ":fraud"] = 0.2;
+  if (!grouped.empty())
+    request.limits->named[grouped + (world.below(2) == 0 ? ":fraud" : ".csv:fr*")] = 0.2;
   if (!grouped.empty() || world.below(4) == 0) request.group_by = {"topic"};
   const auto judged = judge_pair(found, request);
   if (!judged) {
@@ -298,8 +309,11 @@ void check_two_models(World& world, const std::string& a, const std::string& b) 
       for (const auto& [second, in_b] : of_b)
         is_shared |= first == task && second == task && questions_of(in_a) == questions_of(in_b);
     }
-    if (is_shared) EXPECT_TRUE(base.contains(task)) << task << " is not checked";
-    const bool is_left_out = !base.contains(task) && (of_a.contains(task) || of_b.contains(task));
+    if (is_shared) {
+      EXPECT_TRUE(base.contains(task)) << task << " is not checked";
+    }
+    const bool is_left_out = base.contains(task) ? !changed.contains(task) && of_b.contains(task)
+                                                 : of_a.contains(task) || of_b.contains(task);
     EXPECT_EQ(gate.unchecked.contains(task), is_left_out) << task;
     outcomes["left out"] += is_left_out ? 1 : 0;
   }

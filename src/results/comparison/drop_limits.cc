@@ -141,7 +141,12 @@ Result<std::vector<LimitedValue>> take_value_limits(std::span<const RunItems> ba
     size_t colon = name.find(':');
     while (colon != std::string::npos && !known.has(name.substr(0, colon)))
       colon = name.find(':', colon + 1);
-    if (colon == std::string::npos || known.has(name)) continue;
+    // As a path, tickets.csv:fraud would also be the task's file, so only a name or a pattern
+    // stays.
+    const auto is_it = [&, &typed = name](const std::string& own) {
+      return own == typed || fnmatch(typed.c_str(), own.c_str(), FNM_NOESCAPE) == 0;
+    };
+    if (colon == std::string::npos || std::ranges::any_of(known.names, is_it)) continue;
     limits.named.erase(name);
     MUSTER_TRY(const auto values, values_named(name, colon, limit, columns));
     for (const LimitedValue& one : values) {

@@ -15,6 +15,7 @@ enum class Omission : uint8_t {
   kOnlyInB,
   kOtherQuestions,  // Both have run it, but never on the same questions.
   kOtherJobs,       // Both have run it, in jobs that their names do not stand for.
+  kOtherCommand,    // A's job has it, and B has it only in another command. That fails a gate.
   kNoScore          // Both have run it, but one has no score.
 };
 

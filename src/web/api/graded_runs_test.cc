@@ -99,7 +99,7 @@ TEST_P(GradedRunsTest, MustersMetricIsOfferedBesideTheMainOneAndScorersStayApart
   EXPECT_EQ(by_own["items"][0]["b"]["right"], true);
   EXPECT_EQ(by_own["items"][0]["b"]["answer"], "18");
   const Json apart = compared(kThird, "&by=muster");
-  EXPECT_THAT(apart["sentence"].dump(), HasSubstr("the scorer number and bb used math"));
+  EXPECT_THAT(apart["sentence"].dump(), HasSubstr("the scorer number and cc used math"));
   EXPECT_EQ(apart["difference"], nullptr);
 }
 

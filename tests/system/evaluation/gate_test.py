@@ -178,7 +178,7 @@ class Screens(GateTest):
         self.out("results", "--local", "base", "-o", "kept", "-s")
         gate = ("compare", "--local", "./kept", "tuned", "--group_by", "topic", "--max_drop")
         self.assertIn("on 3 tasks and 1 group.", self.out(*gate, "tickets:t8=0,0.6"))
-        failed = self.screen(*gate, "tickets:t7=0.1,0.6", code=1)
+        failed = self.screen(*gate, "tickets.jsonl:t7=0.1,0.6", code=1)
         self.assertEqual(failed.rows[-1], "Gate FAILED on tickets:t7.")
         self.assertIn("is worse by 100.0 points, and the limit is 10", failed.text)
         self.assertIn("Gate FAILED on orders and tickets.", self.out(*gate, "tickets:t8=0.5", code=1))
@@ -197,6 +197,8 @@ class Screens(GateTest):
         compared = self.screen("compare", "--local", "clf")
         self.assertRegex(compared.rows[-1], "^checkpoint-24 is better than checkpoint-8")
         self.assertEqual(self.screen("results", "--local", "clf").rows[-1], compared.rows[-1])
+        (printed,) = self.json_lines("compare", "--local", "clf")
+        self.assertEqual(printed["summary"]["tasks"][0]["metric"], "muster_acc,contains")
         self.assertEqual(muster.compare("clf", local=True).verdict.splitlines()[-1], compared.rows[-1])
         self.assertEqual(muster.Job("clf", local=True).wait(quiet=True)["quiz"]["muster_acc"].value, 0.6)
 

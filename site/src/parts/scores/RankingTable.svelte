@@ -25,7 +25,7 @@
     return format === 'score' ? { factor: own.factor, value: own.score, interval: own.range } : { factor: own.factor, value: own.change, interval: own.change_range };
   }
   // Only the summary says which changes are clear, and the help of this column goes by the interval.
-  const as_change = (column: Column) => (column.key === 'difference' ? { title: 'Change', help: `Changes are ${unit.is_share ? 'in points, and ' : ''}paired question by question.` } : {});
+  const as_change = ({ key }: Column) => (key === 'difference' ? { title: 'Change', help: `Changes are ${unit.is_share ? 'in points, and ' : ''}paired question by question.` } : {});
   // Null for a column without a plot. That of a difference includes 0.
   function axis_of_column({ role, format, cells }: Column) {
     if (role === 'detail' || (format !== 'score' && format !== 'signed')) return null;
