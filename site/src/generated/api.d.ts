@@ -8135,7 +8135,7 @@ export interface operations {
                      *       "p": 0.01385297,
                      *       "p_adjusted": 0.01385297,
                      *       "test": "mcnemar",
-                     *       "sentence": "On the same 100 items, B answers 16 fewer correctly than A; that is unlikely to be chance (p = 0.01).",
+                     *       "sentence": "On the same 100 items, B answers 16 fewer correctly than A, which is clearly worse (p = 0.01).",
                      *       "items": [
                      *         {
                      *           "number": 0,

@@ -102,10 +102,11 @@ class World {
     const Names typed =
         some_of(family_.models, 1 + (below(4) > 0 ? 1 : 0) + (below(6) == 0 ? 1 : 0));
     Command command{typed, below(5) == 0 ? size_t{2} : size_t{1}, "", {}, {}};
-    if (family_.is_training && std::ranges::is_sorted(typed) && command.variants == 1) {
-      command.models = family_.models;
-      std::erase_if(command.models,
-                    [&](const auto& one) { return std::ranges::count(typed, one) == 0; });
+    if (family_.is_training && std::ranges::is_sorted(typed)) {
+      // Variants are ranked against the first model as it was typed.
+      const auto first = command.models.begin() + (command.variants > 1 ? 1 : 0);
+      std::ranges::sort(first, command.models.end(), {},
+                        [&](const auto& one) { return std::ranges::find(family_.models, one); });
     }
     if (below(6) == 0) ++versions[typed.back()];
     const Names tasks = some_of(kTasks, 1 + below(3));

@@ -111,13 +111,14 @@ ScreenText::Cell listed_result(const ListedExperiment& listed) {
   const results::ExperimentSummary summary =
       results::summarize(listed.models, std::vector<results::PairedTasks>(listed.models.size() - 1),
                          wire::Lead::kScorer);
+  if (!std::ranges::all_of(summary.models, [](const auto& model) { return model.state.empty(); }))
+    return {"incomplete", Ink::kWarning};
   if (!summary.mean && summary.tasks.size() != 1) return {"done"};
   const results::SummaryScore& row = summary.mean ? *summary.mean : summary.tasks.front();
   std::vector<double> scores;
-  for (size_t i = 0; i < row.cells.size(); ++i) {
-    if (!row.cells[i].score || !summary.models[i].state.empty())
-      return {"incomplete", Ink::kWarning};
-    scores.push_back(*row.cells[i].score);
+  for (const results::SummaryScore::Cell& cell : row.cells) {
+    if (!cell.score) return {"done"};  // The models differ in their tasks or scorers.
+    scores.push_back(*cell.score);
   }
   const auto text = [&](double score) {
     return results::summary_number(score, row.is_share) + (row.is_share ? "%" : "");

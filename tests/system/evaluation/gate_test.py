@@ -201,6 +201,9 @@ class Screens(GateTest):
         self.assertEqual(printed["summary"]["tasks"][0]["metric"], "muster_acc,contains")
         self.assertEqual(muster.compare("clf", local=True).verdict.splitlines()[-1], compared.rows[-1])
         self.assertEqual(muster.Job("clf", local=True).wait(quiet=True)["quiz"]["muster_acc"].value, 0.6)
+        self.write("grade.py", "def check(text, target):\n    return target in text\n")
+        self.out("results", "--local", "clf/checkpoint-24", "--scorer", "grade.py:check", "--lead")
+        self.assertRegex(self.screen("jobs", "--local").rows[1], r"^clf +3 models +quiz +done ")
 
         shown = self.screen("run", "--local", "./clf/checkpoint-8", "./clf/checkpoint-16", "--tasks", "open.jsonl")
         (command,) = re.findall(r"muster (compare .*)", shown.text)

@@ -94,7 +94,7 @@ class View(OwnRunsTest):
         runs = {run["name"]: run["job"] for run in listed(link)}
         said = json.loads(request(f"{link}api/v1/compare?a={runs['old']}.1&b={runs['new']}.1&verdict=leading")[2])
         self.assertEqual(said["difference"]["value"], -0.5)
-        self.assertIn("Another edition of the rules scored run A", said["notes"][-1])
+        self.assertIn("Another edition of the rules scored old", said["notes"][-1])
 
     def test_two_views_of_runs_that_come_and_go(self):
         port = free_port()
