@@ -232,7 +232,7 @@ def _task_comparison(task: Row) -> TaskComparison:
 
 def _gate(gate: Row) -> Gate:
     def read(one: Row) -> TaskGate:
-        limit = one.get("max_drop", gate["max_drop"])
+        limit = (gate | one)["max_drop"]
         return TaskGate(one["metric"], one["passed"], one["drop"], _interval(one), one["too_few_questions"], limit)
 
     return Gate(

@@ -73,7 +73,9 @@ class Summary(PoolTest):
         varied = self.screen(*vary, columns=80)
         self.assertRegex(varied.text, r"\n\nnum_fewshot=.?1.? (is|shows) ")
         listed = self.screen("jobs", "--local", columns=80).rows[1:-1]
-        self.assertRegex("\n".join(listed), r"^[0-9a-f]{8} +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*(now|ago)$")
+        self.assertRegex(
+            "\n".join(listed), r"^[0-9a-f]{8} +2 variants +own .*\nft +\./base, \./tuned .*%, .*% .*(now|ago)$"
+        )
         named = self.screen(*vary, "--name", "shots")
         self.assertIn("The variants are named shots/v1 to shots/v2.", named.rows)
 
