@@ -201,7 +201,7 @@ TEST(SummaryGroups, ShowTheWorstOfManyAndChangeNoVerdict) {
 
 TEST(SummaryGroups, AreRarelyClearForEqualModels) {
   constexpr int kExperiments = 300;
-  std::mt19937 random(20);
+  std::mt19937 random(20);  // NOLINT(bugprone-random-generator-seed): a failure must repeat.
   int found = 0;
   for (int i = 0; i < kExperiments; ++i) {
     Answers before(2000), after(2000);
