@@ -1,11 +1,15 @@
 """Members of the pool who know the digests of shared weights, and are not meant to have the files."""
 import json
+import os
+import shutil
 import unittest
 
 from tests.insider.insider import NEOX  # isort: skip (it puts tests/ on the path)
 
 from tests.insider.rogue import Certificate, Researcher, connection
 from tests.insider.wire import job, weights
+from tests.support.programs import ENGINE
+from tests.support.stand_in_engine import StandInEngine
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
@@ -28,7 +32,13 @@ class SharedWeights(PoolTest):
         return {"XDG_STATE_HOME": self.path(owner), "XDG_CONFIG_HOME": self.path(owner), "MUSTER_TOKEN": word}
 
     def lend(self, owner):
-        worker = self.start("worker", "--role", "compute", "--threads", "1", env=self.token("worker", owner))
+        """The machine finishes no item. It would be returned after the last one, and could then download nothing."""
+        os.mkdir(folder := self.path(f"bin-{owner}"))
+        StandInEngine.install(folder)
+        engine = StandInEngine(self.path(f"engine-{owner}"), real=ENGINE)
+        engine.scores.close()
+        worker = self.start("worker", "--role", "compute", "--threads", "1", program=shutil.copy2(self.program, folder),
+                            env=self.token("worker", owner) | engine.env)
         worker.wait_for("connected to")
         return worker, Certificate.of_machine(worker.state)
 
