@@ -88,7 +88,7 @@ std::vector<std::string> extent_phrases(const std::vector<pb::TaskResult>& tasks
       has_whole = true;
     }
   }
-  const char* each = tasks.size() == 1 ? "" : has_whole ? " of the larger tasks" : " each";
+  const char* each = tasks.size() == 1 ? "" : has_whole ? " of some tasks" : " each";
   std::vector<std::string> phrases;
   if (!drawn.empty())
     phrases.push_back(fmt::format("{} random questions{}", range_in_words(drawn), each));
