@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "results/summary/baseline_order.h"
+
 namespace muster::cli {
 namespace {
 
@@ -29,6 +31,7 @@ Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,
     for (pb::Experiment& one : *page.mutable_experiments()) {
       asked.mutable_after()->set_id(one.id());
       asked.mutable_after()->set_started_at_ms(one.started_at_ms());
+      results::restore_baseline_order(one);
       all.push_back(std::move(one));
     }
   }
@@ -44,7 +47,8 @@ Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
 
 Result<std::vector<pb::Experiment>> recent_experiments(client::PoolClient& pool) {
   MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_EXPERIMENTS, "find your latest experiment"));
-  MUSTER_TRY(const pb::GetExperimentsReply page, pool.get_experiments({}));
+  MUSTER_TRY(pb::GetExperimentsReply page, pool.get_experiments({}));
+  for (pb::Experiment& one : *page.mutable_experiments()) results::restore_baseline_order(one);
   return std::vector(page.experiments().begin(), page.experiments().end());
 }
 

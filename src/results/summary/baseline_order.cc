@@ -37,6 +37,17 @@ bool are_alphabetical(std::vector<std::string> names) {
   return ascends();
 }
 
+// Where the model stands as a whole word, in quotes or between commas. npos if it does not.
+size_t place_in_command(const std::string& command, const std::string& model) {
+  const auto is_boundary = [&](size_t at) {
+    return at >= command.size() || command[at] == ' ' || command[at] == ',' || command[at] == '\'';
+  };
+  size_t at = command.find(model, command.find("--llm_name"));
+  while (at != std::string::npos && !(is_boundary(at - 1) && is_boundary(at + model.size())))
+    at = command.find(model, at + 1);
+  return at;
+}
+
 }  // namespace
 
 std::vector<std::string> in_baseline_order(const std::vector<std::string>& typed) {
@@ -59,6 +70,23 @@ std::vector<std::string> in_baseline_order(const std::vector<std::string>& typed
     if (seen.insert(model).second) distinct.push_back(model);
   }
   return distinct;
+}
+
+void restore_baseline_order(pb::Experiment& experiment) {
+  auto& entries = *experiment.mutable_entries();
+  std::map<size_t, std::string> by_place;
+  for (const pb::ExperimentEntry& entry : entries) {
+    const size_t place = place_in_command(experiment.command(), entry.model());
+    if (place == std::string::npos) return;
+    by_place[place] = entry.model();
+  }
+  if (by_place.empty() || by_place.begin()->second == entries[0].model()) return;
+  std::vector<std::string> typed;
+  for (const auto& [place, model] : by_place) typed.push_back(model);
+  const std::vector<std::string> order = in_baseline_order(typed);
+  std::stable_sort(entries.begin(), entries.end(), [&](const auto& a, const auto& b) {
+    return std::ranges::find(order, a.model()) < std::ranges::find(order, b.model());
+  });
 }
 
 }  // namespace muster::results

@@ -172,6 +172,27 @@ TEST(SummaryBaseline, IsTypedFirstUnlessAShellHasSortedATraining) {
               ElementsAre("ckpt-1000", "ckpt-500"));
 }
 
+TEST(SummaryBaseline, IsRestoredFromTheCommandOfASortedExperiment) {
+  const auto restored = [](const std::string& typed, const std::vector<std::string>& stored) {
+    pb::Experiment experiment;
+    experiment.set_command("muster run --llm_name " + typed + " --tasks t");
+    for (const std::string& model : stored) experiment.add_entries()->set_model(model);
+    restore_baseline_order(experiment);
+    std::vector<std::string> models;
+    for (const pb::ExperimentEntry& entry : experiment.entries()) models.push_back(entry.model());
+    return models;
+  };
+  EXPECT_THAT(restored("p-70m p-14m", {"p-14m", "p-70m"}), ElementsAre("p-70m", "p-14m"));
+  EXPECT_THAT(restored("lr-10,lr-1", {"lr-1", "lr-10"}), ElementsAre("lr-10", "lr-1"));
+  EXPECT_THAT(restored("'./a 2' './a 1'", {"./a 1", "./a 2"}), ElementsAre("./a 2", "./a 1"));
+  EXPECT_THAT(restored("ckpt-1000 ckpt-500", {"ckpt-500", "ckpt-1000"}),
+              ElementsAre("ckpt-500", "ckpt-1000"));
+  // A ranking's baseline is the first typed model.
+  EXPECT_THAT(restored("ckpt-1000 ckpt-500", {"ckpt-1000", "ckpt-500"}),
+              ElementsAre("ckpt-1000", "ckpt-500"));
+  EXPECT_THAT(restored("m-2 'm-1*'", {"m-1", "m-2"}), ElementsAre("m-1", "m-2"));
+}
+
 // Document i of t0 has the value i % count.
 TaskColumn column_of(const Answers& scores, size_t count) {
   const auto cell = [&](size_t i) { return Json{{"topic", i % count}}; };

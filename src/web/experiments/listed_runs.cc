@@ -1,5 +1,6 @@
 #include "web/experiments/listed_runs.h"
 
+#include "results/summary/baseline_order.h"
 #include "wire/runs/experiment.h"
 
 namespace muster::web {
@@ -20,6 +21,7 @@ Result<std::optional<pb::JobRow>> find_listed_run(io::Archive& archive,
 }
 
 bool keep_readable_entries(pb::Experiment& experiment, size_t max_runs) {
+  results::restore_baseline_order(experiment);
   auto& entries = *experiment.mutable_entries();
   if (entries.empty()) return true;
   auto runs = static_cast<size_t>(entries[0].runs_size());

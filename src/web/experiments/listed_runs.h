@@ -17,8 +17,8 @@ Result<std::optional<pb::JobRow>> find_listed_run(io::Archive& archive,
                                                   const pb::ExperimentRun& listed,
                                                   const wire::JobViewer& viewer);
 
-// Keeps the latest entries that have `max_runs` runs together with the first, which is the
-// baseline. Returns whether those are all.
+// Puts the baseline first, and keeps the latest entries that have `max_runs` runs together with
+// it. Returns whether those are all.
 bool keep_readable_entries(pb::Experiment& experiment, size_t max_runs);
 
 }  // namespace muster::web
