@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "muster/v1/pages.pb.h"
+#include "wire/pb.h"
 
 namespace muster::results {
 
