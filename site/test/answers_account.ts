@@ -16,7 +16,7 @@ const session = (s: fx.Scenario) => {
 const token = { id: 't1', name: 'ci', prefix: 'muster_x7k1Zp3vVw', used: 3, used_at_ms: fx.kNow - 7_200_000, created_at_ms: fx.kNow - 40 * kDay, expires_at_ms: fx.kNow + 60 * kDay, revoked_at_ms: null };
 const join_token = (i: number, state: string) => ({ id: `j${i}`, prefix: 'muster_x7k' + i, role: 'worker', owner: { name: 'Ada' }, uses: 1, used: state === 'used' ? 1 : 0, machines: state === 'used' ? [fx.hex(3, 16)] : [], created_at_ms: fx.kNow - 60_000, expires_at_ms: fx.kNow + kDay, revoked_at_ms: null, state });
 const commands = [
-  { kind: 'docker', command: 'docker run -d --restart=unless-stopped -e MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 $(docker run --rm --gpus=all muster-worker:0.8.0 --version > /dev/null 2>&1 && echo --gpus=all) muster-worker:0.8.0 worker --status_port 8787 --ip pool.example --port 30000' },
+  { kind: 'docker', command: 'docker run -d --restart=unless-stopped -e MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 $(docker run --rm --gpus=all muster-worker:0.9.0 --version > /dev/null 2>&1 && echo --gpus=all) muster-worker:0.9.0 worker --status_port 8787 --ip pool.example --port 30000' },
   { kind: 'program', command: 'MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 muster worker --ip pool.example --port 30000' }];
 const kinds = ['job_done', 'job_failed', 'job_waiting', 'machine_silent', 'machine_back', 'machine_quarantined', 'weekly'] as const;
 const invitation = { id: 'i0', email: 'new@example.org', role: 'researcher', created_at_ms: fx.kNow, expires_at_ms: fx.kNow + 7 * kDay };
@@ -62,6 +62,6 @@ export const account: Record<string, Ask> = {
   getMail: operator((p) => ok({ ...mails.find((mail) => mail.id === p['id'])!, message_id: '<verify.1.abc@pool.example>', subject: 'Confirm your address at lab pool', text: 'Confirm your address:\nhttps://pool.example/verify?token=...\n' })), retryMail: operator((p) => ok({ ...mails.find((mail) => mail.id === p['id'])!, state: 'due' })),
   listAudit: operator((_p, q) => ok(paged(Array.from({ length: 30 }, (_, i) => ({ id: `a${i}`, at_ms: fx.kNow - i * 700_000, actor: i % 5 === 4 ? null : { name: users[i % 2]!.name }, action: ['sign-in', 'pardon', 'token.create', 'cancel'][i % 4]!, target: i % 4 === 1 ? fx.hex(6, 16) : 'Grace', detail: i % 4 === 2 ? 'role worker, 1 use, 24 h' : '', address: '192.0.2.7' })), q))),
   getHealth: operator((_p, _q, _b, s) => ok({
-    needs: fx.needs_of(s), outage: { from_ms: fx.kNow - 645_000, to_ms: fx.kNow - 600_000, was_stopped: false }, parts: [['server', 'answers'], ['coordinator 4be09a17', 'coordinator'], ['store 91aa02fe', 'not connected'], ['database', 'answers'], ['website', 'answers']].map(([part, says], i) => ({ part, ok: i !== 2, says, version: i < 2 ? '0.8.0' : null, machine: i === 1 ? fx.hex(1, 16) : null })),
+    needs: fx.needs_of(s), outage: { from_ms: fx.kNow - 645_000, to_ms: fx.kNow - 600_000, was_stopped: false }, parts: [['server', 'answers'], ['coordinator 4be09a17', 'coordinator'], ['store 91aa02fe', 'not connected'], ['database', 'answers'], ['website', 'answers']].map(([part, says], i) => ({ part, ok: i !== 2, says, version: i < 2 ? '0.9.0' : null, machine: i === 1 ? fx.hex(1, 16) : null })),
     storage: fx.pool_of(s).storage, versions: fx.pool_of(s).versions, oldest_due_ms: fx.kNow - 40_000 })),
 };

@@ -57,12 +57,12 @@ class Releases(InsiderTest):
 
     def test_one_newer_works_and_two_newer_is_told_what_is_to_be_upgraded(self):
         self.start_server()
-        self.add(self.of_release(9, "0.9.0")).wait_joined(WAIT_S)
-        far = self.add(self.of_release(10, "0.10.0"))
+        self.add(self.of_release(10, "0.10.0")).wait_joined(WAIT_S)
+        far = self.add(self.of_release(11, "0.11.0"))
         far.wait_closed(WAIT_S)
-        for word in ("it runs muster 0.10.0 and the server runs 0.8.0", "upgrade the server"):
+        for word in ("it runs muster 0.11.0 and the server runs 0.9.0", "upgrade the server"):
             self.assertIn(word, far.refusal)
-        self.server.wait_for("is refused: it runs muster 0.10.0")
+        self.server.wait_for("is refused: it runs muster 0.11.0")
 
 
 class Identities(InsiderTest):
