@@ -91,6 +91,8 @@ constexpr Row kRows[] = {
     {Body::kClassCommitted, kServer, kCoordinator},
     {Body::kCommitItems, kCoordinator, kServer},
     {Body::kItemsCommitted, kServer, kCoordinator},
+    {Body::kCommitVotes, kCoordinator, kServer},
+    {Body::kVotesCommitted, kServer, kCoordinator},
     {Body::kCommitScores, kCoordinator, kServer},
     {Body::kScoresCommitted, kServer, kCoordinator},
     {Body::kStopJob, kServer, kCoordinator},
