@@ -72,6 +72,10 @@ std::string to_string(Cause cause) {
       return "preparing run";
     case Cause::kReadingRecords:
       return "reading records";
+    case Cause::kTokenLimit:
+      return "token limit";
+    case Cause::kStoreIsLate:
+      return "store is late";
     case Cause::kSavingAnswers:
       return "saving answers";
     case Cause::kNoStorage:

@@ -47,6 +47,8 @@ enum class Cause : uint8_t {
   kReadingRecords,    // Earlier records are read from the storage nodes.
   kSavingAnswers,     // The storage nodes or the server have yet to store them.
   kNoStorage,         // No storage node is available or responding.
+  kTokenLimit,        // Many generated texts reach the token limit.
+  kStoreIsLate,       // A storage node has missed a deadline. It has sent nothing false.
   // Of a snapshot of a local run.
   kCommandRunning,
   kCommandInterrupted,

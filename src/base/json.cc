@@ -37,11 +37,13 @@ class BoundedReader : public nlohmann::json_sax<Json> {
   bool end_array() override { return close(); }
   bool parse_error(size_t position, const std::string&,
                    const nlohmann::detail::exception&) override {
+    error_position_ = position;
     return refuse("not valid at byte " + std::to_string(position));
   }
 
   Json take() { return std::move(root_); }
   const std::string& why() const { return why_; }
+  size_t error_position() const { return error_position_; }
 
  private:
   bool refuse(std::string why) {
@@ -99,7 +101,7 @@ class BoundedReader : public nlohmann::json_sax<Json> {
   std::vector<Json*> open_;  // A container's address is stable while it is the innermost.
   std::string key_;
   std::string why_;
-  size_t values_ = 0;
+  size_t values_ = 0, error_position_ = 0;
 };
 
 // CBOR is a row of heads, each followed by the bytes of a string or by nothing; what lies within
@@ -177,6 +179,15 @@ Error field_error(const char* key, const char* what) {
 
 Result<Json> parse_json(std::string_view text, size_t max_bytes) {
   return read(text, max_bytes, Json::input_format_t::json, "JSON");
+}
+
+std::optional<size_t> json_syntax_error(std::string_view text) {
+  BoundedReader reader;
+  if (text.find('\0') != std::string_view::npos || text.starts_with("\xef\xbb\xbf"))
+    return std::nullopt;
+  Json::sax_parse(text.begin(), text.end(), &reader, Json::input_format_t::json);
+  if (reader.error_position() == 0) return std::nullopt;
+  return reader.error_position() - 1;
 }
 
 Result<Json> parse_cbor(std::string_view bytes, size_t max_bytes) {

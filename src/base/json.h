@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,9 @@ using Json = nlohmann::ordered_json;
 // reader.
 Result<Json> parse_json(std::string_view text, size_t max_bytes);
 Result<Json> parse_cbor(std::string_view bytes, size_t max_bytes);
+// The offset of the byte at which parse_json() meets invalid syntax. None if it has no such reason
+// to fail.
+std::optional<size_t> json_syntax_error(std::string_view text);
 
 std::string to_cbor(const Json& value);
 

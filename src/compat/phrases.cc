@@ -19,7 +19,10 @@ constexpr std::pair<std::string_view, Cause> kCausePhrases[] = {
     {"jobs running, which is this pool's limit", Cause::kJobQuota},
     {"; try again later", Cause::kPoolFull},
     {"an operator has removed", Cause::kRemovedByOperator},
-    {"signing request", Cause::kBadSigningRequest}};
+    {"signing request", Cause::kBadSigningRequest},
+    {" texts reached the token limit; a higher ", Cause::kTokenLimit},
+    {"^has acknowledged nothing for 8 s", Cause::kStoreIsLate},
+    {"^has delivered nothing for 8 s", Cause::kStoreIsLate}};
 
 constexpr std::pair<std::string_view, v1::Note::Kind> kNotePhrases[] = {
     {" checked by a storage node", v1::Note::COPYABLE_CHECK},
@@ -61,6 +64,27 @@ std::vector<v1::Note> notes_in(std::string_view joined) {
     note.set_text(std::string(clause));
   }
   return notes;
+}
+
+void upgrade_note(v1::Note& note) {
+  constexpr std::string_view kThinking = "thinking: ";
+  const std::string& text = note.text();
+  if (note.level() == v1::Note::LEVEL_UNSPECIFIED && text.starts_with("served by "))
+    note.set_level(v1::Note::SETTING);
+  if (note.thinking_mode().empty() && note.kind() == v1::Note::MODEL && note.is_detail() &&
+      text.starts_with(kThinking))
+    note.set_thinking_mode(text.substr(kThinking.size()));
+}
+
+bool is_note_on_template(std::string_view task_note) {
+  return task_note.find("the chat template") != std::string_view::npos;
+}
+
+bool says_template_ignores(std::string_view task_note, std::string_view argument) {
+  const size_t begin = task_note.find("the chat template ignores ");
+  if (begin == std::string_view::npos) return false;
+  const std::string_view clause = task_note.substr(begin, task_note.find(';', begin) - begin);
+  return clause.find(argument) != std::string_view::npos;
 }
 
 bool is_private_difference(std::string_view difference) {

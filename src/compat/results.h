@@ -15,4 +15,9 @@ inline v1::MetricTraits traits_in_release_1(std::string_view task, const v1::Met
   return traits;
 }
 
+// Release 8 showed texts that the KV cache had cut only by a `cut_to` without any cut prompt.
+inline bool has_cache_cuts_of_release_8(const v1::TaskResult& task) {
+  return task.cut_to() > 0 && task.cut_prompts() == 0;
+}
+
 }  // namespace muster::compat

@@ -33,8 +33,11 @@ struct AnsweredItems {
 };
 
 template <typename Noted>
-void add_served_note(const std::string& text, Noted& noted) {
-  wire::add_notes({wire::make_note(pb::Note::OTHER, text)}, noted);
+void add_served_note(const std::string& text, Noted& noted,
+                     pb::Note::Level level = pb::Note::WARNING) {
+  pb::Note note = wire::make_note(pb::Note::OTHER, text);
+  note.set_level(level);
+  wire::add_notes({note}, noted);
 }
 
 // Empty if the count is 0.
@@ -130,7 +133,7 @@ class RunBuilder {
     add_served_note("served by " + (served.server().empty() ? "" : served.server() + " at ") +
                         served.url() + (is_renamed ? " as " + reported_name_ : "") +
                         "; muster has not checked these answers",
-                    result);
+                    result, pb::Note::SETTING);
     add_served_note(note_on_dropped(dropped_), result);
     add_served_note(note_on_providers(providers_), result);
     for (const std::string& warning : answers_.warnings) add_served_note(warning, result);

@@ -27,6 +27,7 @@
 #include "cli/summary/summary_text.h"
 #include "client/gradings.h"
 #include "client/job_pages.h"
+#include "compat/phrases.h"
 #include "results/ranking/summary.h"
 #include "results/summary/summary_json.h"
 #include "wire/failure.h"
@@ -194,7 +195,10 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     activity.set_items_done(activity.items_done() + (is_done ? static_cast<double>(total)
                                                              : job.row.activity().items_done()));
     activity.set_answered(activity.answered() + (is_done ? total : job.row.activity().answered()));
-    if (activity.limit().empty()) activity.set_limit(job.row.activity().limit());
+    if (activity.limit().empty()) {
+      activity.set_limit(job.row.activity().limit());
+      activity.set_limit_cause(job.row.activity().limit_cause());
+    }
     if (!job.is_running()) continue;
     activity.set_items_per_second(activity.items_per_second() +
                                   job.row.activity().items_per_second());
@@ -360,9 +364,8 @@ void Sweep::show_template_notes(SweepJob& job) {
   job.has_read_notes = true;
   const auto tasks = client::read_job_tasks(pool_, job.row, client::kNoTask);
   if (!tasks) return;
-  const auto noted = std::ranges::find_if(*tasks, [](const eval::TaskData& task) {
-    return task.note.find("the chat template") != std::string::npos;
-  });
+  const auto noted = std::ranges::find_if(
+      *tasks, [](const eval::TaskData& task) { return compat::is_note_on_template(task.note); });
   if (noted != tasks->end() && news_.insert(noted->note).second)
     view_.mention("muster: " + (is_one_model() ? "" : job.label() + ": ") + noted->note);
 }

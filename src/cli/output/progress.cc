@@ -14,7 +14,6 @@
 #include "cli/output/table.h"
 #include "cli/output/terminal.h"
 #include "wire/failure.h"
-#include "wire/model/text_cuts.h"
 #include "wire/results/job_progress.h"
 #include "wire/runs/waiting_words.h"
 
@@ -145,7 +144,8 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
 void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_point now) {
   shown_at_ = now;
   const std::string& limit = row.activity().limit();
-  const bool is_wanted = !invocation().hides_pool() || wire::CutWatch::is_notice(limit);
+  const bool is_wanted = !invocation().hides_pool() ||
+                         wire::cause_of(row.activity().limit_cause(), limit) == Cause::kTokenLimit;
   if (!limit.empty() && is_wanted && shown_limits_.insert(limit).second) mention(limit);
   const std::string countdown = countdown_.text(row, now, terminal_ ? 1 : 10);
   const std::string reason = countdown.empty() ? reason_of(row) : countdown;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -194,12 +195,9 @@ bool looks_like_json(std::string_view text) {
 Result<Json> parse_json_part(std::string_view text, size_t begin, size_t end) {
   auto value = parse_json(text.substr(begin, end - begin), SIZE_MAX);
   if (value) return value;
-  constexpr std::string_view kSyntaxError = "JSON: not valid at byte ";
-  const std::string_view message = value.error().message;
-  if (!message.starts_with(kSyntaxError)) return fail(value.error().in(text_position(text, begin)));
-  size_t byte = 1;  // Counted from 1.
-  std::from_chars(message.data() + kSyntaxError.size(), message.data() + message.size(), byte);
-  return bad_file(text_position(text, std::min(begin + byte - 1, end)) +
+  const std::optional<size_t> offset = json_syntax_error(text.substr(begin, end - begin));
+  if (!offset) return fail(value.error().in(text_position(text, begin)));
+  return bad_file(text_position(text, std::min(begin + *offset, end)) +
                   ": invalid JSON; check the double quotes, commas and brackets before this place");
 }
 

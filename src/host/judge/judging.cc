@@ -55,9 +55,10 @@ void report_overturned_misses(const GradedSet& by_rules, GradedSet& graded) {
   check.set_asked(asked);
   check.set_overturned(overturned);
   check.set_rules_score(right / static_cast<double>(graded.readings.size()));
+  bool leads = wire::may_have_overturned_wrongly(check) && !wire::has_failed_controls(check);
   for (std::string& note : wire::overturned_misses_in_words(check)) {
-    const bool leads = note.starts_with("warning") && !wire::has_failed_controls(check);
-    graded.notes.insert(leads ? graded.notes.begin() : graded.notes.end(), std::move(note));
+    graded.notes.insert(std::exchange(leads, false) ? graded.notes.begin() : graded.notes.end(),
+                        std::move(note));
   }
 }
 

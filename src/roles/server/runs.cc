@@ -11,6 +11,7 @@
 #include "roles/server/state/work_history.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
+#include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/model/capabilities.h"
 #include "wire/model/model_needs.h"
@@ -298,8 +299,8 @@ void Runs::on_silent_store(Instant now, const std::string& from, const pb::Silen
   const Nodes::Node* store = parts_.nodes.find(silent.machine());
   if (store == nullptr || now - store->heard > kHeartbeatEvery + seconds(1)) return;
   if (parts_.view.has_just_come(now, silent.machine())) return;
-  // Coordinators of all releases end a missed deadline so. Nothing excuses a false record.
-  const bool is_late = silent.what().ends_with(" nothing for 8 s");
+  // Nothing excuses a false record.
+  const bool is_late = cause_of(silent.cause(), silent.what()) == Cause::kStoreIsLate;
   if (is_late && parts_.view.is_handing_over(now, silent.machine())) return;
   if (!parts_.standings.store(silent.machine()).is_out(now)) {
     note_event(now, job->row, silent.machine(), "as a storage node it " + silent.what(), effects);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "compat/results.h"
 #include "wire/pb.h"
 
 namespace muster::wire {
@@ -15,7 +16,7 @@ inline bool is_cut_by_cache(const pb::Response& response) {
 
 // Whether the task has such a text. More room would give another score.
 inline bool has_cache_cuts(const pb::TaskResult& task) {
-  return task.cut_to() > 0 && task.cut_prompts() == 0;
+  return task.cache_cuts() > 0 || compat::has_cache_cuts_of_release_8(task);
 }
 
 // Notices that a run's token limit is too low, while stopping the run still saves time.
@@ -25,8 +26,6 @@ class CutWatch {
   bool see(const pb::Response& text);
   // Empty until a fifth of the texts have reached the limit. It then stays the same.
   [[nodiscard]] const std::string& notice() const { return notice_; }
-  // Activity.limit carries it among other texts, and has no cause.
-  static bool is_notice(const std::string& limit);
 
  private:
   int64_t texts_ = 0, cut_ = 0;

@@ -1,4 +1,5 @@
 #include "wire/model/text_cuts.h"
+#include "wire/failure.h"
 
 #include <gtest/gtest.h>
 
@@ -14,11 +15,11 @@ TEST(CutWatch, NoticesOnceThatAFifthOfTheTextsReachTheLimit) {
   CutWatch watch;
   for (int i = 0; i < 20; ++i) EXPECT_FALSE(watch.see(ended) || watch.see(full));
   for (int i = 0; i < 9; ++i) EXPECT_FALSE(watch.see(cut));
-  EXPECT_FALSE(CutWatch::is_notice(watch.notice()));
+  EXPECT_EQ(watch.notice(), "");
   EXPECT_TRUE(watch.see(cut));
   EXPECT_FALSE(watch.see(cut));
   EXPECT_TRUE(watch.notice().starts_with("warning: 10 of the first 50 texts"));
-  EXPECT_TRUE(CutWatch::is_notice(watch.notice()));
+  EXPECT_EQ(cause_of("", watch.notice()), Cause::kTokenLimit) << "as an older release sends it";
 }
 
 }  // namespace

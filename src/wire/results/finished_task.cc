@@ -14,29 +14,31 @@
 namespace muster::wire {
 namespace {
 
-// Returns the number of texts that filled the context.
+// Returns the number of texts that filled the model's context.
 int64_t add_cuts(const TaskAnswers& answers, pb::TaskResult& out) {
   int64_t full_contexts = 0;
   for (const AnswerOutline& item : answers.items) {
-    if (item.prompt_cut_to > 0) {
-      if (!is_cut_by_cache(*item.response)) out.set_cut_prompts(out.cut_prompts() + 1);
-      out.set_cut_to(item.prompt_cut_to);
+    if (item.is_ended_by_limit) out.set_cut_texts(out.cut_texts() + 1);
+    if (item.response != nullptr && is_cut_by_cache(*item.response)) {
+      out.set_cache_cuts(out.cache_cuts() + 1);
+      out.set_cache_room(item.response->cut_to());
+      continue;
     }
-    if (!item.is_ended_by_limit) continue;
-    out.set_cut_texts(out.cut_texts() + 1);
-    if (item.response->filled_context()) ++full_contexts;
+    if (item.is_ended_by_limit && item.response->filled_context()) ++full_contexts;
+    if (item.prompt_cut_to == 0) continue;
+    out.set_cut_prompts(out.cut_prompts() + 1);
+    out.set_cut_to(item.prompt_cut_to);
   }
   add_notes({make_note(pb::Note::CUTS, note_on_cuts(out))}, out);
   return full_contexts;
 }
 
-std::string note_on_full_contexts(int64_t count, size_t items, const pb::TaskResult& task) {
-  if (count == 0) return "";
-  const std::string limit = has_cache_cuts(task)
-                                ? "the GPU's room for " + std::to_string(task.cut_to()) + " tokens"
-                                : "the model's context";
-  return "in " + std::to_string(count) + " of " + std::to_string(items) +
-         " generated texts the limit was " + limit + ", which max_gen_toks cannot raise";
+pb::Note note_on_other_limit(int64_t count, const TaskAnswers& answers, const std::string& limit) {
+  if (count == 0) return {};
+  return make_note(pb::Note::OTHER, "in " + std::to_string(count) + " of " +
+                                        std::to_string(answers.items.size()) +
+                                        " generated texts the limit was " + limit +
+                                        ", which max_gen_toks cannot raise");
 }
 
 std::string note_on_model_limit(const pb::ModelPin& model, const TaskAnswers& answers) {
@@ -68,10 +70,12 @@ AnswerFindings finish_task(const pb::JobRow& row, const eval::TaskData& task,
   const bool has_settings = route_of(row).records_settings();
   if (has_settings) add_thinking(row, task, answers, result);
   AnswerFindings found{.full_contexts = add_cuts(answers, result)};
-  add_notes({make_note(pb::Note::OTHER,
-                       note_on_full_contexts(found.full_contexts, answers.items.size(), result)),
-             make_note(pb::Note::OTHER, note_on_model_limit(row.model(), answers))},
-            result);
+  add_notes(
+      {note_on_other_limit(found.full_contexts, answers, "the model's context"),
+       note_on_other_limit(result.cache_cuts(), answers,
+                           "the GPU's room for " + std::to_string(result.cache_room()) + " tokens"),
+       make_note(pb::Note::OTHER, note_on_model_limit(row.model(), answers))},
+      result);
   if (has_settings) found.has_unexplained_equal_samples = add_sampling(row, answers, result);
   return found;
 }

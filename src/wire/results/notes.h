@@ -34,7 +34,9 @@ inline Notes without_kind(Notes notes, pb::Note::Kind kind) {
 template <typename Noted>
 Notes notes_of(const Noted& result) {
   if (result.notes().empty()) return compat::notes_in(result.note());
-  return {result.notes().begin(), result.notes().end()};
+  Notes notes(result.notes().begin(), result.notes().end());
+  for (pb::Note& note : notes) compat::upgrade_note(note);
+  return notes;
 }
 
 // All notes as one text. The field `note` has only as much of it as a message may hold.

@@ -7,6 +7,10 @@
 
 namespace muster::wire {
 
+bool may_have_overturned_wrongly(const pb::JudgeCheck& check) {
+  return check.accepted_wrong_controls() > 0 && check.overturned() != 0;
+}
+
 std::vector<std::string> overturned_misses_in_words(const pb::JudgeCheck& check) {
   if (!check.has_rules_score()) return {};
   std::array<char, 32> score{};
@@ -20,7 +24,8 @@ std::vector<std::string> overturned_misses_in_words(const pb::JudgeCheck& check)
                                std::to_string(check.wrong_controls()) + " wrong controls";
   if (check.accepted_wrong_controls() == 0)
     return {overturned, accepted + "; these are plainly wrong, so it may still accept near misses"};
-  if (check.overturned() == 0) return {overturned, accepted + ", but none of the rules' misses"};
+  if (!may_have_overturned_wrongly(check))
+    return {overturned, accepted + ", but none of the rules' misses"};
   return {"warning: " + accepted +
               ", so it may also have accepted wrong answers, and the rules' own score of " +
               score.data() + " may be more accurate; read some answers, or use a stronger judge",

@@ -88,6 +88,8 @@ void add_group_member(const pb::TaskResult& task, pb::TaskResult& sum) {
   sum.set_ties(sum.ties() + task.ties());
   sum.set_cut_prompts(sum.cut_prompts() + task.cut_prompts());
   sum.set_cut_to(std::max(sum.cut_to(), task.cut_to()));
+  sum.set_cache_cuts(sum.cache_cuts() + std::clamp<int64_t>(task.cache_cuts(), 0, INT32_MAX));
+  sum.set_cache_room(std::max(sum.cache_room(), task.cache_room()));
   sum.set_cut_texts(sum.cut_texts() + task.cut_texts());
   sum.set_cut_in_further_turn(sum.cut_in_further_turn() +
                               std::clamp<int64_t>(task.cut_in_further_turn(), 0, INT32_MAX));

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "compat/results.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task_sets.h"
 #include "wire/model/model_needs.h"
-#include "wire/model/text_cuts.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
@@ -23,7 +23,6 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/subset_score.h"
-#include "wire/results/thinking_notes.h"
 
 namespace muster::wire {
 namespace {
@@ -68,7 +67,7 @@ Notes own_notes(const pb::TaskResult& task, const std::string& job_note) {
   Notes notes =
       without_kind(without_kind(actionable_notes(task), pb::Note::CUTS), pb::Note::SCORER);
   std::erase_if(notes, [&](const pb::Note& note) {
-    return is_thinking_mode(note) || job_note.find(note.text()) != std::string::npos;
+    return !note.thinking_mode().empty() || job_note.find(note.text()) != std::string::npos;
   });
   return notes;
 }
@@ -297,8 +296,8 @@ class NoteCollector {
   [[nodiscard]] NoteLevel level_of(const pb::Note& note) const {
     if (note.is_detail()) return kExplanation;
     if (note.kind() == pb::Note::ESTIMATE) return kDetail;
-    // Stored runs have no kind for this note.
-    if (result_.model().has_served() && note.text().starts_with("served by ")) return kSetting;
+    if (note.level() == pb::Note::SETTING) return kSetting;
+    if (note.level() == pb::Note::WARNING) return kWarning;
     // Plain prompts are usual for log-likelihoods.
     return note.kind() == pb::Note::CHAT_TEMPLATE && !generates_ ? kSetting : kWarning;
   }
@@ -328,7 +327,9 @@ std::string note_on_cuts(const pb::TaskResult& task) {
     append_clause(share_of_items(task.cut_texts() - run_on, task) +
                       " generated texts reached the token limit",
                   note);
-    if (!has_cache_cuts(task)) note += "; raise it with --gen_kwargs max_gen_toks=N";
+    const bool is_cache_only =
+        task.cut_texts() - run_on <= task.cache_cuts() || compat::has_cache_cuts_of_release_8(task);
+    if (!is_cache_only) note += "; raise it with --gen_kwargs max_gen_toks=N";
   }
   if (task.unfinished_thinking() > 0) {
     append_clause(share_of_items(task.unfinished_thinking(), task) +

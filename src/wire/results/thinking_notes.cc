@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/printable.h"
+#include "compat/phrases.h"
 #include "eval/tasks/task_sets.h"
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
@@ -20,7 +21,6 @@ namespace {
 constexpr uint32_t kMaxOpeningBytes = 64;
 // A model that does not think may still write the markers, with only white space between them.
 constexpr uint32_t kMaxEmptyThinkingBytes = 20;
-constexpr std::string_view kThinkingModeLabel = "thinking: ";
 
 // The items for which a note suggests a marker.
 struct MarkerFinding {
@@ -133,7 +133,7 @@ bool do_texts_think(const TaskAnswers& answers) {
 // one that the template ignores.
 Json applied_template_arg(const pb::JobRow& row, const eval::TaskData& task, const char* name) {
   if (std::ranges::count(row.model().served().dropped_settings(), name) > 0 ||
-      task.note.find(name) != std::string::npos)
+      compat::says_template_ignores(task.note, name))
     return {};
   const std::string& given = row.request().lm_eval().template_args();
   const Json arguments = parse_json(given, given.size()).value_or(Json::object());
@@ -167,21 +167,19 @@ pb::Note note_on_mode(const pb::JobRow& row, const eval::TaskData& task, const T
   const std::string effort =
       reasoning_effort_of(applied_template_arg(row, task, "reasoning_effort"), prompt);
   if (!effort.empty() && (thinks || is_served)) mode += ", at " + effort + " effort";
-  pb::Note note = make_note(pb::Note::MODEL, std::string(kThinkingModeLabel) + mode);
+  pb::Note note = make_note(pb::Note::MODEL, "thinking: " + mode);
+  note.set_thinking_mode(mode);
   note.set_is_detail(true);
   return note;
 }
 
 }  // namespace
 
-bool is_thinking_mode(const pb::Note& note) {
-  return note.kind() == pb::Note::MODEL && note.is_detail() &&
-         note.text().starts_with(kThinkingModeLabel);
-}
-
 std::string thinking_mode(const pb::TaskResult& task) {
-  const auto note = std::find_if(task.notes().begin(), task.notes().end(), is_thinking_mode);
-  return note == task.notes().end() ? "" : note->text().substr(kThinkingModeLabel.size());
+  for (const pb::Note& note : notes_of(task)) {
+    if (!note.thinking_mode().empty()) return note.thinking_mode();
+  }
+  return "";
 }
 
 void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,

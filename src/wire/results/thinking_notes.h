@@ -16,7 +16,5 @@ void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskA
 
 // Such as "off" or "on, at high effort". Empty unless it is a chat task that has recorded it.
 std::string thinking_mode(const pb::TaskResult& task);
-// Whether it is the note that holds it.
-bool is_thinking_mode(const pb::Note& note);
 
 }  // namespace muster::wire

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/cause.h"
 #include "roles/coordinator/results/job_result.h"
 #include "wire/generation_limits.h"
 
@@ -101,7 +102,9 @@ void WorkLog::add_cut_notice(Instant now, pb::Activity& activity) {
     cuts_noticed_at_ = now;
     report_.note_event(now, "", notice);
   }
-  if (activity.limit().empty() || now - *cuts_noticed_at_ < seconds(60)) activity.set_limit(notice);
+  if (!activity.limit().empty() && now - *cuts_noticed_at_ >= seconds(60)) return;
+  activity.set_limit(notice);
+  activity.set_limit_cause(to_string(Cause::kTokenLimit));
 }
 
 void WorkLog::report_timeline(Instant now, pb::JobProgress& progress) {
