@@ -7,7 +7,7 @@ namespace muster::roles {
 
 Duration time_earned(size_t bytes, size_t transfers) {
   constexpr double kUsableBytesPerSecond = 0.75 * kFloorBytesPerSecond;
-  const size_t shares = std::clamp<size_t>(transfers, 1, 4);
+  const size_t shares = std::clamp<size_t>(transfers, 1, kMostTransfers);
   return from_seconds(static_cast<double>(bytes * shares) / kUsableBytesPerSecond);
 }
 

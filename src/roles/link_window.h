@@ -11,8 +11,10 @@ namespace muster::roles {
 // The slowest link with which a storage node must work.
 constexpr size_t kFloorBytesPerSecond = 16 << 10;
 
-// How far `bytes` move a deadline, on a link that so many transfers share. At most four count, and
-// a quarter of the floor is left for round trips and envelopes. A trickle therefore falls behind.
+// How far `bytes` move a deadline, on a link that so many transfers share. At most kMostTransfers
+// count, and a quarter of the floor is left for round trips and envelopes. A trickle therefore
+// falls behind.
+constexpr size_t kMostTransfers = 4;
 Duration time_earned(size_t bytes, size_t transfers);
 
 // A transfer with a storage node that has had more to carry than it could, without a break.

@@ -25,7 +25,6 @@ uint64_t short_name(const Digest& digest) {
 
 void Feeds::set_view(Instant now, const pb::View& view, int live_runs) {
   withheld_after_ = kWithheld + kComparedWithin * live_runs * std::max(1, view.members_size() - 1);
-  transfers_ = static_cast<size_t>(live_runs) + static_cast<size_t>(view.joiners_size());
   std::map<std::string, Reader> readers;
   for (const auto& member : view.members()) {
     Reader& reader = readers_[member.machine()];
@@ -37,7 +36,7 @@ void Feeds::set_view(Instant now, const pb::View& view, int live_runs) {
       reader = {.store_id = member.store_id(),
                 .feed = FeedReader(member.since()),
                 .came = now,
-                .heard = now};
+                .deadline = FeedDeadline(now)};
     }
     readers[member.machine()] = std::move(reader);
   }
@@ -51,7 +50,7 @@ void Feeds::begin(Instant now, size_t items) {
 }
 
 void Feeds::excuse(Instant now) {
-  for (auto& [member, reader] : readers_) reader.heard = now;
+  for (auto& [member, reader] : readers_) reader.deadline = FeedDeadline(now);
   excuse_incomplete(now);
 }
 
@@ -64,6 +63,7 @@ bool Feeds::take_batch(Instant now, const std::string& member, const pb::Feed& f
   const auto found = readers_.find(member);
   if (found == readers_.end()) return false;
   Reader& reader = found->second;
+  reader.deadline.on_reply(now);
   if (!reader.feed.is_next(feed)) {
     reader.feed.skip(now, feed, reader.window);
     return false;
@@ -76,8 +76,7 @@ bool Feeds::take_batch(Instant now, const std::string& member, const pb::Feed& f
   if (!feed.at_end() && feed.next() <= feed.from() && !FeedReader::is_too_small(feed)) {
     on_nonsense(member, "no records but reports that it has more");
   }
-  const Duration earned = time_earned(record_bytes(feed), transfers_);
-  reader.heard = feed.at_end() ? now : std::min(now, reader.heard + earned);
+  reader.deadline.on_batch(now, record_bytes(feed), feed.at_end());
   if (!reader.behind_since) reader.behind_since = reader.window.mark(now);
   if (feed.at_end()) reader.behind_since.reset();
   reader.feed.advance(now, feed, reader.window);
@@ -145,8 +144,8 @@ void Feeds::send_due(Instant now, const pb::JobKey& key, uint64_t view, Effects&
     pb::Subscribe* question =
         reader.feed.ask(now, member, run_key(key), reader.window.bytes(), reader.window, effects);
     if (question == nullptr) continue;
-    // One that has had nothing new for a while is asked whether it is there.
-    question->set_copying(!reader.feed.caught_up() || now - reader.heard >= kPatience / 2);
+    // A probe asks for a reply even if nothing is new, which shows that the member is there.
+    question->set_copying(!reader.feed.caught_up() || reader.deadline.lag(now) >= kRepeatEvery);
     question->set_epoch(key.epoch());
     question->set_view(view);
   }
@@ -178,21 +177,22 @@ std::optional<Backlog> Feeds::backlog(Instant now) const {
 
 bool Feeds::is_cut_off(Instant now) const {
   return asking_ && std::all_of(readers_.begin(), readers_.end(), [now](const auto& entry) {
-           return now - entry.second.heard >= kCutOff;
+           return entry.second.deadline.lag(now) >= kCutOff;
          });
 }
 
-std::map<std::string, std::string> Feeds::neglectful(Instant now) {
+std::map<std::string, WaitReason> Feeds::neglectful(Instant now) {
   has_news_ = false;
   all_named_ = asking_ && std::all_of(readers_.begin(), readers_.end(), [now](const auto& entry) {
-                 return now - entry.second.heard >= kPatience;
+                 return now >= entry.second.deadline.due(kPatience);
                });
   if (all_named_) excuse_incomplete(now);
   look_for_withheld(now);
-  std::map<std::string, std::string> found;
+  std::map<std::string, WaitReason> found;
   for (const auto& [member, reader] : readers_) {
-    if (asking_ && now - reader.heard >= kPatience) found[member] = "has delivered nothing for 8 s";
-    if (!reader.wrong.empty()) found[member] = reader.wrong;
+    if (asking_ && now >= reader.deadline.due(kPatience))
+      found[member] = {"has delivered nothing for 8 s", Cause::kStoreIsLate};
+    if (!reader.wrong.empty()) found[member] = {reader.wrong};
   }
   return found;
 }

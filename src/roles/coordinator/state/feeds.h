@@ -5,7 +5,9 @@
 #include <set>
 #include <string>
 
+#include "base/cause.h"
 #include "base/digest.h"
+#include "roles/coordinator/state/feed_deadline.h"
 #include "roles/feed_reader.h"
 #include "roles/role.h"
 
@@ -63,7 +65,7 @@ class Feeds {
   // Appends what is due: a question to each member that has answered the one before.
   void send_due(Instant now, const pb::JobKey& key, uint64_t view, Effects& effects);
   // Members that do not do their duty, and what it is that they do.
-  std::map<std::string, std::string> neglectful(Instant now);
+  std::map<std::string, WaitReason> neglectful(Instant now);
 
   [[nodiscard]] bool empty() const { return readers_.empty(); }
   [[nodiscard]] size_t size() const { return readers_.size(); }
@@ -87,7 +89,7 @@ class Feeds {
     std::string store_id;  // A cursor means nothing to another store.
     FeedReader feed;       // Since the view with which it came.
     Instant came{};
-    Instant heard{};         // Until when what it fed is worth.
+    FeedDeadline deadline;
     size_t records = 0;      // That it fed; most of them were genuine.
     size_t strangers = 0;    // Of them, as many as a run may have.
     std::set<uint64_t> fed;  // Genuine ones, each once.
@@ -107,7 +109,6 @@ class Feeds {
 
   bool all_named_ = false, asking_ = false, has_news_ = false;
   size_t most_strangers_ = 0;
-  size_t transfers_ = 1;  // That may share a member's link: live runs and copies.
   std::map<std::string, Reader> readers_;
   std::set<Digest> known_;
   std::map<Digest, Incomplete> incomplete_;  // What some member has not fed yet.

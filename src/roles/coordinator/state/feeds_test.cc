@@ -7,6 +7,7 @@
 namespace muster::roles::coordinator {
 namespace {
 
+using testing::Field;
 using testing::IsEmpty;
 using testing::Pair;
 using testing::UnorderedElementsAre;
@@ -69,18 +70,23 @@ TEST_F(FeedsTest, NobodyIsSilentBeforeItIsAsked) {
   EXPECT_THAT(fresh.neglectful(now + seconds(100)), IsEmpty());
   fresh.begin(now + seconds(100), 10);
   EXPECT_THAT(fresh.neglectful(now + seconds(107)), IsEmpty());
-  EXPECT_THAT(fresh.neglectful(now + seconds(108)),
-              UnorderedElementsAre(Pair("a", "has delivered nothing for 8 s")));
+  EXPECT_THAT(
+      fresh.neglectful(now + seconds(108)),
+      UnorderedElementsAre(Pair("a", Field(&WaitReason::text, "has delivered nothing for 8 s"))));
 }
 
 TEST_F(FeedsTest, ATrickleIsSilence) {
-  for (int n = 0; n < 5; ++n) {
+  for (int n = 0; n < 20; ++n) {
     now += seconds(2);
     EXPECT_TRUE(feed("a", {n}, false));
     EXPECT_TRUE(feed("b", {n}, true));
+    if (n < 15) {
+      EXPECT_THAT(feeds.neglectful(now), IsEmpty()) << "other transfers may be ahead of it";
+    }
   }
-  EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("a", "has delivered nothing for 8 s")));
+  EXPECT_THAT(
+      feeds.neglectful(now),
+      UnorderedElementsAre(Pair("a", Field(&WaitReason::text, "has delivered nothing for 8 s"))));
 }
 
 TEST_F(FeedsTest, FullBatchesAreNotHoweverManyThereAre) {
@@ -99,7 +105,8 @@ TEST_F(FeedsTest, NothingNewWithoutEndIsNonsense) {
     EXPECT_TRUE(feed("a", std::vector<int>(100, 7), false));
   }
   EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("a", "delivers the same records repeatedly")));
+              UnorderedElementsAre(
+                  Pair("a", Field(&WaitReason::text, "delivers the same records repeatedly"))));
   EXPECT_TRUE(feed("b", {}, false));
   EXPECT_TRUE(feeds.neglectful(now).contains("b")) << "nothing, and more of it";
 }
@@ -109,8 +116,10 @@ TEST_F(FeedsTest, WhoLacksWhatAnotherFeedsIsBlamedOnce) {
   pass(seconds(59));
   EXPECT_THAT(feeds.neglectful(now), IsEmpty());
   pass(seconds(2));
-  EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("b", "lacks records that another storage node delivers")));
+  EXPECT_THAT(
+      feeds.neglectful(now),
+      UnorderedElementsAre(
+          Pair("b", Field(&WaitReason::text, "lacks records that another storage node delivers"))));
 }
 
 // They may all have been away, and compare when they are back.
@@ -138,7 +147,8 @@ TEST_F(FeedsTest, WhoIsInEveryDisputeIsTheCause) {
   }
   EXPECT_THAT(feeds.neglectful(now),
               UnorderedElementsAre(
-                  Pair("a", "delivers records that it withholds from other storage nodes")));
+                  Pair("a", Field(&WaitReason::text,
+                                  "delivers records that it withholds from other storage nodes"))));
 }
 
 TEST_F(FeedsTest, WhatBothHaveOrNobodyHasIsNoDispute) {
@@ -160,7 +170,8 @@ TEST_F(FeedsTest, WhatWasAcknowledgedIsFed) {
     feed("a", {}, true);
   }
   EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("a", "does not deliver records that it acknowledged")));
+              UnorderedElementsAre(Pair(
+                  "a", Field(&WaitReason::text, "does not deliver records that it acknowledged"))));
 }
 
 TEST_F(FeedsTest, IsBehindOnlyWhileEveryMemberHasMore) {

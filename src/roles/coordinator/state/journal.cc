@@ -206,14 +206,15 @@ void Journal::name_silent(Instant now, Effects& effects) {
   if (!naming_.begin(now, effects)) return;
   auto silent = feeds_.neglectful(now);
   for (const std::string& machine : outbox_.silent(now)) {
-    silent[machine] = "has acknowledged nothing for 8 s";
+    silent[machine] = {"has acknowledged nothing for 8 s", Cause::kStoreIsLate};
   }
   for (const auto& [machine, what] : silent) {
     MUSTER_PROBE("a store that does not do its duty is reported");
     pb::Envelope say = envelope_to_server();
     *say.mutable_silent_store()->mutable_key() = key_;
     say.mutable_silent_store()->set_machine(machine);
-    say.mutable_silent_store()->set_what(what);
+    say.mutable_silent_store()->set_what(what.text);
+    say.mutable_silent_store()->set_cause(to_string(what.cause));
     effects.send.push_back({std::move(say)});
   }
 }
