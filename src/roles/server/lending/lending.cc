@@ -245,7 +245,7 @@ std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes,
     const pb::JobRow& row = pool.jobs.at(wish.job).row;
     wish.of_researcher = &have[key_of(row.researcher())];
     wish.takes_stores = free.back().stores &&
-                        (!has_plain_answers(pool, row) || (with_stores && needs_stores(pool, row)));
+                        (with_stores ? takes_stores(pool, row) : !has_plain_answers(pool, row));
   }
   std::vector<NextLoan> loans;
   std::map<const size_t*, JobChooser> choosers;  // By Wish::of_researcher.
@@ -317,6 +317,10 @@ bool has_plain_answers(const Situation& pool, const pb::JobRow& job) {
   });
 }
 
+bool takes_stores(const Situation& pool, const pb::JobRow& job) {
+  return !has_plain_answers(pool, job) || needs_stores(pool, job);
+}
+
 // Asked at nearly every event, of a pool that has mostly nothing to lend, or nobody who wants it:
 // who is lent already is not looked at.
 std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores, const Rng& rng) {
@@ -354,11 +358,13 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   std::set<std::string> owners, others, checkers;
   int best = 0;
   DownloadTurns turns(pool);
+  const bool has_stores = takes_stores(pool, job);
   for (const auto& [machine, node] : pool.nodes.all()) {
     const std::string& working_for = pool.loans.job_of(machine);
     const bool works_elsewhere = !working_for.empty() && working_for != job.job();
     const std::string owner = voting_owner(pool, machine, node);
-    const bool is_of_use = may_take(pool, job, machine, node);
+    const bool is_of_use =
+        may_take(pool, job, machine, node) && (has_stores || !pool.view.contains(machine));
     const bool awaits_turn = working_for.empty() && is_of_use && !turns.admits(job.job(), machine);
     if (awaits_turn) lend.set_awaits_download(true);
     elsewhere += (works_elsewhere && is_of_use) || awaits_turn ? 1 : 0;

@@ -36,6 +36,10 @@ using JobRows = std::vector<const pb::JobRow*>;
 // does not encrypt them.
 [[nodiscard]] bool has_plain_answers(const Situation& pool, const pb::JobRow& job);
 
+// Whether a storage node may be lent to the job: it cannot read the answers, or too few other
+// machines can compute.
+[[nodiscard]] bool takes_stores(const Situation& pool, const pb::JobRow& job);
+
 struct NextLoan {
   std::string machine, job;
 };

@@ -26,7 +26,7 @@ class OpenShares {
   static constexpr Duration kIdleGrace = seconds(5);  // Covers the pause between two turns.
   static constexpr Duration kDormantAfter = seconds(600);
   // A turn lasts until an item was settled in it, so that a slow load is not wasted.
-  static constexpr Duration kMinTurn = seconds(60), kMaxTurn = seconds(600);
+  static constexpr Duration kMinTurn = Turns::kMinTurn, kMaxTurn = Turns::kMaxTurn;
 
   struct Plan {
     std::map<std::string, size_t> limits;                  // By job. Absent: no limit.
