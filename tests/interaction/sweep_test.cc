@@ -12,6 +12,7 @@
 #include "sim/world/world.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
+#include "wire/pool_role.h"
 
 namespace muster::sim {
 namespace {
@@ -39,15 +40,18 @@ class SimulatedSweep : public testing::Test, private Observer {
   }
   void pass(Duration time) { world_.agenda.run_until(world_.now() + time); }
 
-  void submit(size_t checkpoints, uint32_t votes = 2, const std::string& name = "ORG/step") {
+  void submit(size_t checkpoints, uint32_t votes = 2, const std::string& name = "ORG/step",
+              const std::string& researcher = "", uint32_t items = kItems) {
     for (size_t i = 0; i < checkpoints; ++i) {
       pb::Envelope envelope = wire::envelope_to_server();
       envelope.mutable_submit()->set_received_at_ms(static_cast<int64_t>(++submitted_));
       pb::JobRequest& request = *envelope.mutable_submit()->mutable_request();
       request.set_model(name + std::to_string(i));
       request.add_tasks("tinyMMLU");
-      request.set_limit(kItems);
+      request.set_limit(items);
       request.set_redundancy(votes);
+      if (!researcher.empty())
+        *envelope.mutable_holder() = wire::make_holder(pb::POOL_ROLE_RESEARCHER, researcher);
       world_.lines.ask_server("researcher", envelope);
       pass(milliseconds(10));
     }
@@ -62,6 +66,17 @@ class SimulatedSweep : public testing::Test, private Observer {
     RecordProperty("loads", static_cast<int>(loads_));
     RecordProperty("most_assigned", static_cast<int>(most_assigned_));
     RecordProperty("seconds", static_cast<int>(to_seconds(world_.now() - begun)));
+    return to_seconds(world_.now() - begun);
+  }
+
+  // The simulated seconds until one of the researcher's jobs is done.
+  double await_job_of(const std::string& researcher) {
+    const Instant begun = world_.now();
+    const auto is_theirs = [&](const std::string& job) {
+      return world_.server().database.rows.at(job).researcher() == researcher;
+    };
+    while (std::ranges::none_of(done_, is_theirs) && world_.now() < begun + seconds(2000))
+      pass(milliseconds(100));
     return to_seconds(world_.now() - begun);
   }
 
@@ -122,6 +137,30 @@ TEST_F(SimulatedSweep, WithOneVoteNoMachineWaitsForAPartner) {
   submit(10, 1);
   EXPECT_LT(finish(), 4 * (kItems + kLoadSeconds));
   EXPECT_LE(loads_, 14u);
+}
+
+TEST_F(SimulatedSweep, OnOneMachineAnotherResearcherWaitsForOneCheckpointAtMost) {
+  start({""});
+  submit(8, 1, "ORG/step", "ann");
+  pass(seconds(5));
+  submit(1, 1, "ORG/small", "bob", 4);
+  await_job_of("bob");
+  EXPECT_LE(done_.size(), 2U);
+  finish();
+  EXPECT_EQ(loads_, 9U);
+}
+
+TEST_F(SimulatedSweep, LongJobsOfMoreResearchersThanMachinesTakeTurnsWithFewLoads) {
+  start({"", ""});
+  for (const char* name : {"w0", "w1"}) world_.node(name).engine.per_item = seconds(4);
+  for (const char* name : {"ann", "bob"}) submit(1, 1, std::string("ORG/") + name, name, 100);
+  pass(seconds(10));
+  submit(1, 1, "ORG/small", "cat", 4);
+  EXPECT_LT(await_job_of("cat"), 100);
+  submit(1, 1, "ORG/long", "dan", 100);
+  const double machine_seconds = 2 * finish();
+  EXPECT_EQ(done_.size(), 4U);
+  EXPECT_LT(static_cast<double>(loads_ * kLoadSeconds), 0.1 * machine_seconds);
 }
 
 TEST_F(SimulatedSweep, OutlastsMissingModelsAndCrashes) {

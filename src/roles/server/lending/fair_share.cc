@@ -60,13 +60,17 @@ std::deque<Lent> all_lent(const Situation& pool, const std::set<std::string>& jo
 }
 
 // Who has the fewest, of those who want more and may get one; null: nobody.
-Share* poorest(std::map<std::string, Share>& shares) {
+Share* poorest(const Situation& pool, std::map<std::string, Share>& shares) {
   Share* poor = nullptr;
+  Claim first;
   for (auto& [researcher, share] : shares) {
     const bool lacks = std::any_of(share.lacks.begin(), share.lacks.end(),
                                    [](const auto& entry) { return entry.second > 0; });
     if (!lacks || share.in_vain) continue;
-    if (poor == nullptr || share.has < poor->has) poor = &share;
+    const Claim claim = claim_of(pool, researcher, share.has);
+    if (poor != nullptr && claim >= first) continue;
+    poor = &share;
+    first = claim;
   }
   return poor;
 }
@@ -81,6 +85,7 @@ struct Move {
 std::optional<Move> find_move(const Situation& pool, DownloadTurns& turns, Share& rich,
                               const Share& poor) {
   for (auto lent = rich.to_give->begin(); lent != rich.to_give->end(); ++lent) {
+    if (rich.has == 1 && !pool.loans.turns().is_over(lent->job)) continue;
     // Two open jobs with half a group each would wait for ever, so they take turns (open_shares.h).
     const pb::JobRow& giver = pool.jobs.at(lent->job).row;
     const bool is_last_group =
@@ -99,6 +104,10 @@ std::optional<Move> find_move(const Situation& pool, DownloadTurns& turns, Share
 
 }  // namespace
 
+Claim claim_of(const Situation& pool, const std::string& researcher, size_t machines) {
+  return {machines, machines == 0 ? pool.loans.turns().last_served(researcher) : Instant()};
+}
+
 std::map<std::string, size_t> lent_by_researcher(const Situation& pool) {
   std::map<std::string, size_t> lent;
   for (const std::string& id : pool.jobs.live()) {
@@ -112,14 +121,18 @@ std::map<std::string, std::set<std::string>> recalls(const Situation& pool) {
   if (lent_by_researcher(pool).size() < 2) return recalled;
   auto shares = shares_of(pool);
   DownloadTurns turns(pool);
-  while (Share* poor = poorest(shares)) {
+  while (Share* poor = poorest(pool, shares)) {
     std::optional<Move> move;
     Share* from = nullptr;
     for (auto& [researcher, share] : shares) {
-      if (share.has < poor->has + 2 || (from != nullptr && share.has <= from->has)) continue;
+      const bool has_enough = share.has >= poor->has + 2 || (poor->has == 0 && share.has == 1);
+      if (!has_enough || (from != nullptr && share.has < from->has)) continue;
       if (!share.to_give) share.to_give = all_lent(pool, share.jobs);
       auto found = find_move(pool, turns, share, *poor);
       if (!found) continue;
+      const auto was_chosen = [](const Move& one) { return std::get<0>(one.lent->rank); };
+      if (from != nullptr && share.has == from->has && was_chosen(*found) <= was_chosen(*move))
+        continue;
       move = std::move(found);
       from = &share;
     }
@@ -130,7 +143,7 @@ std::map<std::string, std::set<std::string>> recalls(const Situation& pool) {
     recalled[move->lent->job].insert(move->lent->machine);
     turns.add(move->to, move->lent->machine);
     from->to_give->erase(move->lent);
-    --from->has;
+    from->in_vain |= --from->has == 0;  // Its own wait begins when the machine has gone.
     ++poor->has;
     --poor->lacks[move->to];
   }

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <vector>
 
+#include "roles/server/lending/fair_share.h"
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/suitability.h"
@@ -113,7 +114,7 @@ std::map<std::string, pb::QueuePlace> queue_places(const Situation& pool) {
     return pool.loans.lent(job->job()).size();
   };
   JobRows running;
-  std::vector<std::tuple<size_t, int64_t, std::string>> waiting;
+  std::vector<std::tuple<Claim, int64_t, std::string>> waiting;
   for (const auto& [researcher, jobs] : jobs_by_researcher(pool)) {
     size_t share = 0;  // The researcher's machines, if each earlier waiting job had got one.
     for (const pb::JobRow* job : jobs) share += machines_of(job);
@@ -122,7 +123,8 @@ std::map<std::string, pb::QueuePlace> queue_places(const Situation& pool) {
       if (machines_of(job) > 0) {
         running.push_back(job);
       } else if (cause == Cause::kQueued || cause == Cause::kNoFreeMachine) {
-        waiting.emplace_back(share++, job->accepted_at_ms(), job->job());
+        waiting.emplace_back(claim_of(pool, researcher, share++), job->accepted_at_ms(),
+                             job->job());
       }
     }
   }

@@ -28,7 +28,7 @@ constexpr size_t kMaxSpareSweepJobs = 8;
 [[nodiscard]] std::map<std::string, WaitReason> queued_jobs(const Situation& pool);
 
 // The jobs that have no machine because of other jobs, with their places. As in lending, the
-// researcher with the fewest machines comes first, and then the earlier job. A later submission of
+// researcher with the first claim_of() comes first, and then the earlier job. A later submission of
 // another researcher can therefore change a place. It costs a sort of the jobs.
 [[nodiscard]] std::map<std::string, pb::QueuePlace> queue_places(const Situation& pool);
 

@@ -53,6 +53,7 @@ void Lender::on_holding(Instant now, const std::string& machine, const pb::Holdi
                           !pool_.standings.is_paused(machine) && can_serve(node, job->row.model());
   if ((!is_known && !start_.in_grace(now)) || !is_welcome) return;
   loans_.lend(machine, id);
+  loans_.begin_turn(now, job->row);
   copies_.on_lent(now, machine, id);
   loans_.tell_soon(id);
   effects.note("machine " + short_id(machine) + " is already working on job " + short_id(id),
@@ -63,6 +64,7 @@ void Lender::on_want(Instant now, const std::string& from, const pb::WantWorkers
                      Effects& effects) {
   const JobTable::Job* job = jobs_.current(want.key(), from);
   if (job == nullptr) return;
+  loans_.watch_turn(now, job->row);
   for (const std::string& machine : loans_.want(job->row.job(), want)) {
     MUSTER_PROBE("a job gives a machine back before it is over");
     nodes_.mark_stale(machine);
@@ -122,6 +124,7 @@ void Lender::change_loans(Instant now, Effects& effects) {
   const std::vector<NextLoan> loans = next_loans(pool_, !start_.in_grace(now), rng_);
   for (const auto& [machine, job] : loans) {
     loans_.lend(machine, job);
+    loans_.begin_turn(now, jobs_.at(job).row);
     copies_.on_lent(now, machine, job);
     stale_.insert(job);
     effects.note("machine " + short_id(machine) + " is lent to job " + short_id(job),

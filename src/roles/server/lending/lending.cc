@@ -86,6 +86,7 @@ struct Wish {
   std::string job;
   size_t lent = 0, wants = 0;
   int64_t accepted_at_ms = 0;
+  std::string researcher{};         // Its key_of().
   size_t* of_researcher = nullptr;  // How many all his jobs have.
   bool takes_stores = false;
   size_t next = 0;  // Of the free machines: those before it are taken, or of no use to the job.
@@ -193,8 +194,9 @@ bool is_grouped(const Situation& pool, const pb::JobRow& job, size_t elsewhere) 
 // Who has the fewest, of those that want more and could use one that is free; null: nobody.
 Wish* neediest(const Situation& pool, DownloadTurns& turns, const std::vector<Free>& free,
                std::vector<Wish>& wishes) {
-  const auto rank = [](const Wish& wish) {
-    return std::tuple(*wish.of_researcher, wish.lent, wish.accepted_at_ms);
+  const auto rank = [&](const Wish& wish) {
+    return std::tuple(claim_of(pool, wish.researcher, *wish.of_researcher), wish.lent,
+                      wish.accepted_at_ms);
   };
   Wish* chosen = nullptr;
   for (Wish& wish : wishes) {
@@ -243,7 +245,8 @@ std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes,
   auto have = lent_by_researcher(pool);
   for (Wish& wish : wishes) {
     const pb::JobRow& row = pool.jobs.at(wish.job).row;
-    wish.of_researcher = &have[key_of(row.researcher())];
+    wish.researcher = key_of(row.researcher());
+    wish.of_researcher = &have[wish.researcher];
     wish.takes_stores = free.back().stores &&
                         (with_stores ? takes_stores(pool, row) : !has_plain_answers(pool, row));
   }

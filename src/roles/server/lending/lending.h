@@ -43,13 +43,13 @@ using JobRows = std::vector<const pb::JobRow*>;
 struct NextLoan {
   std::string machine, job;
 };
-// What to lend next, in this order. One machine at a time to the researcher whose jobs have the
-// fewest, and of these to the one that has the fewest, while any wants more; of those it has use
-// for and that can run its model, in the order they joined. Among one researcher's jobs, a machine
-// first fills a place in a VotingGroup, preferably the one planned for it. Storage nodes come last.
-// If they could read the job's answers, they are lent only `with_stores`, and only while fewer
-// other machines can compute than the job wants votes. Who is to retire, or is leaving, is lent no
-// more. An idle open job gets only machines that no other job wants. A job with shared
+// What to lend next, in this order. One machine at a time to the researcher with the first
+// claim_of(), and of these to the one that has the fewest, while any wants more; of those it has
+// use for and that can run its model, in the order they joined. Among one researcher's jobs, a
+// machine first fills a place in a VotingGroup, preferably the one planned for it. Storage nodes
+// come last. If they could read the job's answers, they are lent only `with_stores`, and only while
+// fewer other machines can compute than the job wants votes. Who is to retire, or is leaving, is
+// lent no more. An idle open job gets only machines that no other job wants. A job with shared
 // weights gets those that DownloadTurns admits, in its order.
 [[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores,
                                                const Rng& rng = Rng(0));

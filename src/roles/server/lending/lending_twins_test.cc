@@ -84,7 +84,7 @@ std::map<std::string, Names> slow_recalls(const Situation& pool) {
     const std::string poor = poorest.second;
     if (poor.empty()) return recalled;
     // From the richest; what was chosen before, of the job that has the most, who came last.
-    using Rank = std::tuple<int64_t, std::string, bool, int64_t, int64_t>;
+    using Rank = std::tuple<int64_t, bool, std::string, int64_t, int64_t>;
     std::tuple<Rank, std::string, std::string, std::string> best;  // The machine, from, to.
     for (const std::string& from : pool.jobs.live()) {
       const std::string rich = whose(from);
@@ -95,8 +95,8 @@ std::map<std::string, Names> slow_recalls(const Situation& pool) {
                  !pool.loans.has_released(entry.first, machine);
         });
         if (taken.contains(machine) || to == lacks.end()) continue;
-        const Rank rank{-static_cast<int64_t>(has[rich]), rich,
-                        !pool.loans.recalled(from).contains(machine),
+        const Rank rank{-static_cast<int64_t>(has[rich]),
+                        !pool.loans.recalled(from).contains(machine), rich,
                         -static_cast<int64_t>(pool.loans.lent(from).size()),
                         -static_cast<int64_t>(pool.nodes.find(machine)->order)};
         const std::tuple found{rank, machine, from, to->first};

@@ -133,6 +133,7 @@ void Loans::begin_run(const std::string& job) {
 }
 
 std::vector<std::string> Loans::end_run(const std::string& job) {
+  turns_.forget(job);
   const std::set<std::string> lent = this->lent(job);
   std::vector<std::string> machines(lent.begin(), lent.end());
   for (const std::string& machine : machines) take_back(machine);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "roles/role.h"
+#include "roles/server/state/turns.h"
 
 namespace muster::roles::server {
 
@@ -98,6 +99,16 @@ class Loans {
   void set_limits(std::map<std::string, size_t> by_job);
   [[nodiscard]] bool has_released(const std::string& job, const std::string& machine) const;
 
+  [[nodiscard]] const Turns& turns() const { return turns_; }
+  // The job was just lent a machine.
+  void begin_turn(Instant now, const pb::JobRow& row) {
+    if (lent(row.job()).size() == 1) turns_.begin(now, row);
+  }
+  // Its coordinator has reported.
+  void watch_turn(Instant now, const pb::JobRow& row) {
+    if (!lent(row.job()).empty() && turns_.watch(now, row)) changed_ = moved_ = true;
+  }
+
   // When its coordinator is told anew, should it say what it wants: once in a while, or at once.
   [[nodiscard]] bool is_due(Instant now, const std::string& job) const;
   void note_told(Instant now, const std::string& job) { jobs_[job].due = now + kRepeatEvery; }
@@ -140,6 +151,7 @@ class Loans {
   std::map<std::string, Job> jobs_;
   std::map<std::string, std::string> next_jobs_;  // By machine.
   std::map<std::string, size_t> limits_;          // By job.
+  Turns turns_;
   bool changed_ = true, moved_ = true;
 };
 
