@@ -104,7 +104,10 @@ Effects Server::step(Instant now, const Event& event) {
                          Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead,
                          DigestsRead, MailsTaken, MailSent>{}},
       event);
-  for (const pb::Envelope& message : open_jobs_.take_deferred()) on_message(now, message, effects);
+  // A deferred message is no sign of life, because it arrived earlier.
+  for (const pb::Envelope& message : open_jobs_.take_deferred()) {
+    if (nodes_.contains(message.from().machine())) on_node_message(now, message, effects);
+  }
   const bool is_tick = std::holds_alternative<Tick>(event);
   if (is_tick) watch_nodes(now, effects);
   if (was_in_grace && !in_grace_) note_missing(now, start_.at_ms, standings_, sightings_, notices_);
@@ -177,6 +180,11 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
     copies_.on_chunk(now, envelope.ask_weights().machine());
   if (is_client && envelope.has_append()) return open_jobs_.on_append(now, envelope, effects);
   if (is_client) return calls_.on_call(now, envelope, effects);
+  on_node_message(now, envelope, effects);
+}
+
+void Server::on_node_message(Instant now, const pb::Envelope& envelope, Effects& effects) {
+  const std::string& from = envelope.from().machine();
   if (open_jobs_.defer(envelope)) return;
   switch (envelope.body_case()) {
     case pb::Envelope::kHeartbeat:

@@ -59,6 +59,7 @@ class Server final : public Role {
   // ---- Who hears what.
 
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
+  void on_node_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_stored(Instant now, const Stored& stored, Effects& effects);
   void on_machine_stored(Instant now, const Standings::Settled& settled, Effects& effects);
   void on_revised(Instant now, const Revisions::Settled& settled, Effects& effects);
