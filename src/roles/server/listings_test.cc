@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "roles/server/state/pool_for_test.h"
+#include "wire/pool_role.h"
 
 namespace muster::roles::server {
 namespace {
@@ -150,9 +151,9 @@ TEST(PoolStatus, SaysWhoWasHereLatelyAndSinceWhen) {
   PoolForTest pool;
   const int64_t long_ago = kNowMs - 2 * Sightings::kLatelyMs;
   pool.join("here");
-  pool.sightings.note_joined(long_ago, "here", "ann");
+  pool.sightings.note_joined(long_ago, "here", wire::make_holder(pb::POOL_ROLE_WORKER, "ann"));
   for (const char* machine : {"lately", "long ago", "removed"}) {
-    pool.sightings.note_joined(long_ago, machine, "ann");
+    pool.sightings.note_joined(long_ago, machine, wire::make_holder(pb::POOL_ROLE_WORKER, "ann"));
     pool.sightings.note_left(long_ago + 1, machine);
   }
   pool.sightings.note_left(kNowMs - 5, "lately");
@@ -181,7 +182,7 @@ TEST(PoolStatus, SaysWhatAMachineIsLentToAndThatItLeaves) {
   pool.commit("j");
   pool.loans.lend("m", "j");
   pool.nodes.note_leaving("m");
-  pool.sightings.note_joined(kNowMs - 9, "m", "");
+  pool.sightings.note_joined(kNowMs - 9, "m", wire::make_holder(pb::POOL_ROLE_WORKER, ""));
   pool.sightings.note_left(kNowMs, "m");  // As it has said.
   const pb::PoolStatus status = status_of(pool, true);
   ASSERT_EQ(status.machines_size(), 1);

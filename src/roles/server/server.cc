@@ -272,6 +272,9 @@ void Server::on_machine_stored(Instant now, const Standings::Settled& settled, E
     let_go(now, settled.machine, standings_.may_be_here(settled.machine).error(), effects);
     mark_coordinators_stale();
   }
+  if (settled.is_distrusted) {
+    for (const std::string& id : jobs_.live()) lender_.tell(now, jobs_.at(id).row, effects);
+  }
   if (settled.is_pardoned) {
     for (const std::string& id : jobs_.live()) loans_.tell_soon(id);
   }
@@ -368,7 +371,7 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
   nodes_.join(now, machine, joined.hello, joined.holder);
   if (coordinates && is_certified) mark_coordinators_stale();
   notices_.note_joined(now, start_.unix_ms(now), machine, coordinates, comes_back, effects);
-  sightings_.note_joined(start_.unix_ms(now), machine, joined.holder.owner(),
+  sightings_.note_joined(start_.unix_ms(now), machine, joined.holder,
                          joined.hello.hardware().host());
   view_.note_back(now, machine);
   loans_.join(machine, !may_compute(situation(), machine, *nodes_.find(machine)));
@@ -523,14 +526,8 @@ void Server::banish(Instant now, const std::string& machine, const std::string& 
 
 // Whoever it is lent to loses it, and no vote of it counts on what is open.
 void Server::on_quarantine(Instant now, const std::string& machine, Effects& effects) {
-  const std::string holder = loans_.take_back(machine);
-  for (const std::string& id : jobs_.live()) {
-    const pb::JobRow& row = jobs_.at(id).row;
-    if (id == holder) {
-      reasons_.note_event(row, machine, "quarantined", start_.unix_ms(now), effects);
-    }
-    lender_.tell(now, row, effects);
-  }
+  if (const JobTable::Job* job = jobs_.find(loans_.take_back(machine)))
+    reasons_.note_event(job->row, machine, "quarantined", start_.unix_ms(now), effects);
   if (nodes_.contains(machine)) nodes_.mark_stale(machine);
 }
 

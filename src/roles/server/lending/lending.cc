@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/name_key.h"
+#include "roles/distrust.h"
 #include "roles/server/lending/download_turns.h"
 #include "roles/server/lending/fair_share.h"
 #include "roles/server/lending/suitability.h"
@@ -25,8 +26,8 @@
 namespace muster::roles::server {
 namespace {
 
-constexpr size_t kMostQuarantined = 8192;  // Named in one message.
-constexpr int kMostOwners = 64;            // The same: more are as good as these.
+constexpr int kMostQuarantined = 8192;  // Named in one message.
+constexpr int kMostOwners = 64;         // The same: more are as good as these.
 
 // Whether anybody could use this machine, if it were free.
 bool may_be_lent(const Situation& pool, const std::string& machine, const Nodes::Node& node) {
@@ -237,6 +238,21 @@ std::set<std::string> storage_owners(const Situation& pool) {
   return owners;
 }
 
+// A machine that was gone and removed before the run began has no vote in it, and a lookup returns
+// none of its earlier ones. Such machines accumulate, so they are left out.
+void add_distrusted(const Situation& pool, const pb::JobRow& job, pb::Lend& lend) {
+  for (const std::string& machine : pool.standings.excluded()) {
+    const pb::MachineRow& row = *pool.standings.row_of(machine);
+    const pb::Sighting* seen = pool.sightings.find(machine);
+    const bool was_here =
+        seen != nullptr && (seen->last_ms() == 0 || seen->last_ms() >= job.accepted_at_ms());
+    const bool matters =
+        row.quarantined() || was_here || row.removed_at_ms() >= job.accepted_at_ms();
+    if (is_distrusted(row) && matters && lend.quarantined_size() < kMostQuarantined)
+      lend.add_quarantined(machine);
+  }
+}
+
 std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes, bool with_stores,
                                 const Rng& rng) {
   if (wishes.empty()) return {};
@@ -277,8 +293,8 @@ bool may_change_lending(const Event& event) {
   const auto body = received->envelope.body_case();
   return body != pb::Envelope::kHeartbeat && body != pb::Envelope::kPoolStateSeen &&
          body != pb::Envelope::kJobProgress && body != pb::Envelope::kWantWorkers &&
-         body != pb::Envelope::kCommitItems && body != pb::Envelope::kAppend &&
-         body != pb::Envelope::kAppendedSeen;
+         body != pb::Envelope::kCommitItems && body != pb::Envelope::kCommitVotes &&
+         body != pb::Envelope::kAppend && body != pb::Envelope::kAppendedSeen;
 }
 
 bool may_compute(const Situation& pool, const std::string& machine, const Nodes::Node& node) {
@@ -354,9 +370,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     loan->set_lacks_large_prompts(with_large_prompts && !can_serve(node, *with_large_prompts));
     loan->set_agreed(pool.standings.agreed(machine));
   }
-  for (std::string& machine : pool.standings.quarantined(kMostQuarantined)) {
-    lend.add_quarantined(std::move(machine));
-  }
+  add_distrusted(pool, job, lend);
   uint32_t elsewhere = 0;
   std::set<std::string> owners, others, checkers;
   int best = 0;

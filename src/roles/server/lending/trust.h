@@ -13,14 +13,18 @@ namespace muster::roles::server {
          (holder.owner().empty() || pool.tokens.is_trusted(holder.token()));
 }
 
-// Whether the operator vouches for a connected machine: by marking it or its token, or by admitting
+// Whether the operator vouches for a machine: by marking it or its token, or by admitting
 // it without an owner, which only an operator's token or the server's own can do. Nothing that the
 // machine reports about itself counts.
 [[nodiscard]] inline bool is_trusted(const Situation& pool, const std::string& machine,
-                                     const Nodes::Node& node) {
+                                     const pb::Holder& holder) {
   const pb::MachineRow* row = pool.standings.row_of(machine);
   if (row != nullptr && row->has_trusted()) return row->trusted();
-  return has_trusted_token(pool, node.holder);
+  return has_trusted_token(pool, holder);
+}
+[[nodiscard]] inline bool is_trusted(const Situation& pool, const std::string& machine,
+                                     const Nodes::Node& node) {
+  return is_trusted(pool, machine, node.holder);
 }
 
 [[nodiscard]] inline bool gives_logprobs(const Nodes::Node& node) {

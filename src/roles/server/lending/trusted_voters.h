@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "roles/server/state/situation.h"
@@ -12,19 +13,15 @@ namespace muster::roles::server {
 // Remembers the trusted machines that each run with --redundancy trusted has had. Their lone
 // answers stand after they have left, and must be checked if they lose their trust meanwhile.
 //
-// Of the machines that left before this server started, the database has the owner but not the
-// token. Such a machine stays trusted if it is marked so, or if all its owner's tokens are.
+// A machine's Sighting has the token that it last joined with, so its trust outlasts a restart of
+// the server. One that was charged in the run is left out, so that a successor distrusts it too.
 class TrustedVoters {
  public:
   // Sets `lend.trusted_machines`. `lend` has the run's loans.
   void add_to(const Situation& pool, const Start& start, const pb::JobRow& run, pb::Lend& lend);
 
  private:
-  struct Voters {
-    std::map<std::string, pb::Holder> lent;      // By machine.
-    std::map<std::string, std::string> earlier;  // Their owners, by machine.
-  };
-  std::map<wire::RunKey, Voters> by_run_;
+  std::map<wire::RunKey, std::set<std::string>> by_run_;
 };
 
 }  // namespace muster::roles::server

@@ -33,17 +33,21 @@ bool Sightings::make_room() {
   return true;
 }
 
-void Sightings::note_joined(int64_t now_ms, const std::string& machine, const std::string& owner,
+void Sightings::note_joined(int64_t now_ms, const std::string& machine, const pb::Holder& holder,
                             const std::string& host) {
   const bool is_new = !rows_.contains(machine);
   if (is_new && !make_room()) return;
   pb::Sighting& row = rows_[machine];
   left_.erase({when_left(row), machine});
-  if (!is_new && row.last_ms() == 0 && row.owner() == owner && row.host() == host) return;
+  const bool is_same = row.owner() == holder.owner() && row.role() == holder.role() &&
+                       row.token() == holder.token() && row.host() == host;
+  if (!is_new && row.last_ms() == 0 && is_same) return;
   if (is_new) row.set_first_ms(now_ms);
   row.set_machine(machine);
   row.set_last_ms(0);
-  row.set_owner(owner);
+  row.set_owner(holder.owner());
+  row.set_role(holder.role());
+  row.set_token(holder.token());
   row.set_host(host);
   row.set_is_lost(false);
   unwritten_.insert(machine);
@@ -63,14 +67,29 @@ void Sightings::note_left(int64_t now_ms, const std::string& machine, bool is_lo
 void Sightings::note_classes(const pb::ItemChunk& chunk) {
   for (const pb::ItemResult& result : chunk.results()) {
     for (const pb::ItemVote& vote : result.votes()) {
-      const auto row = rows_.find(vote.machine());
-      if (vote.reused() || row == rows_.end() ||
-          row->second.numeric_class() == vote.numeric_class())
-        continue;
-      row->second.set_numeric_class(vote.numeric_class());
-      unwritten_.insert(vote.machine());
+      if (!vote.reused()) note_class(vote.machine(), vote.numeric_class());
     }
   }
+}
+
+void Sightings::note_classes(const pb::CommitVotes& commit) {
+  for (const pb::OpenVotes& part : commit.parts()) {
+    for (const pb::StoredVote& vote : part.votes()) {
+      if (!vote.reused()) note_class(vote.machine(), vote.numeric_class());
+    }
+  }
+}
+
+void Sightings::note_class(const std::string& machine, const std::string& numeric_class) {
+  const auto row = rows_.find(machine);
+  if (row == rows_.end() || row->second.numeric_class() == numeric_class) return;
+  row->second.set_numeric_class(numeric_class);
+  unwritten_.insert(machine);
+}
+
+const pb::Sighting* Sightings::find(const std::string& machine) const {
+  const auto found = rows_.find(machine);
+  return found == rows_.end() ? nullptr : &found->second;
 }
 
 std::vector<pb::Sighting> Sightings::missing() const {

@@ -36,13 +36,14 @@ class Sightings {
 
   // ---- What is seen. `now_ms`: Unix time.
 
-  void note_joined(int64_t now_ms, const std::string& machine, const std::string& owner,
+  void note_joined(int64_t now_ms, const std::string& machine, const pb::Holder& holder,
                    const std::string& host = "");
   // Or it says that it will: should it stay all the same, it joins again.
   // `is_lost`: it gave no notice, and was not told to leave.
   void note_left(int64_t now_ms, const std::string& machine, bool is_lost = false);
   // Each vote says in which class its machine gave it.
   void note_classes(const pb::ItemChunk& chunk);
+  void note_classes(const pb::CommitVotes& commit);
 
   // ---- How things stand.
 
@@ -54,6 +55,8 @@ class Sightings {
   // The machines that have ever answered, and have left since this Unix time or are missing. The
   // latest comes first.
   [[nodiscard]] std::vector<const pb::Sighting*> voters_since(int64_t since_ms) const;
+  // Null: it was never here, or is forgotten.
+  [[nodiscard]] const pb::Sighting* find(const std::string& machine) const;
   [[nodiscard]] size_t size() const { return rows_.size(); }
   // What is known of the machine that is named there.
   void describe(pb::Machine& machine) const;
@@ -70,6 +73,7 @@ class Sightings {
 
  private:
   bool make_room();
+  void note_class(const std::string& machine, const std::string& numeric_class);
   [[nodiscard]] Change change_of(const std::string& machine) const;
 
   WriteIds& ids_;

@@ -1,4 +1,5 @@
 #include "roles/server/state/sightings.h"
+#include "wire/pool_role.h"
 
 #include <gtest/gtest.h>
 
@@ -38,8 +39,8 @@ class SightingsTest : public testing::Test {
 };
 
 TEST_F(SightingsTest, AreWrittenWhenAMachineComesAndWhenItLeaves) {
-  sightings_.note_joined(kNowMs, "a", "Ada");
-  sightings_.note_joined(kNowMs, "b", "");
+  sightings_.note_joined(kNowMs, "a", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"));
+  sightings_.note_joined(kNowMs, "b", wire::make_holder(pb::POOL_ROLE_WORKER, ""));
   EXPECT_EQ(write(), 2u) << "together";
   EXPECT_EQ(write(), 0u);
   sightings_.note_left(kNowMs + 5, "a");
@@ -47,18 +48,19 @@ TEST_F(SightingsTest, AreWrittenWhenAMachineComesAndWhenItLeaves) {
   EXPECT_EQ(database_["a"].first_ms(), kNowMs);
   EXPECT_EQ(database_["a"].last_ms(), kNowMs + 5);
   EXPECT_EQ(database_["a"].owner(), "Ada");
-  sightings_.note_joined(kNowMs + 9, "a", "Ada");
+  sightings_.note_joined(kNowMs + 9, "a", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"));
   EXPECT_EQ(write(), 1u);
   EXPECT_EQ(database_["a"].first_ms(), kNowMs);
   EXPECT_EQ(database_["a"].last_ms(), 0) << "it is here";
 }
 
 TEST_F(SightingsTest, AServerThatStartsAnewKnowsWhoHasNotComeBack) {
-  for (const char* machine : {"a", "b", "c"}) sightings_.note_joined(kNowMs, machine, "Ada");
+  for (const char* machine : {"a", "b", "c"})
+    sightings_.note_joined(kNowMs, machine, wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"));
   sightings_.note_left(kNowMs + 1, "c");
   write();
   Sightings next = next_server();
-  next.note_joined(kNowMs + 5, "a", "Ada");
+  next.note_joined(kNowMs + 5, "a", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"));
   EXPECT_EQ(next.writing(), 0u) << "a restart costs no write for each machine";
   const auto missing = next.missing();
   ASSERT_EQ(missing.size(), 1u);
@@ -67,7 +69,7 @@ TEST_F(SightingsTest, AServerThatStartsAnewKnowsWhoHasNotComeBack) {
 }
 
 TEST_F(SightingsTest, KeepTheHostAndWhetherAMachineWasLost) {
-  sightings_.note_joined(kNowMs, "a", "Ada", "laptop");
+  sightings_.note_joined(kNowMs, "a", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"), "laptop");
   sightings_.note_left(kNowMs + 1, "a", /*is_lost=*/true);
   write();
   Sightings next = next_server();
@@ -76,13 +78,13 @@ TEST_F(SightingsTest, KeepTheHostAndWhetherAMachineWasLost) {
   next.describe(machine);
   EXPECT_TRUE(machine.is_lost());
   EXPECT_EQ(machine.hardware().host(), "laptop");
-  next.note_joined(kNowMs + 2, "a", "Ada", "laptop");
+  next.note_joined(kNowMs + 2, "a", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"), "laptop");
   next.describe(machine);
   EXPECT_FALSE(machine.is_lost());
 }
 
 TEST_F(SightingsTest, WhatCouldNotBeWrittenIsWrittenAgain) {
-  sightings_.note_joined(kNowMs, "a", "");
+  sightings_.note_joined(kNowMs, "a", wire::make_holder(pb::POOL_ROLE_WORKER, ""));
   EXPECT_EQ(write(Outcome::kUnknown), 1u);
   EXPECT_EQ(write(), 0u) << "not at once";
   EXPECT_EQ(write(Outcome::kDone, kStart + kRepeatEvery), 1u);
@@ -91,7 +93,7 @@ TEST_F(SightingsTest, WhatCouldNotBeWrittenIsWrittenAgain) {
 
 TEST_F(SightingsTest, ACommitHasABoundedNumber) {
   for (size_t i = 0; i <= Sightings::kMostTogether; ++i) {
-    sightings_.note_joined(kNowMs, std::to_string(i), "");
+    sightings_.note_joined(kNowMs, std::to_string(i), wire::make_holder(pb::POOL_ROLE_WORKER, ""));
   }
   EXPECT_EQ(write(), Sightings::kMostTogether);
   EXPECT_EQ(write(), 1u);
@@ -106,13 +108,13 @@ TEST_F(SightingsTest, WhoLeftLongestAgoIsForgottenForWhoComes) {
     sightings_.restore(row);
     if (i == 7) database_["7"] = row;
   }
-  sightings_.note_joined(kNowMs + 9, "new", "Ada");
+  sightings_.note_joined(kNowMs + 9, "new", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"));
   EXPECT_EQ(write(Outcome::kFailed), 2u);
   EXPECT_TRUE(database_.contains("7"));
   EXPECT_EQ(write(Outcome::kDone, kStart + kRepeatEvery), 2u);
   EXPECT_FALSE(database_.contains("7"));
   EXPECT_TRUE(database_.contains("new"));
-  sightings_.note_joined(kNowMs + 9, "7", "Ada");
+  sightings_.note_joined(kNowMs + 9, "7", wire::make_holder(pb::POOL_ROLE_WORKER, "Ada"));
   EXPECT_EQ(write(Outcome::kDone, kStart + kRepeatEvery), 2u);
   EXPECT_EQ(database_["7"].first_ms(), kNowMs + 9) << "as if it came the first time";
 }
@@ -120,7 +122,7 @@ TEST_F(SightingsTest, WhoLeftLongestAgoIsForgottenForWhoComes) {
 TEST_F(SightingsTest, TheLastOfThoseWhoLeftLatelyAreNamed) {
   for (size_t i = 0; i <= Sightings::kMostLately; ++i) {
     const std::string machine = std::to_string(i);
-    sightings_.note_joined(kNowMs, machine, "");
+    sightings_.note_joined(kNowMs, machine, wire::make_holder(pb::POOL_ROLE_WORKER, ""));
     sightings_.note_left(kNowMs + static_cast<int64_t>(i), machine);
   }
   const auto lately = sightings_.lately(kNowMs + 20'000);
@@ -131,7 +133,7 @@ TEST_F(SightingsTest, TheLastOfThoseWhoLeftLatelyAreNamed) {
 }
 
 TEST_F(SightingsTest, TheClassOfAMachineIsThatOfItsVotes) {
-  sightings_.note_joined(kNowMs, "a", "");
+  sightings_.note_joined(kNowMs, "a", wire::make_holder(pb::POOL_ROLE_WORKER, ""));
   write();
   pb::ItemChunk chunk;
   pb::ItemVote& vote = *chunk.add_results()->add_votes();

@@ -5,6 +5,7 @@
 #include "base/cause.h"
 #include "base/check.h"
 #include "base/probe.h"
+#include "roles/distrust.h"
 #include "roles/server/state/client_replies.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
@@ -428,7 +429,7 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   const bool was = standing.row.quarantined(), was_removed = standing.row.removed_at_ms() != 0,
              was_draining = draining_.contains(settled.machine);
   const bool was_paused = is_paused(settled.machine), was_owners = standing.row.removed_by_owner();
-  const bool was_trusted = standing.row.trusted();
+  const bool was_trusted = standing.row.trusted(), was_distrusted = is_distrusted(standing.row);
   const int64_t was_until_ms = standing.row.paused_until_ms();
   pause_ends_.erase({was_until_ms, settled.machine});
   standing.row = std::move(written.mapped());
@@ -437,6 +438,7 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   settled.is_drained = draining_.contains(settled.machine) && !was_draining;
   settled.is_quarantined = standing.row.quarantined() && !was;
   settled.is_removed = standing.row.removed_at_ms() != 0 && !was_removed;
+  settled.is_distrusted = is_distrusted(standing.row) && !was_distrusted;
   settled.is_trusted = standing.row.trusted() && !was_trusted;
   settled.is_paused_or_resumed =
       is_paused(settled.machine) != was_paused || standing.row.paused_until_ms() != was_until_ms;
@@ -508,15 +510,6 @@ bool Standings::has_lapsed(Instant now, const std::string& machine) const {
 uint64_t Standings::agreed(const std::string& machine) const {
   const Standing* standing = find(machine);
   return standing == nullptr ? 0 : standing->row.agreed();
-}
-
-std::vector<std::string> Standings::quarantined(size_t most) const {
-  std::vector<std::string> machines;
-  for (const std::string& machine : excluded_) {  // Far fewer than ever were here.
-    const bool is_one = standings_.at(machine).row.quarantined();
-    if (is_one && machines.size() < most) machines.push_back(machine);
-  }
-  return machines;
 }
 
 std::vector<std::string> Standings::named(const std::string& prefix) const {

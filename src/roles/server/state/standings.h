@@ -105,6 +105,7 @@ class Standings {
   struct Settled {
     std::string machine;
     bool is_quarantined = false, is_drained = false, is_removed = false;  // By this.
+    bool is_distrusted = false;  // By this; see roles/distrust.h.
     bool is_pardoned = false;
     bool is_paused_or_resumed = false;                             // Or its pause has another end.
     bool is_trusted = false;                                       // By this.
@@ -138,8 +139,6 @@ class Standings {
   // It is not to be in the view now.
   [[nodiscard]] bool has_lapsed(Instant now, const std::string& machine) const;
   [[nodiscard]] uint64_t agreed(const std::string& machine) const;  // Items in a row.
-  // As rows say, in order of name.
-  [[nodiscard]] std::vector<std::string> quarantined(size_t most) const;
   [[nodiscard]] std::vector<std::string> named(const std::string& prefix) const;
   // Those that are lent, or let in, no more.
   [[nodiscard]] const std::set<std::string>& excluded() const { return excluded_; }

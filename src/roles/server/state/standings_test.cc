@@ -155,7 +155,7 @@ TEST_F(StandingsTest, APardonForgivesAllAndIsAnsweredWhenWritten) {
   for (uint32_t item = 0; item < 3; ++item) charge(item);
   standings_.mutable_store("m1").note_lapse(kStart, "has fed nothing", effects_);
   ASSERT_TRUE(standings_.is_quarantined("m1"));
-  EXPECT_EQ(standings_.quarantined(9), std::vector<std::string>{"m1"});
+  EXPECT_EQ(standings_.excluded(), std::set<std::string>{"m1"});
   answers();
   standings_.pardon("c", pardon_of("m"), effects_);
   EXPECT_EQ(answers(), 0u);
@@ -285,7 +285,7 @@ TEST_F(StandingsTest, WhoIsBanishedIsSoAtOnceAndInTheRowLater) {
   EXPECT_TRUE(standings_.is_quarantined("m1"));
   EXPECT_TRUE(standings_.has_lapsed(kStart, "m1"));
   EXPECT_FALSE(standings_.store("m1").is_out(kStart));
-  EXPECT_TRUE(standings_.quarantined(9).empty()) << "no row says so yet";
+  EXPECT_FALSE(standings_.row_of("m1")->quarantined()) << "no row says so yet";
   ASSERT_EQ(effects_.commits.size(), 1u) << "another row is on its way";
   settle();
   ASSERT_EQ(effects_.commits.size(), 1u);

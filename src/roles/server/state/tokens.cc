@@ -269,23 +269,6 @@ bool Tokens::is_trusted(const std::string& id) const {
   return found != rows_.end() && found->second.trusted();
 }
 
-std::set<std::string> Tokens::trusted_owners(int64_t since_ms) const {
-  std::set<std::string> trusted, doubted;
-  if (!local_.empty()) trusted.insert("");  // Otherwise the pool admits machines without a token.
-  for (const auto& [id, row] : rows_) {
-    const bool is_revoked = row.revoked_at_ms() != 0;
-    if (row.used() == 0 || (is_revoked && row.revoked_at_ms() < since_ms)) continue;
-    // An operator's token, or one without a row of its own, may have admitted anybody's machine.
-    const bool is_for_anybody =
-        row.role() == pb::POOL_ROLE_OPERATOR || row.role() == pb::POOL_ROLE_UNSPECIFIED;
-    if (is_revoked && is_for_anybody) return {};
-    if (row.role() == pb::POOL_ROLE_WORKER)
-      (row.trusted() && !is_revoked ? trusted : doubted).insert(row.owner());
-  }
-  for (const std::string& owner : doubted) trusted.erase(owner);
-  return trusted;
-}
-
 void Tokens::revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects) {
   const std::string& named = call.revoke_token().id();
   const std::string dropped = add_unknown(now_ms, named);

@@ -69,9 +69,6 @@ class Tokens {
   // kPermission: by this token nobody is in any more.
   [[nodiscard]] Status may_be_here(const pb::Holder& holder) const;
   [[nodiscard]] bool is_trusted(const std::string& id) const;
-  // The owners whose machines are trusted, whichever token has admitted them since this Unix time.
-  // The empty name stands for the machines without an owner.
-  [[nodiscard]] std::set<std::string> trusted_owners(int64_t since_ms) const;
   // Looks at all of it (checked).
   void check() const;
 

@@ -84,24 +84,6 @@ class TokensTest : public testing::Test {
   std::optional<Tokens::Settled> last_;
 };
 
-TEST_F(TokensTest, AnOwnerIsTrustedOnlyIfEveryTokenThatMayHaveAdmittedAMachineIs) {
-  using Owners = std::set<std::string>;
-  pb::Envelope trusted = making(1);
-  trusted.mutable_create_token()->set_trusted(true);
-  create(trusted);
-  create(making(2));
-  admit(join(id_of(1), "a"));
-  EXPECT_EQ(tokens_.trusted_owners(kNow), (Owners{"", "lab"}));
-  admit(join(id_of(2), "b"));
-  EXPECT_EQ(tokens_.trusted_owners(kNow), Owners{""});
-  revoke(id_of(2));
-  EXPECT_EQ(tokens_.trusted_owners(kNow), Owners{""});
-  EXPECT_EQ(tokens_.trusted_owners(kNow + 2), (Owners{"", "lab"}));
-  revoke(id_of(99));
-  EXPECT_EQ(tokens_.trusted_owners(kNow), Owners{});
-}
-
-// As the website does for whoever has signed in there.
 TEST_F(TokensTest, AnOperatorSaysForWhomHeMakesOne) {
   pb::Envelope call = making(1);
   call.mutable_create_token()->set_acting_for("ada");
