@@ -100,7 +100,7 @@ def named_test(name: str) -> tuple[str, str] | None:
         text = file.read()
     if script := re.search(r"Seen in the script (\w+)", text):
         return "interaction_test", f"*/{script[1]}"
-    unit = re.search(r"Seen in the test (\w+) (\w+\.\w+)", text)
+    unit = re.search(r"Seen in the test (\w+) ([\w/]+\.[\w/]+)", text)
     return (unit[1], unit[2]) if unit else None
 
 

@@ -52,6 +52,13 @@ struct SaveItems {
   pb::ItemChunk chunk;
   wire::ReuseScope reuse;  // Where its answers are kept for later jobs; without a model, nowhere.
 };
+// Replaces the stored votes on these open items or segments: open_votes.h.
+struct SaveVotes {
+  std::string job;
+  uint32_t run = 0;
+  std::vector<pb::OpenVotes> parts;
+  wire::ReuseScope reuse;
+};
 // Changes stored runs of one job, and nothing else of their rows. Applying it again has no effect.
 struct ReviseJob {
   struct Owners {
@@ -67,8 +74,9 @@ struct ReviseJob {
   bool renames =
       false;  // A user has changed the names, so experiments follow. A submission has not.
 };
-using Change = std::variant<SavePool, SaveView, SaveJob, SaveMachine, SaveSighting, DropSighting,
-                            SaveReason, SaveToken, DropToken, SaveItems, ReviseJob, PostMail>;
+using Change =
+    std::variant<SavePool, SaveView, SaveJob, SaveMachine, SaveSighting, DropSighting, SaveReason,
+                 SaveToken, DropToken, SaveItems, SaveVotes, ReviseJob, PostMail>;
 
 // All of these, or none.
 struct Commit {

@@ -23,9 +23,10 @@ ReusableHeader reusable_header(std::string_view encoded) {
 }  // namespace
 
 std::string ReusableAnswers::encode(uint32_t item, const pb::ItemResult& result) {
-  const ReusableHeader header{item, static_cast<uint32_t>(result.ByteSizeLong()),
-                              static_cast<uint32_t>(result.first_votes_size()),
-                              static_cast<uint32_t>(result.responses_size())};
+  const ReusableHeader header{
+      item, static_cast<uint32_t>(result.ByteSizeLong()),
+      static_cast<uint32_t>(result.first_votes_size() + result.open_votes_size()),
+      static_cast<uint32_t>(result.responses_size())};
   std::string encoded(reinterpret_cast<const char*>(&header), sizeof header);
   result.AppendToString(&encoded);
   return encoded;
@@ -58,12 +59,12 @@ ReusableAnswers ReusableAnswers::take_batch(size_t bytes) {
   return batch;
 }
 
-std::map<uint32_t, ReusableAnswers> ReusableAnswers::with_first_votes(bool only_unfinished) const {
+std::map<uint32_t, ReusableAnswers> ReusableAnswers::with_first_votes(bool only_open) const {
   std::map<uint32_t, ReusableAnswers> found;
   for (ReusableAnswers rest = *this; !rest.empty();) {
     ReusableAnswers next = rest.take_batch(1);
     const ReusableHeader header = reusable_header(next.rest_.view());
-    if (header.first_votes > 0 && !(only_unfinished && header.responses > 0))
+    if (header.first_votes > 0 && !(only_open && header.responses > 0))
       found[header.item] = std::move(next);
   }
   return found;

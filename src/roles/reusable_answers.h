@@ -32,8 +32,8 @@ class ReusableAnswers {
   std::optional<ReusableAnswer> take();
   // Splits off the next answers, until they have at least `bytes`.
   ReusableAnswers take_batch(size_t bytes);
-  // Each answer that has ItemResult.first_votes, by item. None is parsed.
-  [[nodiscard]] std::map<uint32_t, ReusableAnswers> with_first_votes(bool only_unfinished) const;
+  // Each answer that has `first_votes` or `open_votes`, by item. None is parsed.
+  [[nodiscard]] std::map<uint32_t, ReusableAnswers> with_first_votes(bool only_open) const;
 
  private:
   SharedBytes rest_;

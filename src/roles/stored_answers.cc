@@ -55,8 +55,14 @@ bool is_new_answer(const pb::ItemResult& item) {
 pb::ItemResult reusable_part(const pb::ItemResult& item, bool is_own) {
   pb::ItemResult kept;
   for (const pb::ItemVote& vote : item.votes()) {
+    if (vote.outvoted() || vote.charged()) {
+      pb::ItemVote& dissenter = *kept.add_dissent();
+      dissenter.set_machine(vote.machine());
+      dissenter.set_contested(vote.contested());
+    }
     if (!supports_answer(vote)) continue;
     pb::ItemVote& voter = *kept.add_votes();
+    voter.set_reused(is_own && vote.reused());
     voter.set_machine(vote.machine());
     voter.set_owner(vote.owner());
     if (kept.votes_size() == 1 || !item.first_votes().empty())

@@ -157,18 +157,15 @@ TEST_P(RepeatedJob, GoesOnFromTheDatabaseWhenItLosesItsStoreAndItsCoordinator) {
   for (const uint32_t votes : {2U, 1U}) {
     submit(votes);
     pass(seconds(*GetParam() == '\0' ? 29 : 59));
-    const auto stored = world_.server().database.answers_of(row());
+    const auto stored = world_.stored_answers(row());
     ASSERT_FALSE(stored.empty());
     std::set<std::pair<std::string, uint32_t>> answered;
     for (const auto& [item, result] : stored) {
-      uint32_t segment = 0;
-      bool has_voter = false;
-      for (const pb::FirstVote& entry : result->first_votes()) {
-        if (entry.has_segment() && std::exchange(has_voter, false)) ++segment;
-        has_voter |= !entry.machine().empty();
-        if (!entry.machine().empty()) answered.emplace(entry.machine(), item + segment * kItems);
+      for (const pb::OpenVotes& part : result.open_votes()) {
+        for (const pb::StoredVote& vote : part.votes())
+          answered.emplace(vote.machine(), item + part.segment() * kItems);
       }
-      for (const pb::ItemVote& vote : result->votes()) answered.emplace(vote.machine(), item);
+      for (const pb::ItemVote& vote : result.votes()) answered.emplace(vote.machine(), item);
     }
     world_.kill(*store_);
     store_->records.wipe("store " + std::to_string(votes));
@@ -179,6 +176,7 @@ TEST_P(RepeatedJob, GoesOnFromTheDatabaseWhenItLosesItsStoreAndItsCoordinator) {
     EXPECT_EQ(finish().least_votes(), votes);
     for (const auto& vote : answered) EXPECT_FALSE(granted_.contains(vote)) << vote.second;
     world_.server().database.items.clear();
+    world_.server().database.open_votes.clear();
   }
 }
 
@@ -212,7 +210,8 @@ TEST_P(RepeatedJob, IsNotConfirmedByAGuess) {
   world_.kill(*first_);
   join("checker", "other lab").engine.lie = *GetParam() == '\0' ? "lie" : kGuessesLogprobs;
   submit(2);
-  EXPECT_EQ(finish().least_votes(), 1U);
+  pass_until([&] { return wire::is_over(row().state()); });
+  EXPECT_EQ(row().state(), pb::JOB_STATE_FAILED);
 }
 
 TEST_P(RepeatedJob, IsNotNeededAfterAFullDatabase) {

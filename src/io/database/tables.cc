@@ -274,6 +274,7 @@ void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
                         [&](const roles::SaveToken& save) { write_row(sql, save.row); },
                         [&](const roles::DropToken& drop) { drop_token(drop.id); },
                         [&](const roles::SaveItems& save) { write_items(sql, save); },
+                        [&](const roles::SaveVotes& save) { write_votes(sql, save); },
                         [&](const roles::ReviseJob& revision) {
                           jobs.flush();
                           revise(revision);

@@ -27,6 +27,7 @@ Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items
   asked.set_job(row.job());
   asked.set_run(row.run());
   asked.set_accepts_single_votes(true);
+  asked.set_accepts_open_votes(true);
   auto& digests = *asked.mutable_request_digests();
   Spool spool;
   for (size_t first = from; first < items;) {

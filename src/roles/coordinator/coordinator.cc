@@ -24,6 +24,8 @@ const pb::JobKey* assignment_of(const pb::Envelope& envelope) {
       return &envelope.class_committed().key();
     case pb::Envelope::kItemsCommitted:
       return &envelope.items_committed().key();
+    case pb::Envelope::kVotesCommitted:
+      return &envelope.votes_committed().key();
     case pb::Envelope::kScoresCommitted:
       return &envelope.scores_committed().key();
     case pb::Envelope::kAppended:

@@ -60,8 +60,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       started_(now),
       server_keeps_partial_(supports(server, needs_of(pb::FEATURE_PARTIAL_RESULTS))),
       server_keeps_unchecked_(supports(server, needs_of(pb::FEATURE_UNCHECKED_SCORES))),
-      // The feature stands for release 8. An older server would show these answers to everyone.
-      server_keeps_unfinished_(supports(server, needs_of(pb::FEATURE_STRUCTURED_TARGETS))),
+      server_keeps_votes_(supports(server, needs_of(pb::FEATURE_OPEN_VOTES))),
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
       chunks_(key_, redundancy()),
@@ -116,10 +115,6 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
     settling_.take_reusable(frozen.reusable);
     items_.freeze(tasks_, rng_);
   }
-  // Whoever was quarantined before there were items: their votes do not count either.
-  for (const std::string& machine : standings_.quarantined()) {
-    for (const Item& item : items_) (void)items_.distrust(item.index(), machine);
-  }
   if (const std::string& why = items_.frozen().too_large(); !why.empty()) {
     return give_up({Code::kUnsupported, why}, effects);
   }
@@ -130,6 +125,7 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
         effects);
   }
   chunks_.cut(items_);
+  settling_.take_items(now, 0, effects);
   if (!row_.frozen_digest().empty() && row_.frozen_digest() != items_.frozen().digest()) {
     return give_up({Code::kFailed,
                     "data set changed: the requests differ from those that the job started with"},
@@ -171,6 +167,8 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
       return on_class_committed(now, envelope.class_committed(), effects);
     case pb::Envelope::kItemsCommitted:
       return chunks_.on_committed(envelope.items_committed());
+    case pb::Envelope::kVotesCommitted:
+      return open_votes_.on_committed(envelope.votes_committed());
     case pb::Envelope::kScoresCommitted:
       return early_scores_.on_committed(envelope.scores_committed());
     case pb::Envelope::kAppended:
@@ -222,6 +220,7 @@ void Job::on_line(Instant now, bool up) {
   if (!up) return;
   classes_.say_again(items_.rules());
   chunks_.say_again();
+  open_votes_.send_again();
   on_resumed(now);
 }
 
@@ -255,8 +254,7 @@ void Job::advance(Instant now, Effects& effects) {
   if (has_stores_to_watch && machines_.supply.is_line_up()) journal_.name_silent(now, effects);
   overtaken_.send_due(now, effects);
   if (phase_ == Phase::kReading) begin_running(now, effects);
-  if (phase_ == Phase::kRunning && !reusable_.empty())
-    reusable_.reuse(now, {.votes = redundancy(), .distinct_owners = owners_.are_many()}, effects);
+  if (phase_ == Phase::kRunning && !reusable_.empty()) reuse_next(now, effects);
   if (phase_ == Phase::kRunning && reusable_.empty())
     pages_.has_ended() ? close(now, effects) : run(now, effects);
   if (items_.can_grow() && phase_ <= Phase::kRunning) advance_open(now, effects);
@@ -268,10 +266,15 @@ void Job::advance(Instant now, Effects& effects) {
     effects.run.push_back(SpillTexts{std::move(texts)});
   supervising_.tell_refusals(now, effects);
   if (phase_ == Phase::kRunning || phase_ == Phase::kFlushing) {
-    chunks_.note(items_.take_changed_results());
-    const ItemIndices answered = items_.take_changed_answers();
-    if (server_keeps_unfinished_ && !items_.can_grow()) chunks_.note_answers(answered);
+    const ItemIndices finished = items_.take_changed_results(),
+                      answered = items_.take_changed_answers();
+    chunks_.note(finished);
     chunks_.send_due(now, items_, effects);
+    if (server_keeps_votes_ && !items_.can_grow()) {
+      open_votes_.note(answered);
+      open_votes_.forget(finished);
+      open_votes_.send_due(now, effects);
+    }
   }
   if (phase_ == Phase::kRunning && is_complete()) begin_evaluating(now, effects);
   if (phase_ == Phase::kRunning)
@@ -373,11 +376,22 @@ void Job::begin_running(Instant now, Effects& effects) {
   // Before the server has said whose votes count, and whether of distinct owners, nothing settles.
   if (!journal_.all_read() || !machines_.supply.has_heard() || !classes_are_known(now, effects))
     return;
+  // A text whose first segments were adopted could no longer be replaced by its stored whole.
+  if (!reusable_.empty()) reuse_next(now, effects);
+  if (!reusable_.empty()) return;
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
   if (server_keeps_partial_ && !items_.can_grow())
     early_scores_.begin(now, tasks_, server_keeps_unchecked_);
+}
+
+void Job::reuse_next(Instant now, Effects& effects) {
+  const ReuseRules rules{
+      .votes = redundancy(),
+      .distinct_owners = owners_.are_many() || machines_.supply.may_return(now),
+      .is_adopted = [this](const Item& item) { return settling_.will_adopt(item); }};
+  for (const std::string& machine : reusable_.reuse(now, rules, effects)) settling_.doubt(machine);
 }
 
 // A row that was restored from an older copy may lack the class of what was settled since.
@@ -438,6 +452,7 @@ void Job::stop(Instant now, Effects& effects) {
   }
   request_.on_answer();
   chunks_.say_last();
+  open_votes_.hurry();
   end(Phase::kFlushing);
   finish_.Clear();
   finish_.set_stopped(true);
@@ -447,6 +462,7 @@ void Job::stop(Instant now, Effects& effects) {
 void Job::give_up(const Error& error, Effects& effects) {
   effects.warn("job " + short_id(key_.job()) + " failed: " + error.message, {.job = key_.job()});
   chunks_.say_last();
+  open_votes_.hurry();
   end(Phase::kFlushing);
   finish_.Clear();
   *finish_.mutable_failure() = to_failure(error);
@@ -470,8 +486,8 @@ void Job::wait_for_news(Instant now, Effects& effects) {
   // A result states that all items are stored. An older server may ignore incomplete chunks.
   const bool is_answer_certain = server_keeps_partial_ || !finish_.has_failure();
   if (early_scores_.has_news() || (chunks_.has_news() && is_answer_certain)) return;
-  const bool has_more =
-      chunks_.has_news() || items_.progress().acknowledged() < items_.progress().settled();
+  const bool has_more = chunks_.has_news() || (finish_.has_failure() && open_votes_.has_news()) ||
+                        items_.progress().acknowledged() < items_.progress().settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
   phase_ = Phase::kFinishing;
   request_.say(
@@ -499,8 +515,10 @@ void Job::report(Instant now, Effects& effects) {
   if (!reason.text.empty()) said.set_cause(to_string(reason.cause));
   const auto unused = has_items ? released(situation(), now) : std::vector<std::string>();
   if (phase_ == Phase::kRunning) *said.mutable_activity() = work_log_.activity(now, unused);
-  if (std::string slow = journal_.slow_link(now); !slow.empty())
+  if (std::string slow = journal_.slow_link(now); !slow.empty()) {
     said.mutable_activity()->set_limit(std::move(slow));
+    said.mutable_activity()->clear_limit_cause();
+  }
   if (phase_ == Phase::kEvaluating)
     said.mutable_activity()->set_items_done(items_done(situation(), redundancy()));
   if (phase_ != Phase::kFlushing) said.mutable_activity()->set_phase(shown_phase());

@@ -14,6 +14,7 @@
 #include "roles/coordinator/results/early_scores.h"
 #include "roles/coordinator/results/item_chunks.h"
 #include "roles/coordinator/results/report.h"
+#include "roles/coordinator/results/vote_writer.h"
 #include "roles/coordinator/results/work_log.h"
 #include "roles/coordinator/retry.h"
 #include "roles/coordinator/reuse_queue.h"
@@ -121,6 +122,7 @@ class Job {
   void on_put_done(Instant now, const std::string& store, const pb::PutDone& done);
   void on_put_refused(Instant now, const std::string& store, const pb::PutRefused& refused);
   void begin_running(Instant now, Effects& effects);
+  void reuse_next(Instant now, Effects& effects);
   [[nodiscard]] bool classes_are_known(Instant now, Effects& effects);
   void on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects);
   void run(Instant now, Effects& effects);
@@ -156,7 +158,7 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
-  bool server_keeps_partial_, server_keeps_unchecked_, server_keeps_unfinished_;
+  bool server_keeps_partial_, server_keeps_unchecked_, server_keeps_votes_;
   bool is_closing_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;
@@ -165,6 +167,7 @@ class Job {
 
   Items items_;
   ItemChunks chunks_;
+  VoteWriter open_votes_{key_, items_};
   EarlyScores early_scores_{row_, chunks_};
   Journal journal_;
   Grants grants_;

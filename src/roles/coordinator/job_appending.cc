@@ -64,7 +64,7 @@ void Job::on_pages_read(Instant now, const AppendedRead& read, Effects& effects)
   }
   reusable_.add(read.reusable);
   settling_.take_reusable(read.reusable);
-  settling_.take_appended(now, first, effects);
+  settling_.take_items(now, first, effects);
 }
 
 // A successor first puts together the texts whose segments are all settled.

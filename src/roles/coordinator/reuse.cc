@@ -24,23 +24,30 @@ size_t reusable_votes(const pb::ItemResult& result, const ReuseRules& rules,
 
 }  // namespace
 
-size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
+Reused reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
                      Items& items) {
-  size_t reused = 0;
+  Reused reused;
   while (const auto answer = answers.take()) {
     const auto& [index, result] = *answer;
-    if (index >= items.size() || !items[index].is_open()) continue;
-    const bool fits = result.request_digest() == items[index].digest() &&
-                      result.responses_size() == items[index].request_count();
+    if (index >= items.size() || result.request_digest() != items[index].digest() ||
+        result.responses_size() != items[index].request_count())
+      continue;
     const size_t votes = reusable_votes(result, rules, standings);
-    if (!fits || votes == 0 || votes < rules.votes) continue;
+    const bool is_taken = votes > 0 && votes >= rules.votes && items[index].is_open() &&
+                          !rules.is_adopted(items[index]);
+    for (const pb::ItemVote& vote : result.dissent()) {
+      if (is_own_answer(result)) reused.outvoted.insert(vote.machine());
+      if (vote.contested() && votes > 0 && (is_taken || is_own_answer(result)))
+        items.note_stored_contest(index, votes);
+    }
+    if (!is_taken) continue;
     Vote value;
     value.numeric_class = result.votes(0).numeric_class();
     value.responses = {result.responses().begin(), result.responses().end()};
     value.tolerance = result.tolerance();
     value.is_reused = !is_own_answer(result);
     items.reuse(index, std::move(value), votes);
-    ++reused;
+    ++reused.items;
   }
   return reused;
 }

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
-#include <vector>
+#include <functional>
+#include <set>
+#include <string>
 
 #include "roles/coordinator/state/items.h"
 #include "roles/coordinator/state/standings.h"
@@ -12,11 +14,17 @@ namespace muster::roles::coordinator {
 struct ReuseRules {
   size_t votes = 2;
   bool distinct_owners = false;
+  // Whether the run's own records settle the item, which then keeps their votes.
+  std::function<bool(const Item&)> is_adopted = [](const Item&) { return false; };
+};
+
+struct Reused {
+  size_t items = 0;
+  std::set<std::string> outvoted;  // The machines that the run's own answers have outvoted.
 };
 
 // Settles each open item whose earlier answer meets the rules and has no quarantined voter.
-// Returns how many it settled.
-size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
+Reused reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
                      Items& items);
 
 }  // namespace muster::roles::coordinator

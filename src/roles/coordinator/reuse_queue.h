@@ -19,7 +19,8 @@ class ReuseQueue {
     if (!answers.empty()) reusable_.push_back(answers);
   }
   // Applies the next batch; there must be one. After the last, it logs how many items were settled.
-  void reuse(Instant now, const ReuseRules& rules, Effects& effects);
+  // Returns Reused::outvoted.
+  std::set<std::string> reuse(Instant now, const ReuseRules& rules, Effects& effects);
 
   [[nodiscard]] bool empty() const { return reusable_.empty(); }
 

@@ -55,16 +55,11 @@ std::string settled_digest(const Items& items, const Item& item) {
 // Whether a valid answer is ignored. Its machine is neither credited nor charged.
 bool is_no_vote(const Item& item, const Vote& vote) {
   if (item.is_reused || item.has_failed) return true;
+  if (item.is_settled() && item.votes.has_reused(vote.machine)) return true;
   if (!item.generates() || item.is_settled() || item.votes.has(vote.machine)) return false;
   const bool missed = missed_a_draft(item, vote);
   if (missed) MUSTER_PROBE("a text is generated without an earlier one as a draft");
   return missed;
-}
-
-// A vote that was withdrawn in a deadlock still stands against the others until it is replaced.
-bool has_open_dispute(const Item& item) {
-  return item.votes.disputed() ||
-         (item.was_deadlocked && item.votes.size() > 0 && item.awaits_recheck());
 }
 
 // Moves the responses out of a record that has to wait, as most do after a takeover.
@@ -188,11 +183,7 @@ void Settling::take_settled(const OpenedRecord& opened) {
   best.responses = take_responses(*best.settled.mutable_responses(), parts_.items.text_store());
 }
 
-void Settling::take_reusable(const ReusableAnswers& answers) {
-  first_votes_.add(answers, /*only_unfinished=*/redundancy_ == 1);
-}
-
-void Settling::take_appended(Instant now, uint32_t first, Effects& effects) {
+void Settling::take_items(Instant now, uint32_t first, Effects& effects) {
   for (uint32_t i = first; i < parts_.items.size(); ++i) {
     const Item& item = parts_.items[i];
     if (early_answers_.contains(i)) MUSTER_PROBE("an answer was read before its page");
@@ -200,15 +191,25 @@ void Settling::take_appended(Instant now, uint32_t first, Effects& effects) {
   }
 }
 
-// It follows the answers that were read, so it cannot displace one of this run.
-void Settling::add_first_vote(const Item& item) {
+bool Settling::will_adopt(const Item& item) const {
+  const auto found = adopted_.find({item.index(), settled_digest(parts_.items, item)});
+  return found != adopted_.end() && std::ssize(found->second.responses) == item.request_count() &&
+         !found->second.responses.front().continues();
+}
+
+void Settling::doubt(const std::string& machine) {
+  parts_.standings.doubt(machine);
+  refresh_votes_of(machine);
+}
+
+// They precede the records, because they counted together. A record that repeats one is ignored,
+// and a later one meets them as it did the first time.
+void Settling::add_stored_votes(const Item& item) {
   for (Vote& vote : first_votes_.find(item, parts_.items.frozen().stride())) {
-    // The later votes have the first one's numbers, so they fall with it.
-    if (parts_.standings.is_quarantined(vote.machine)) return;
     MUSTER_PROBE("a stored vote is used");
-    (void)parts_.items.vote(item.index(), std::move(vote));
-    recount(item);
+    parts_.items.restore_vote(item.index(), std::move(vote));
   }
+  if (item.votes.disputed()) MUSTER_PROBE("a dispute is taken over from the database");
 }
 
 void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {
@@ -242,18 +243,19 @@ void Settling::open_item(Instant now, const Item& item, Effects& effects) {
   for (const std::string& machine : parts_.standings.quarantined()) {
     (void)parts_.items.distrust(item.index(), machine);
   }
+  add_stored_votes(item);
   // As before begin(), nothing settles until all answers and an earlier verdict have been read.
   const bool was_running = std::exchange(running_, false);
-  for (Answer& early : early_answers_[item.index()]) {
-    for (pb::Response& response : early.responses.whole())
-      *early.opened.record.mutable_answer()->add_responses() = std::move(response);
-    (void)add_vote(now, early.opened, early.owner, early.is_late, effects);
+  if (auto waiting = early_answers_.extract(item.index())) {
+    for (Answer& early : waiting.mapped()) {
+      for (pb::Response& response : early.responses.whole())
+        *early.opened.record.mutable_answer()->add_responses() = std::move(response);
+      (void)add_vote(now, early.opened, early.owner, early.is_late, effects);
+    }
   }
-  early_answers_.erase(item.index());
   running_ = was_running;
   if (!running_) return;  // begin() does the rest.
   if (item.votes.size() > 0) recount(item);
-  add_first_vote(item);
   adopt_if_settled(now, item, effects);
   settle_if_agreed(now, item, redundancy_, effects);
 }
@@ -338,7 +340,6 @@ const std::string* Settling::unknown_class() const {
 void Settling::begin(Instant now, Effects& effects) {
   running_ = true;
   parts_.owners.on_vote(now);
-  for (const Item& item : parts_.items) add_first_vote(item);
   for (const Item& item : parts_.items) adopt_if_settled(now, item, effects);
   watch_owners(now, effects);
   for (const Item& item : parts_.items) settle_if_agreed(now, item, redundancy_, effects);
@@ -368,7 +369,7 @@ void Settling::recount_and_settle(Instant now, const Item& item, Effects& effect
 void Settling::discard_other_drafts(Effects& effects) {
   const auto is_other = [this](const std::string& name) { return !situation().is_reference(name); };
   for (const Item& item : parts_.items) {
-    if (!item.generates() || !item.is_open()) continue;
+    if (!item.generates() || !item.is_open() || item.votes.disputed()) continue;
     const Vote* draft = item.votes.size() == 0 ? nullptr : drafts_of(item).front();
     const bool is_of_other =
         draft == nullptr
@@ -393,43 +394,42 @@ void Settling::look_again_at_disputes() {
 
 void Settling::watch_owners(Instant now, Effects& effects) {
   if (!running_) return;
+  // This comes first, because a stored dispute must not be counted before the owners are known.
+  const bool wants_votes = !parts_.items.demand().wanting().empty();
+  if (parts_.owners.look(now, parts_.machines, parts_.leases, parts_.standings, wants_votes,
+                         effects)) {
+    parts_.items.set_distinct_owners(parts_.owners.must_be_distinct(parts_.items));
+    recount_all(now, effects);
+  }
   disputes_to_recount_.merge(parts_.leasing.take_ended_disputes());
   for (uint32_t i : std::exchange(disputes_to_recount_, {})) {
-    if (parts_.items[i].is_settled()) continue;
-    recount(parts_.items[i]);
-    settle_if_agreed(now, parts_.items[i], redundancy_, effects);
+    if (!parts_.items[i].is_settled()) recount_and_settle(now, parts_.items[i], effects);
   }
-  const bool wants_votes = !parts_.items.demand().wanting().empty();
-  if (!parts_.owners.look(now, parts_.machines, parts_.leases, parts_.standings, wants_votes,
-                          effects))
-    return;
-  parts_.items.set_distinct_owners(parts_.owners.must_be_distinct(parts_.items));
-  recount_all(now, effects);
 }
 
 // A vote on an item that is settled, whenever it came: it agrees with the value, or its machine was
 // outvoted. Where one vote was enough there is nobody to be outvoted by.
 void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& effects) {
-  if (vote.is_reused) return;
   if (item.votes_at_settling < 2 || parts_.standings.has_judged(item.index(), vote.machine)) return;
   const bool answered_alone = situation().may_answer_alone(vote.machine);
   const Judgement judgement = judgement_of(item, vote);
   if (judgement.agrees) credit(item, vote);
-  if (judgement.is_outvoted) charge(now, item, vote, effects);
-  if (judgement.is_contested) parts_.standings.on_contested(item.index(), vote.machine);
+  if (judgement.is_charged) {
+    charge(now, item, vote, effects);
+  } else if (judgement.is_outvoted || judgement.is_contested) {
+    parts_.standings.on_contested(item.index(), vote.machine);
+  }
   // Its votes elsewhere are worth something else now.
   if (situation().may_answer_alone(vote.machine) != answered_alone) refresh_votes_of(vote.machine);
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
-  // Any user with access to an earlier run can read its log-likelihoods.
-  const bool was_shown =
-      !item.generates() && std::ranges::any_of(item.votes.all(), &Vote::is_reused);
   // A storage node could have copied a plain answer, unless it answered first.
-  const bool earns_trust =
-      item.is_first(vote.machine) ||
-      (!parts_.machines.trust.reads_answers(vote.machine) && !vote.could_copy && !was_shown &&
-       !is_weak_check(parts_.machines, vote));
+  const bool is_own_work =
+      item.is_first(vote.machine) || (!parts_.machines.trust.reads_answers(vote.machine) &&
+                                      !vote.could_copy && !is_weak_check(parts_.machines, vote));
+  // Any user with access to the other run can read its answers.
+  const bool earns_trust = is_own_work && !item.had_reused_vote;
   if (!earns_trust) MUSTER_PROBE("an answer that could have been copied earns no trust");
   parts_.standings.on_agreed(item.index(), vote.machine, earns_trust);
 }
@@ -502,7 +502,7 @@ std::optional<std::string> Settling::settle_whatever_agrees(Instant now,
     settle_if_agreed(now, item, redundancy_, effects);
     if (item.is_settled()) continue;
     if (ask_voters_again(item, effects)) continue;
-    if (has_open_dispute(item)) give_up_dispute(item, effects);
+    if (item.has_open_dispute()) give_up_dispute(item, effects);
     settle_if_agreed(now, item, 1, effects);
   }
   return {};
@@ -557,8 +557,10 @@ void Settling::give_up(const Item& item, const std::string& why, Effects& effect
 void Settling::give_up_dispute(const Item& item, Effects& effects) {
   std::set<std::string> machines = item.repaired;
   for (const Vote& vote : item.votes.all()) machines.insert(vote.machine);
-  const std::string why =
+  std::string why =
       "the answers of " + short_ids(machines) + " do not agree, and no further machine can vote";
+  if (std::ranges::any_of(item.votes.all(), &Vote::is_reused))
+    why += "; one is from an earlier run, which --force ignores";
   effects.warn("giving up on " + parts_.items.frozen().name_of(item) + ": " + why,
                {.job = key_.job()});
   give_up(item, why, effects);

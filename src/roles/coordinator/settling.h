@@ -42,7 +42,11 @@ class Settling {
     bool is_upload = false;
   };
   Settling(const pb::JobKey& key, size_t redundancy, LoneVoters lone_voters, const Parts& parts)
-      : key_(key), redundancy_(redundancy), lone_voters_(lone_voters), parts_(parts) {}
+      : key_(key),
+        redundancy_(redundancy),
+        lone_voters_(lone_voters),
+        parts_(parts),
+        first_votes_(redundancy) {}
 
   // ---- What was read, and what comes in.
 
@@ -53,11 +57,15 @@ class Settling {
   void take_settled(const OpenedRecord& opened);
   // The class of such a value that may give none, as far as the rules know; null: there is none.
   [[nodiscard]] const std::string* unknown_class() const;
-  // The stored answers, of which those that lack votes become first votes. Call it before begin(),
-  // or before the take_appended() of their items.
-  void take_reusable(const ReusableAnswers& answers);
-  // Applies what was already read to the items from `first` on, which were just appended.
-  void take_appended(Instant now, uint32_t first, Effects& effects);
+  // The stored answers, of which those that lack votes become first votes. Call it before the
+  // take_items() of their items.
+  void take_reusable(const ReusableAnswers& answers) { first_votes_.add(answers); }
+  // Gives the items from `first` on, which are new, their stored votes and what was already read.
+  void take_items(Instant now, uint32_t first, Effects& effects);
+  // Whether begin() will settle the whole item from an earlier coordinator's record.
+  [[nodiscard]] bool will_adopt(const Item& item) const;
+  // The run's database shows that the machine was outvoted before the takeover.
+  void doubt(const std::string& machine);
   // All is read.
   void begin(Instant now, Effects& effects);
   // Opens the segments that follow settled or answered ones, with what was already read about them.
@@ -76,7 +84,7 @@ class Settling {
   void look_again_at_disputes();
   void recount(const Item& item);
   // The first reference class is committed. Only its machines may write drafts, so the texts that
-  // others have begun are generated again.
+  // others have begun are generated again, unless that would hide a dispute.
   void discard_other_drafts(Effects& effects);
   // The rules have changed.
   void recount_all(Instant now, Effects& effects);
@@ -121,7 +129,7 @@ class Settling {
   void withdraw_repaired(Instant now, const Item& item, const std::vector<std::string>& machines,
                          Effects& effects);
   bool ask_voters_again(const Item& item, Effects& effects);
-  void add_first_vote(const Item& item);
+  void add_stored_votes(const Item& item);
   void open_item(Instant now, const Item& item, Effects& effects);
   void adopt_if_settled(Instant now, const Item& item, Effects& effects);
   void adopt(Instant now, const Adopted& adopted, Effects& effects);

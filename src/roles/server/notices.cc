@@ -133,7 +133,7 @@ void Notices::add_to(std::vector<Commit>& commits, Standings& standings, const N
         if (mail) mails.push_back(std::move(*mail));
       },
       Ignores<SavePool, SaveView, SaveSighting, DropSighting, SaveReason, SaveToken, DropToken,
-              SaveItems, ReviseJob, PostMail>{}};
+              SaveItems, SaveVotes, ReviseJob, PostMail>{}};
   for (Commit& commit : commits) {
     for (const Change& change : commit.changes) std::visit(tell, change);
     std::move(mails.begin(), mails.end(), std::back_inserter(commit.changes));

@@ -215,6 +215,15 @@ void Runs::on_commit_items(Instant now, const std::string& from, const pb::Commi
   items_.write(job->row, commit, start_.unix_ms(now), effects);
 }
 
+void Runs::on_commit_votes(Instant now, const std::string& from, const pb::CommitVotes& commit,
+                           Effects& effects) {
+  const JobTable::Job* job = parts_.jobs.current(commit.key(), from);
+  if (job == nullptr || job->is_changing) return;
+  parts_.jobs.cancellations().note_items(now, job->row.job());
+  parts_.sightings.note_classes(commit);
+  votes_.write(job->row, commit, effects);
+}
+
 void Runs::on_commit_scores(const std::string& from, const pb::CommitScores& commit,
                             Effects& effects) {
   const JobTable::Job* job = parts_.jobs.current(commit.key(), from);
@@ -327,6 +336,7 @@ void Runs::on_overtaken(Instant now, const std::string& from, const pb::Overtake
 void Runs::keep(Instant now, Effects& effects) {
   parts_.jobs.keep(now, effects);
   items_.keep(now, effects);
+  votes_.keep(now, effects);
 }
 
 std::optional<Runs::Settled> Runs::settle(Instant now, const Stored& stored, Effects& effects) {
@@ -336,7 +346,8 @@ std::optional<Runs::Settled> Runs::settle(Instant now, const Stored& stored, Eff
         wire::route_of(job->row.request()).streams_answers())
       parts_.watchers.tell_committed(job->row, saved.chunk, effects);
   };
-  if (items_.settle(now, stored, effects, announce)) return std::nullopt;
+  if (items_.settle(now, stored, effects, announce) || votes_.settle(now, stored, effects))
+    return std::nullopt;
   const auto settled = parts_.jobs.settle(now, stored);
   if (!settled) return std::nullopt;
   if (settled->outcome == Outcome::kUnknown) {
@@ -364,6 +375,7 @@ bool Runs::on_committed(Instant now, const JobTable::Settled& settled, Effects& 
   };
   parts_.standings.add_tallies(settled.change.tallies, owner_of, effects);
   if (settled.is_new_run || over) items_.forget_failure(id);
+  if (over) votes_.forget(id);
   if (settled.is_new_run) {
     effects.note("job " + short_id(id) + " accepted: " + row.model().name(), {.job = id});
     parts_.loans.begin_run(id);

@@ -17,6 +17,7 @@
 #include "roles/server/state/standings.h"
 #include "roles/server/state/start.h"
 #include "roles/server/state/storage_view.h"
+#include "roles/server/vote_writes.h"
 #include "roles/server/watchers.h"
 
 namespace muster::roles::server {
@@ -46,7 +47,11 @@ class Runs {
   };
   // `start` outlives it, too.
   Runs(const Start& start, const Parts& parts, WriteIds& ids, std::string pool_secret = "")
-      : pool_secret_(std::move(pool_secret)), start_(start), parts_(parts), items_(ids) {}
+      : pool_secret_(std::move(pool_secret)),
+        start_(start),
+        parts_(parts),
+        items_(ids),
+        votes_(ids) {}
 
   // ---- Who coordinates.
 
@@ -66,6 +71,8 @@ class Runs {
                         Effects& effects);
   void on_commit_class(const std::string& from, const pb::CommitClass& commit, Effects& effects);
   void on_commit_items(Instant now, const std::string& from, const pb::CommitItems& commit,
+                       Effects& effects);
+  void on_commit_votes(Instant now, const std::string& from, const pb::CommitVotes& commit,
                        Effects& effects);
   void on_commit_scores(const std::string& from, const pb::CommitScores& commit, Effects& effects);
   void on_progress(Instant now, const std::string& from, const pb::JobProgress& reported,
@@ -90,7 +97,9 @@ class Runs {
   // What became of a job's row is known, and whoever waited for it is told. None: that is not known
   // yet, or it was no job's row.
   std::optional<Settled> settle(Instant now, const Stored& stored, Effects& effects);
-  [[nodiscard]] size_t writing() const { return parts_.jobs.writing() + items_.writing(); }
+  [[nodiscard]] size_t writing() const {
+    return parts_.jobs.writing() + items_.writing() + votes_.writing();
+  }
 
   void check() const { items_.check(); }
 
@@ -111,6 +120,7 @@ class Runs {
   const Start& start_;
   Parts parts_;
   ItemWrites items_;
+  VoteWrites votes_;
 };
 
 }  // namespace muster::roles::server

@@ -221,6 +221,8 @@ void Server::on_node_message(Instant now, const pb::Envelope& envelope, Effects&
       return runs_.on_commit_class(from, envelope.commit_class(), effects);
     case pb::Envelope::kCommitItems:
       return runs_.on_commit_items(now, from, envelope.commit_items(), effects);
+    case pb::Envelope::kCommitVotes:
+      return runs_.on_commit_votes(now, from, envelope.commit_votes(), effects);
     case pb::Envelope::kCommitScores:
       return runs_.on_commit_scores(from, envelope.commit_scores(), effects);
     case pb::Envelope::kAppendedSeen:

@@ -3,23 +3,10 @@
 #include <utility>
 
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/read_answers.h"
 
 namespace muster::sim {
 namespace {
-
-// These are made of every third message: names are in them as hashes (mix).
-using EpochKey = std::tuple<uint64_t, uint32_t, uint64_t>;  // {job, run, epoch}
-
-template <typename Message>
-EpochKey epoch_key(const Message& message) {
-  return {mix(message.job()), message.run(), message.epoch()};
-}
-
-struct FeedKey {
-  uint64_t next, store;
-  EpochKey reader;
-  auto operator<=>(const FeedKey&) const = default;
-};
 
 // A lease id names one lease of a coordinator: what is said of it late cannot be taken for another.
 class LeaseIdsAreFresh final : public Checker {
@@ -101,11 +88,10 @@ class NobodyIsAskedTwice final : public Checker {
  public:
   using Checker::Checker;
   void on_send(const Node& node, const pb::Envelope& envelope) override {
-    if (envelope.has_feed()) return on_feed(node, envelope.feed());
-    if (envelope.has_subscribe()) return on_subscribe(envelope);
+    answers_.see(node, envelope);
     if (!envelope.has_grant()) return;
     const pb::Grant& grant = envelope.grant();
-    const auto& read = read_[epoch_key(grant.key())];
+    const auto& read = answers_.of(epoch_key(grant.key()));
     for (const auto& item : grant.items()) {
       if (item.requests(0).kind() == pb::REQUEST_KIND_GENERATE) continue;
       if (epochs_repeat_ || !read.contains({item.item(), envelope.to().machine()})) continue;
@@ -116,35 +102,7 @@ class NobodyIsAskedTwice final : public Checker {
   void on_database_lost() override { epochs_repeat_ = true; }
 
  private:
-  using Answered = std::set<std::pair<uint32_t, std::string_view>>;  // {item, the ledger's author}
-  void on_feed(const Node& store, const pb::Feed& feed) {
-    if (feed.records().empty() || feed.epoch() == 0) return;  // Stores copy from each other.
-    Answered answered;
-    for (const pb::SignedRecord& record : feed.records()) {
-      const KnownRecord* known = ledger_.find(record);
-      if (known == nullptr || !known->record.has_answer()) continue;  // Altered, or no answer.
-      if (!is_remembered(known->record)) continue;
-      const auto was_asked = [this](const KnownRecord& entry) { return ledger_.was_asked(entry); };
-      const auto& entries = known->entries;
-      if (!std::all_of(entries.begin(), entries.end(), was_asked)) continue;  // It is ignored.
-      for (const KnownRecord& entry : entries)
-        answered.emplace(entry.record.answer().item(), known->author);
-    }
-    const FeedKey key{feed.next(), mix(store.machine), epoch_key(feed)};
-    auto [entry, is_new] = sent_.try_emplace(key, answered);
-    // Sent again, altered or not this time: only one of the two is read.
-    if (!is_new) std::erase_if(entry->second, [&](const auto& a) { return !answered.contains(a); });
-  }
-  void on_subscribe(const pb::Envelope& envelope) {
-    const pb::Subscribe& ask = envelope.subscribe();
-    const EpochKey reader = epoch_key(ask);
-    auto sent = sent_.find({ask.cursor(), mix(envelope.to().machine()), reader});
-    if (sent == sent_.end()) return;
-    read_[reader].insert(sent->second.begin(), sent->second.end());
-  }
-
-  std::map<FeedKey, Answered> sent_;
-  std::map<EpochKey, Answered> read_;
+  ReadAnswers answers_{ledger_, [this](const pb::Record& record) { return is_remembered(record); }};
   bool epochs_repeat_ =
       false;  // A new server may give one that another coordinator has read under.
 };

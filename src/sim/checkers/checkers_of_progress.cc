@@ -4,11 +4,11 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "sim/checkers/checkers.h"
 #include "wire/job_limits.h"
 #include "wire/job_state.h"
-#include "wire/results/item_marks.h"
 #include "wire/short_id.h"
 
 namespace muster::sim {
@@ -85,9 +85,10 @@ class NoJobWaitsInVain final : public Checker {
 class StoredAnswersAreUsed final : public Checker {
  public:
   using Checker::Checker;
-  void on_send(const Node& node, const pb::Envelope& envelope) override {
+  void on_send(const Node&, const pb::Envelope& envelope) override {
     if (!is_watching_) return;
-    if (envelope.has_assign()) note_stored(node.database, envelope.assign().row());
+    if (envelope.has_assign()) note_stored(envelope.assign().row());
+    if (envelope.has_class_committed()) note_class(envelope.class_committed());
     if (!envelope.has_grant()) return;
     const pb::JobKey& key = envelope.grant().key();
     Stored& stored = stored_[{key.job(), key.run(), key.epoch()}];
@@ -122,28 +123,38 @@ class StoredAnswersAreUsed final : public Checker {
     uint32_t items = 1;
     std::set<uint32_t> settled;
     std::map<uint32_t, std::string> first_voters;
+    std::map<uint32_t, std::string> early_texts;  // Their classes, while the run has none.
   };
 
   static std::string name_of(const std::string& job, uint32_t item) {
     return "item " + std::to_string(item) + " of job " + wire::short_id(job);
   }
   static size_t agreeing_votes(const pb::ItemResult& item) {
-    const auto counts = [](const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); };
-    if (item.segment_votes() > 0) return item.segment_votes();
-    return static_cast<size_t>(std::ranges::count_if(item.votes(), counts));
+    return item.segment_votes() > 0 ? item.segment_votes() : static_cast<size_t>(item.votes_size());
   }
-  void note_stored(const ServerDisk& database, const pb::JobRow& row) {
+  // Texts that another class has begun are generated again when the first one is committed.
+  void note_class(const pb::ClassCommitted& committed) {
+    Stored& stored =
+        stored_[{committed.key().job(), committed.key().run(), committed.key().epoch()}];
+    if (committed.numeric_classes().empty()) return;
+    for (const auto& [index, its_class] : std::exchange(stored.early_texts, {})) {
+      if (its_class != committed.numeric_classes(0)) stored.first_voters.erase(index);
+    }
+  }
+  void note_stored(const pb::JobRow& row) {
     const auto [entry, is_new] = stored_.try_emplace({row.job(), row.run(), row.epoch()});
     if (!is_new) return;
     Stored& stored = entry->second;
     stored.items =
         row.request().is_open() ? wire::kMaxOpenJobItems : std::max<uint32_t>(1, row.total_items());
-    for (const auto& [index, item] : database.answers_of(row)) {
-      if (!wire::is_settled(item->marks())) {
-        stored.first_voters[index] = item->votes(0).machine();
-      } else if (agreeing_votes(*item) >= row.request().redundancy()) {
-        stored.settled.insert(index);
-      }
+    for (const auto& [index, item] : world_.stored_answers(row)) {
+      if (agreeing_votes(item) >= row.request().redundancy()) stored.settled.insert(index);
+      if (item.open_votes().empty() || item.open_votes(0).votes().empty()) continue;
+      const pb::StoredVote& first = item.open_votes(0).votes(0);
+      if (first.late() || item.open_votes(0).is_disputed()) continue;
+      stored.first_voters[index] = first.machine();
+      if (row.numeric_classes().empty() && !first.text_digest().empty())
+        stored.early_texts[index] = first.numeric_class();
     }
   }
 

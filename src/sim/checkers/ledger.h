@@ -50,7 +50,11 @@ class Ledger {
   KnownRecord* find(const Digest& digest);
   // The answer that the verdict on an item names by this digest; null if there is none.
   const KnownRecord* find_vote(const pb::Record& verdict, const std::string& digest);
-  // The same, without hashing it when it is just what was learnt under its signature.
+  // All answers to an item of a run, asked for or not, in the order in which they were stored.
+  const std::vector<const KnownRecord*>& answers_to(const wire::RunKey& run, uint32_t item) {
+    return answers_[{run, item}];
+  }
+  // As find(), without hashing it when it is just what was learnt under its signature.
   KnownRecord* find(const pb::SignedRecord& record);
   // The entries of the records that a change stores.
   std::vector<const KnownRecord*> entries_of(const roles::RecordChange& change);

@@ -5,6 +5,7 @@
 #include "base/overloaded.h"
 #include "roles/feed_batch.h"
 #include "roles/kept_items.h"
+#include "roles/open_votes.h"
 #include "roles/revised_row.h"
 #include "roles/server/state/job_row.h"
 #include "roles/stored_answers.h"
@@ -160,6 +161,7 @@ void ServerDisk::apply(const roles::Change& change) {
                  [&](const roles::SaveToken& save) { tokens[save.row.id()] = save.row; },
                  [&](const roles::DropToken& drop) { tokens.erase(drop.id); },
                  [&](const roles::SaveItems& save) { keep_items(save); },
+                 [&](const roles::SaveVotes& save) { keep_votes(save); },
                  [&](const roles::ReviseJob& revision) { revise(revision); },
                  Ignores<roles::PostMail>{}},
       change);
@@ -167,10 +169,17 @@ void ServerDisk::apply(const roles::Change& change) {
 
 void ServerDisk::keep_items(const roles::SaveItems& save) {
   const std::tuple key{save.job, save.run, save.chunk.task(), save.chunk.chunk()};
-  roles::KeptChunkParts kept =
-      roles::kept_chunk({std::move(items[key]), std::move(unfinished[key])}, save, {});
-  kept.results.results().empty() ? void(items.erase(key)) : items[key].Swap(&kept.results);
-  unfinished[key].Swap(&kept.unfinished);
+  items[key] = roles::kept_items(items[key], save);
+  for (const pb::ItemResult& item : save.chunk.results()) {
+    if (wire::is_settled(item.marks()))
+      open_votes.erase({save.job, save.run, item.request_digest()});
+  }
+}
+
+void ServerDisk::keep_votes(const roles::SaveVotes& save) {
+  for (const pb::OpenVotes& part : save.parts)
+    roles::replace_votes(part,
+                         open_votes[{save.job, save.run, part.request_digest()}][part.segment()]);
 }
 
 void ServerDisk::revise(const roles::ReviseJob& revision) {
@@ -241,16 +250,38 @@ roles::FoundJobs ServerDisk::find(const roles::FindJobs& find) const {
 std::map<uint32_t, const pb::ItemResult*> ServerDisk::answers_of(const pb::JobRow& row) const {
   std::map<uint32_t, const pb::ItemResult*> answers;
   const auto& tasks = row.request().tasks();
-  for (const auto* chunks : {&items, &unfinished}) {
-    for (auto it = chunks->lower_bound({row.job(), row.run(), "", 0}); it != chunks->end(); ++it) {
-      const auto& [key, chunk] = *it;
-      if (std::get<0>(key) != row.job() || std::get<1>(key) != row.run()) break;
-      const auto task = std::find(tasks.begin(), tasks.end(), chunk.task()) - tasks.begin();
-      uint32_t index = static_cast<uint32_t>(task) * chunk.items() + chunk.first();
-      for (const pb::ItemResult& item : chunk.results()) {
-        if (roles::is_new_answer(item) || roles::is_unfinished_answer(item)) answers[index] = &item;
-        ++index;
-      }
+  for (auto it = items.lower_bound({row.job(), row.run(), "", 0}); it != items.end(); ++it) {
+    const auto& [key, chunk] = *it;
+    if (std::get<0>(key) != row.job() || std::get<1>(key) != row.run()) break;
+    const auto task = std::find(tasks.begin(), tasks.end(), chunk.task()) - tasks.begin();
+    uint32_t index = static_cast<uint32_t>(task) * chunk.items() + chunk.first();
+    for (const pb::ItemResult& item : chunk.results()) {
+      if (roles::is_new_answer(item)) answers[index] = &item;
+      ++index;
+    }
+  }
+  return answers;
+}
+
+std::map<uint32_t, pb::ItemResult> ServerDisk::own_answers(const pb::JobRow& row,
+                                                           const roles::FrozenTasks& tasks) const {
+  std::map<uint32_t, pb::ItemResult> answers;
+  for (const auto& [index, item] : answers_of(row))
+    answers[index] = roles::reusable_part(*item, /*is_own=*/true);
+  if (open_votes.empty()) return answers;
+  uint32_t next = 0;
+  for (const roles::FrozenTask& task : tasks) {
+    const auto facts = task.items.facts();
+    for (const eval::ItemFacts& item : *facts) {
+      const uint32_t index = next++;
+      const auto parts = open_votes.find({row.job(), row.run(), std::string(item.digest.view())});
+      if (parts == open_votes.end()) continue;
+      pb::ItemResult& found = answers[index];
+      if (found.votes_size() >= 2 && found.segment_votes() != 1) continue;
+      found.Clear();
+      found.set_request_digest(std::string(item.digest.view()));
+      found.set_at_ms(1);
+      for (const auto& [segment, part] : parts->second) *found.add_open_votes() = part;
     }
   }
   return answers;

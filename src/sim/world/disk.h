@@ -60,16 +60,22 @@ struct ServerDisk {
   std::map<std::string, pb::TokenRow> tokens;
   std::map<std::pair<std::string, uint64_t>, pb::Reason> reasons;  // {job, number}
   // {job, run, task, number of the chunk}
-  std::map<std::tuple<std::string, uint32_t, std::string, uint32_t>, pb::ItemChunk> items,
-      unfinished;
+  std::map<std::tuple<std::string, uint32_t, std::string, uint32_t>, pb::ItemChunk> items;
+  // {job, run, request digest}, and then the segment.
+  std::map<std::tuple<std::string, uint32_t, std::string>, std::map<uint32_t, pb::OpenVotes>>
+      open_votes;
 
   void apply(const roles::Change& change);
   [[nodiscard]] roles::server::ServerState state() const;
   [[nodiscard]] roles::FoundJobs find(const roles::FindJobs& find) const;
-  // The run's items that have an answer, by their index in the job.
+  // The run's items that have a settled answer, by their index in the job.
   [[nodiscard]] std::map<uint32_t, const pb::ItemResult*> answers_of(const pb::JobRow& row) const;
+  // What a lookup finds of the run itself, by the index in the job.
+  [[nodiscard]] std::map<uint32_t, pb::ItemResult> own_answers(
+      const pb::JobRow& row, const roles::FrozenTasks& tasks) const;
 
  private:
+  void keep_votes(const roles::SaveVotes& save);
   void keep_items(const roles::SaveItems& save);
   void revise(const roles::ReviseJob& revision);
   [[nodiscard]] roles::FoundJobs all() const;

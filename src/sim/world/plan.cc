@@ -678,6 +678,33 @@ static void prolong_copy(Rng& rng, Plan& plan) {
   plan.nodes.push_back(intruder);
 }
 
+// A fast machine answers wrongly, perhaps as a trusted one, and leaves. Soon afterwards all records
+// are lost with the coordinators, so that only the database has its votes.
+static void lose_a_liars_records(Rng& rng, Plan& plan) {
+  JobPlan& job = plan.jobs.front();
+  if (has_liar(plan) || plan.no_excuse || plan.has_churn || has_open_job(plan) ||
+      !plan.old_runs.empty() || job.items > 1000)
+    return;
+  NodePlan liar = one_more(rng, "x-first", plan);
+  liar.lie = has_long_texts(plan) ? kSwapsTokens : liar.name;
+  liar.joins = kStart;
+  liar.per_item = milliseconds(20);
+  liar.trusted = job.redundancy == 2 && !job.adaptive && one_in(rng, 2);
+  job.trusted_alone |= liar.trusted;
+  const Instant loss = job.submitted + between(rng, seconds(6), seconds(25));
+  const bool are_others_stuck = one_in(rng, 2);
+  for (const NodePlan& node : plan.nodes) {
+    if (node.name == "server") continue;
+    const FaultKind kind = node.name.starts_with('c') ? FaultKind::kKill : FaultKind::kWipe;
+    plan.faults.push_back({loss, loss + between(rng, seconds(1), seconds(4)), kind, node.name});
+    if (are_others_stuck && node.name.starts_with('w'))
+      plan.faults.push_back({kStart, loss, FaultKind::kEngineStuck, node.name});
+  }
+  plan.faults.push_back({loss, loss + seconds(2), FaultKind::kWipe, liar.name, one_in(rng, 2)});
+  plan.nodes.push_back(liar);
+  in_order(plan.faults);
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -715,6 +742,7 @@ constexpr NatureDraw kNatures[] = {
     {"flooded copy", 60, prolong_copy<Act::kFloodsSource>},
     {"spot machines", 40, replace_workers_often},
     {"night", 30, replace_workers_overnight},
+    {"stored lies", 20, lose_a_liars_records},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {

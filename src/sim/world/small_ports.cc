@@ -3,7 +3,6 @@
 #include "base/digest.h"
 #include "host/scores/built_in_scorer.h"
 #include "host/scores/score_job.h"
-#include "roles/stored_answers.h"
 #include "sim/world/process.h"
 
 namespace muster::sim {
@@ -19,8 +18,7 @@ roles::ReusableAnswers stored_answers(World& world, const pb::JobRow& row, size_
     by_item[answer->item] = std::move(answer->result);
   }
   if (first == 0) {
-    for (const auto& [item, result] : world.server().database.answers_of(row))
-      by_item[item] = roles::reusable_part(*result, /*is_own=*/true);
+    for (auto& [item, result] : world.stored_answers(row)) by_item[item] = std::move(result);
   }
   std::vector<roles::ReusableAnswer> found;
   for (auto& [item, result] : by_item) {

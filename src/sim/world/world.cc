@@ -122,6 +122,12 @@ void World::pause(Node& node) {
   ++node.pauses;
 }
 
+std::map<uint32_t, pb::ItemResult> World::stored_answers(const pb::JobRow& row) {
+  if (row.total_items() == 0 && !row.request().is_open()) return {};
+  const auto tasks = freeze(row.request());
+  return server().database.own_answers(row, tasks ? **tasks : roles::FrozenTasks());
+}
+
 bool World::server_knows(const Node& node) {
   pb::Envelope ask = wire::envelope_to_server();
   *ask.mutable_from() = wire::address(pb::ROLE_CLIENT, kWorld);

@@ -179,6 +179,9 @@ class World {
   void pause(Node& node);
   void resume(Node& node);
 
+  // What the database has of the run for a coordinator that takes it over, by item.
+  [[nodiscard]] std::map<uint32_t, pb::ItemResult> stored_answers(const pb::JobRow& row);
+
   // Whether the server, asked now, would count this node among its machines.
   [[nodiscard]] bool server_knows(const Node& node);
 

@@ -66,7 +66,8 @@ class Interruptions(PoolTest):
     def stored(self) -> int:
         (file,) = Path(self.folder).rglob("server.db")
         with contextlib.closing(sqlite3.connect(file)) as database:
-            return int(database.execute("SELECT COUNT(*) FROM answers").fetchone()[0])
+            items = "SELECT request_digest FROM answers UNION SELECT request_digest FROM open_votes"
+            return len(database.execute(items).fetchall())
 
     def release_engine(self) -> None:
         for name in ("score", "sleep"):
@@ -140,8 +141,12 @@ class Interruptions(PoolTest):
         votes = lines[-1]["results"]["muster"]["votes"]["quiz"]
         self.assertEqual(votes["items_below"], ITEMS, "they are still unchecked")
 
-    def test_a_trusted_machine_that_left_before_a_restart_needs_no_check(self) -> None:
-        self.start_pool([["--role", "storage"], ["--role", "compute"]], env=self.engine.env)
+    def restart_without_the_worker(self, *flags: str) -> int:
+        """A worker with these flags answers and leaves. Returns how many of its answers are computed again."""
+        self.start_pool([["--role", "storage"], ["--role", "compute", *flags]], env=self.engine.env)
+        (made,) = self.json_lines("token", "create", "--owner", "lab", "--trusted")
+        self.start("worker", "--role", "storage", env={"MUSTER_TOKEN": made["word"]})
+        self.server.wait_for("worker .* joined", 3)
         run, stored = self.run_partly("--redundancy", "trusted", "--json")
         for process in (*self.workers, self.server):
             process.kill()
@@ -151,7 +156,13 @@ class Interruptions(PoolTest):
         self.start("worker", env=self.engine.env)
         code, _, notes = run.end()
         self.assertEqual(code, 0, notes)
-        self.assertLess(self.computed(), ITEMS - stored + 20, "only one answer in 20 is checked")
+        return self.computed() - (ITEMS - stored)
+
+    def test_a_trusted_machine_that_left_before_a_restart_needs_no_check(self) -> None:
+        self.assertLess(self.restart_without_the_worker(), 20, "only one answer in 20 is checked")
+
+    def test_a_restart_does_not_give_a_machine_the_trust_of_its_owners_token(self) -> None:
+        self.assertGreaterEqual(self.restart_without_the_worker("--owner", "lab"), 0.9 * BEFORE)
 
 
 if __name__ == "__main__":

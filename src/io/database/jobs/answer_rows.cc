@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -9,12 +10,10 @@
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/chunk_rows.h"
-#include "io/database/jobs/recount.h"
+#include "io/database/jobs/open_answers.h"
 #include "io/database/jobs/voter_rows.h"
-#include "io/database/schema/message_text.h"
-#include "io/database/schema/rows.h"
+#include "roles/open_votes.h"
 #include "roles/stored_answers.h"
-#include "wire/job_state.h"
 #include "wire/model/reuse_scope.h"
 #include "wire/model/text_cuts.h"
 #include "wire/results/item_marks.h"
@@ -25,15 +24,11 @@ namespace {
 constexpr int kAnswersPerQuery = 128;
 constexpr size_t kMaxChunksPerLookup = 128;  // Bounds the time and memory of one call.
 
-enum class AnswerKind { kNone, kUnfinished, kSingleVote, kConfirmed, kCutByCache };
+enum class AnswerKind { kNone, kSingleVote, kConfirmed, kCutByCache };
 
 using roles::supports_answer;
 
-// Each run lists its unfinished answers under an owner of its own, which begins with this.
-constexpr std::string_view kUnfinishedOwner = "0:";
-
 AnswerKind answer_kind(const pb::ItemResult& item) {
-  if (roles::is_unfinished_answer(item)) return AnswerKind::kUnfinished;
   if (!roles::is_new_answer(item)) return AnswerKind::kNone;
   if (std::ranges::any_of(item.responses(), wire::is_cut_by_cache)) return AnswerKind::kCutByCache;
   const bool is_confirmed =
@@ -52,15 +47,6 @@ std::string model_key_literal(soci::session& sql, const wire::ReuseScope& scope)
 std::string answers_of_run(soci::session& sql, const pb::JobRow& run) {
   return " FROM answers WHERE model_key = " + model_key_literal(sql, wire::reuse_scope(run)) +
          " AND job = :job AND run = " + std::to_string(run.run());
-}
-
-// Empty if there is no such run.
-pb::JobRow read_abridged_run(soci::session& sql, const RunId& id) {
-  std::string text;
-  sql << "SELECT " << abridged_row_of("jobs") << " FROM jobs WHERE job = :job AND run = " << id.run,
-      soci::use(id.job), soci::into(text);
-  pb::JobRow row;
-  return sql.got_data() && from_text(text, row) ? row : pb::JobRow();
 }
 
 // The stored answers that are in a run's scope. It reads each chunk once.
@@ -91,8 +77,7 @@ class StoredAnswers {
         (sql_.prepare << "SELECT " << hex_column(sql_, "request_digest")
                       << ", owner, job, run, task, chunk, at_ms FROM answers WHERE model_key = "
                       << model_key_literal(sql_, scope_) << " AND request_digest IN (" << list
-                      << ") AND (owner IN (:everyone, :submitter, :single) OR owner LIKE '"
-                      << kUnfinishedOwner << "%') ORDER BY at_ms",
+                      << ") AND owner IN (:everyone, :submitter, :single) ORDER BY at_ms",
          soci::use(everyone), soci::use(scope_.submitter), soci::use(single), soci::into(digest),
          soci::into(owner), soci::into(job), soci::into(run), soci::into(task), soci::into(chunk),
          soci::into(at_ms));
@@ -101,32 +86,9 @@ class StoredAnswers {
       const Location location{{job, static_cast<uint32_t>(run), task, static_cast<uint32_t>(chunk)},
                               at_ms};
       if (only_own_ && !is_own(location.chunk)) continue;
-      if (owner.starts_with(kUnfinishedOwner)) {
-        unfinished_[digest].push_back(location);
-        continue;
-      }
       const AnswerKind kind = owner == single ? AnswerKind::kSingleVote : AnswerKind::kConfirmed;
       locations_[{digest, kind}] = location;
     }
-  }
-
-  // As find(), but the answer may be unfinished. The run's own has at least the votes that it has
-  // taken from other runs. Another run's comes last, and only once that run has ended.
-  Answer find_any(const std::string& digest) {
-    const Answer settled = find(digest, /*accepts_single_vote=*/true);
-    const auto listed = unfinished_.find(to_hex(digest));
-    if (listed == unfinished_.end()) return settled;
-    if (settled.is_usable() && answer_kind(*settled.item) == AnswerKind::kConfirmed) return settled;
-    Answer best = settled;
-    for (size_t left = listed->second.size(); left > 0; --left) {
-      const Location& location = listed->second[left - 1];
-      const bool is_wanted =
-          is_own(location.chunk) || (!best.is_usable() && may_take_unfinished(location.chunk));
-      if (!is_wanted) continue;
-      if (const Answer found = read(digest, AnswerKind::kUnfinished, location); found.is_usable())
-        best = found;
-    }
-    return best;
   }
 
   // A single vote stands in for a revoked answer only if it is newer, since it may have been
@@ -154,23 +116,10 @@ class StoredAnswers {
     return id.job == own_.job && id.run == own_.run;
   }
 
-  // Unchecked answers serve only their own researcher.
-  bool may_take_unfinished(const ChunkId& id) {
-    const auto [known, is_new] = may_take_.try_emplace({id.job, id.run});
-    if (is_new) {
-      const pb::JobRow row = read_abridged_run(sql_, {id.job, id.run});
-      known->second =
-          wire::is_over(row.state()) && wire::reuse_scope(row).submitter == scope_.submitter;
-    }
-    return known->second;
-  }
-
   Answer read(const std::string& digest, AnswerKind kind) {
     const auto location = locations_.find({to_hex(digest), kind});
-    return location == locations_.end() ? Answer() : read(digest, kind, location->second);
-  }
-  Answer read(const std::string& digest, AnswerKind kind, const Location& location) {
-    const ChunkId& id = location.chunk;
+    if (location == locations_.end()) return {};
+    const ChunkId& id = location->second.chunk;
     if (!chunks_.contains(id))
       chunks_[id] = {read_chunk(sql_, id), revoked_voters(sql_, id.job, id.run)};
     const Chunk& chunk = chunks_[id];
@@ -179,7 +128,8 @@ class StoredAnswers {
     };
     for (const pb::ItemResult& item : chunk.items.results()) {
       if (item.request_digest() != digest || answer_kind(item) < kind) continue;
-      return {&item, std::ranges::any_of(item.votes(), is_revoked), location.at_ms, is_own(id)};
+      return {&item, std::ranges::any_of(item.votes(), is_revoked), location->second.at_ms,
+              is_own(id)};
     }
     return {};
   }
@@ -189,10 +139,21 @@ class StoredAnswers {
   bool only_own_;
   wire::ReuseScope scope_;
   std::map<std::pair<std::string, AnswerKind>, Location> locations_;  // By hexadecimal digest.
-  std::map<std::string, std::vector<Location>> unfinished_;           // The same, earliest first.
-  std::map<std::pair<std::string, uint32_t>, bool> may_take_;         // By job and run.
   std::map<ChunkId, Chunk> chunks_;
 };
+
+// The run's own open votes include those that it has taken from other runs, so they come before a
+// single vote. Another run's come last.
+std::optional<pb::ItemResult> best_answer(const StoredAnswers::Answer& settled, OpenAnswers& open,
+                                          const std::string& digest, bool accepts_open_votes) {
+  if (!settled.is_usable() || answer_kind(*settled.item) != AnswerKind::kConfirmed) {
+    pb::ItemResult found = open.find(digest, /*of_other_runs=*/!settled.is_usable());
+    if (!accepts_open_votes) roles::to_unfinished_answer(found);
+    if (!found.open_votes().empty() || !found.first_votes().empty()) return found;
+  }
+  if (!settled.is_usable()) return std::nullopt;
+  return roles::reusable_part(*settled.item, settled.is_own);
+}
 
 void write_answers_of_kind(soci::session& sql, const roles::SaveItems& save,
                            const pb::ItemChunk& before, AnswerKind kind, const std::string& owner) {
@@ -206,12 +167,10 @@ void write_answers_of_kind(soci::session& sql, const roles::SaveItems& save,
     values += (values.empty() ? "(" : ", (") + binary_literal(sql, item.request_digest()) + ")";
   }
   if (values.empty()) return;
-  const uint32_t number = save.chunk.chunk();
   sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
          "SELECT "
       << model_key_literal(sql, save.reuse) << ", column1, :owner, :job, " << save.run
-      << ", :task, " << (kind == AnswerKind::kUnfinished ? unfinished_number(number) : number)
-      << ", " << save.at_ms << " FROM (VALUES " << values
+      << ", :task, " << save.chunk.chunk() << ", " << save.at_ms << " FROM (VALUES " << values
       << ") AS settled WHERE TRUE ON CONFLICT (model_key, request_digest, owner) DO UPDATE SET "
          "job = excluded.job, run = excluded.run, task = excluded.task, chunk = excluded.chunk, "
          "at_ms = excluded.at_ms",
@@ -227,35 +186,6 @@ void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::I
   write_answers_of_kind(sql, save, before, AnswerKind::kCutByCache, kOwnerOfCutTexts);
 }
 
-void write_unfinished_answers(soci::session& sql, const roles::SaveItems& save,
-                              const pb::ItemChunk& before) {
-  if (save.reuse.model.empty()) return;
-  const std::string owner =
-      std::string(kUnfinishedOwner) + save.job + ":" + std::to_string(save.run);
-  std::string gone;
-  for (int i = 0; i < before.results_size(); ++i) {
-    const bool stays =
-        i < save.chunk.results_size() && roles::is_unfinished_answer(save.chunk.results(i));
-    if (stays || !roles::is_unfinished_answer(before.results(i))) continue;
-    gone += (gone.empty() ? "" : ", ") + binary_literal(sql, before.results(i).request_digest());
-  }
-  if (!gone.empty()) {
-    sql << "DELETE FROM answers WHERE model_key = " << model_key_literal(sql, save.reuse)
-        << " AND request_digest IN (" << gone << ") AND owner = :owner",
-        soci::use(owner);
-  }
-  write_answers_of_kind(sql, save, before, AnswerKind::kUnfinished, owner);
-}
-
-void erase_unfinished_answers(soci::session& sql, int64_t ended_before_ms) {
-  for (const ChunkId& id : runs_with_unfinished(sql, ended_before_ms)) {
-    const pb::JobRow run = lock_run(sql, {id.job, id.run});
-    sql << "DELETE" << answers_of_run(sql, run) << " AND owner LIKE '" << kUnfinishedOwner << "%'",
-        soci::use(run.job());
-    erase_unfinished(sql, id.job, id.run);
-  }
-}
-
 void erase_answers(soci::session& sql, const pb::JobRow& run) {
   sql << "DELETE" << answers_of_run(sql, run), soci::use(run.job());
 }
@@ -263,9 +193,8 @@ void erase_answers(soci::session& sql, const pb::JobRow& run) {
 void restrict_answers(soci::session& sql, const pb::JobRow& run) {
   const wire::ReuseScope scope = wire::reuse_scope(run);
   const std::string single = single_vote_owner(scope);
-  // Cut texts serve nobody, and the run's row says whom its unfinished answers serve.
-  const std::string settled = answers_of_run(sql, run) + " AND owner <> '" + kOwnerOfCutTexts +
-                              "' AND owner NOT LIKE '" + std::string(kUnfinishedOwner) + "%'";
+  // Cut texts serve nobody.
+  const std::string settled = answers_of_run(sql, run) + " AND owner <> '" + kOwnerOfCutTexts + "'";
   sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
          "SELECT model_key, request_digest, CASE WHEN owner LIKE '1%' THEN :single ELSE :audience "
          "END, job, run, task, chunk, at_ms"
@@ -305,19 +234,21 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
   const auto& digests = asked.request_digests();
   for (const std::string& digest : digests) MUSTER_TRY_STATUS(Digest::from_bytes(digest));
   const RunId own = source == AnswerSource::kOtherDatabase ? RunId() : RunId{row.job(), row.run()};
-  StoredAnswers answers(sql, wire::reuse_scope(row), own,
-                        source == AnswerSource::kOwnRun || row.request().force());
+  const bool only_own = source == AnswerSource::kOwnRun || row.request().force();
+  StoredAnswers answers(sql, wire::reuse_scope(row), own, only_own);
+  OpenAnswers open(sql, wire::reuse_scope(row), {own.job, own.run}, only_own);
   pb::FindAnswersReply reply;
   size_t bytes = 0;
   for (int i = 0; i < digests.size() && answers.chunks_read() < kMaxChunksPerLookup; ++i) {
     if (i % kAnswersPerQuery == 0) {
-      const int end = std::min(digests.size(), i + kAnswersPerQuery);
-      answers.locate({digests.begin() + i, digests.begin() + end});
+      const std::vector<std::string> next(
+          digests.begin() + i, digests.begin() + std::min(digests.size(), i + kAnswersPerQuery));
+      answers.locate(next);
+      if (asked.accepts_single_votes()) open.locate(next);
     }
-    const auto answer = asked.accepts_single_votes() ? answers.find_any(digests[i])
-                                                     : answers.find(digests[i], false);
-    if (answer.is_usable()) {
-      pb::ItemResult found = roles::reusable_part(*answer.item, answer.is_own);
+    const auto settled = answers.find(digests[i], asked.accepts_single_votes());
+    if (auto best = best_answer(settled, open, digests[i], asked.accepts_open_votes())) {
+      pb::ItemResult& found = *best;
       bytes += found.ByteSizeLong();
       if (bytes > kMostAnswerReplyBytes && !reply.found().empty()) return reply;
       *reply.add_found() = std::move(found);

@@ -20,12 +20,6 @@ inline constexpr char kOwnerOfCutTexts[] = "cut";
 // vote are kept apart. `before` is the chunk as it was stored until now.
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before);
 
-// The same for the unfinished answers of a chunk, of which it also unlists those that are gone.
-void write_unfinished_answers(soci::session& sql, const roles::SaveItems& save,
-                              const pb::ItemChunk& before);
-// Deletes the unfinished answers of the runs that ended before this Unix time.
-void erase_unfinished_answers(soci::session& sql, int64_t ended_before_ms);
-
 // Later jobs no longer find the run's answers.
 void erase_answers(soci::session& sql, const pb::JobRow& run);
 // The run has become private, so its answers now serve only its owner's private runs.

@@ -6,7 +6,9 @@
 #include "io/database/connection/connection.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/schema/migrated_database_for_test.h"
+#include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/rows.h"
+#include "roles/open_votes.h"
 #include "roles/stored_answers.h"
 #include "wire/results/item_marks.h"
 
@@ -25,6 +27,32 @@ pb::JobRow run_of(const std::string& job, const std::string& researcher) {
 
 std::string digest_of_question(int number) {
   return std::string(sha256(std::to_string(number)).view());
+}
+
+// With one vote for each answer, by m0, m1 and so on.
+pb::OpenVotes open_votes(int question, const std::vector<double>& answers) {
+  pb::OpenVotes part;
+  part.set_request_digest(digest_of_question(question));
+  part.set_segment_digest(part.request_digest());
+  part.set_is_disputed(answers.front() != answers.back());
+  for (const double answer : answers) {
+    pb::StoredVote& vote = *part.add_votes();
+    vote.set_machine("m" + std::to_string(part.votes_size() - 1));
+    vote.add_responses()->set_loglikelihood(answer);
+  }
+  return part;
+}
+
+// As a coordinator of release 8 sends it, with two agreeing votes.
+pb::ItemResult unfinished_answer(int question) {
+  pb::ItemResult result;
+  result.set_request_digest(digest_of_question(question));
+  result.add_first_votes()->mutable_segment()->set_loglikelihood(-1);
+  for (const char* machine : {"m0", "m1"}) {
+    result.add_first_votes()->set_machine(machine);
+    result.add_votes()->set_machine(machine);
+  }
+  return result;
 }
 
 class AnswerRowsTest : public MigratedDatabaseTest {
@@ -54,32 +82,27 @@ class AnswerRowsTest : public MigratedDatabaseTest {
     }
     write_items(connection_->session(), save);
   }
-  // Commits a chunk of two open items, each with a vote of m0.
+  // Commits two open items, each with a vote of m0.
   void begin(pb::JobRow row, pb::JobState state = pb::JOB_STATE_RUNNING) {
     row.set_state(state);
-    row.set_ended_at_ms(now_ms_);
+    row.set_ended_at_ms(now_ms_++);
     write_row(connection_->session(), row);
-    roles::SaveItems save{row.job(), row.run(), ++now_ms_, {}, wire::reuse_scope(row)};
-    save.chunk.set_task("task");
-    save.chunk.set_items(2);
-    for (int i = 0; i < 2; ++i) {
-      pb::ItemResult& result = *save.chunk.add_results();
-      result.set_request_digest(digest_of_question(i));
-      result.add_first_votes()->mutable_segment()->set_loglikelihood(-1);
-      result.add_first_votes()->set_machine("m0");
-      result.add_votes()->set_machine("m0");
-      result.mutable_votes(0)->set_agrees(true);
-    }
-    write_items(connection_->session(), save);
+    save_votes(row, {open_votes(0, {-1}), open_votes(1, {-1})});
+  }
+  void save_votes(const pb::JobRow& row, std::vector<pb::OpenVotes> parts) {
+    write_votes(connection_->session(),
+                {row.job(), row.run(), std::move(parts), wire::reuse_scope(row)});
   }
   long long rows_of(const std::string& table) {
     long long count = 0;
     connection_->session() << "SELECT COUNT(*) FROM " + table, soci::into(count);
     return count;
   }
-  pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3, bool single_votes = true) {
+  pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3, bool single_votes = true,
+                            bool open_votes = true) {
     pb::FindAnswers asked;
     asked.set_accepts_single_votes(single_votes);
+    asked.set_accepts_open_votes(open_votes);
     for (int i = 0; i < questions; ++i) asked.add_request_digests(digest_of_question(i));
     return *find_answers(connection_->session(), row, asked);
   }
@@ -133,7 +156,7 @@ TEST_P(AnswerRowsTest, AFirstVoteServesItsRunAndAfterThatOnlyItsResearcher) {
   pb::JobRow later = run_of("b2", "first");
   begin(row);
   ASSERT_EQ(find(row).found_size(), 2);
-  EXPECT_TRUE(roles::is_unfinished_answer(find(row).found(0)));
+  EXPECT_EQ(find(row).found(0).open_votes(0).votes(0).machine(), "m0");
   EXPECT_TRUE(roles::is_own_answer(find(row).found(0)));
   EXPECT_EQ(find(later).found_size(), 0);
   EXPECT_TRUE(read_chunks(connection_->session(), "a1", 1, "task", 0, 2)->empty());
@@ -162,17 +185,63 @@ TEST_P(AnswerRowsTest, AFirstVoteServesItsRunAndAfterThatOnlyItsResearcher) {
 TEST_P(AnswerRowsTest, AFirstVoteGoesWhenItsItemSettlesOrItsRunIsNoLongerRetained) {
   begin(run_of("a1", "first"));
   settle(run_of("a1", "first"), {2, 2});
-  EXPECT_EQ(rows_of("answers"), 2);
-  EXPECT_EQ(rows_of("item_blobs"), 1);
+  EXPECT_EQ(rows_of("open_votes"), 0);
 
   begin(run_of("b2", "first"));
   begin(run_of("c3", "first"), pb::JOB_STATE_FAILED);
-  erase_unfinished_answers(connection_->session(), now_ms_ - 100);
-  EXPECT_EQ(rows_of("answers"), 6);
-  erase_unfinished_answers(connection_->session(), now_ms_);
-  EXPECT_EQ(rows_of("answers WHERE job <> 'c3'"), 4);
-  EXPECT_EQ(rows_of("answers"), 4);
-  EXPECT_EQ(rows_of("item_blobs"), 2);
+  erase_old_open_votes(connection_->session(), now_ms_ - 100);
+  EXPECT_EQ(rows_of("open_votes"), 4);
+  erase_old_open_votes(connection_->session(), now_ms_);
+  EXPECT_EQ(rows_of("open_votes WHERE job = 'b2'"), 2);
+  EXPECT_EQ(rows_of("open_votes"), 2);
+}
+
+TEST_P(AnswerRowsTest, ADisputeServesLaterRunsUnlessItHasFailedItsOwn) {
+  const pb::JobRow row = run_of("a1", "first"), later = run_of("b2", "first");
+  for (const pb::JobState state : {pb::JOB_STATE_CANCELLED, pb::JOB_STATE_FAILED}) {
+    begin(row, state);
+    save_votes(row, {open_votes(0, {-1, -9})});
+    EXPECT_EQ(find(row).found(0).open_votes(0).votes(1).responses(0).loglikelihood(), -9);
+    EXPECT_EQ(find(later).found_size(), state == pb::JOB_STATE_FAILED ? 1 : 2);
+    EXPECT_EQ(find(row, 1, true, /*open_votes=*/false).found_size(), 0) << "release 8 has none";
+  }
+  run_sql("UPDATE run_voters SET revoked = 1 WHERE machine = 'm0'");
+  ASSERT_EQ(find(row).found_size(), 1);
+  EXPECT_EQ(find(row).found(0).open_votes(0).votes(0).machine(), "m1");
+}
+
+TEST_P(AnswerRowsTest, AFurtherVoteKeepsTheStoredText) {
+  const pb::JobRow row = run_of("a1", "first");
+  pb::Response text;
+  text.set_text("a text");
+  text.add_token_ids(7);
+  pb::OpenVotes part = open_votes(0, {-1, -1});
+  for (pb::StoredVote& vote : *part.mutable_votes()) {
+    vote.clear_responses();
+    roles::set_responses({text}, vote, part);
+  }
+  ASSERT_EQ(part.texts_size(), 1);
+  pb::OpenVotes first = part;
+  first.mutable_votes()->RemoveLast();
+  part.clear_texts();
+  save_votes(row, {first});
+  save_votes(row, {part});
+  const pb::OpenVotes found = find(row).found(0).open_votes(0);
+  EXPECT_EQ(roles::responses_of(found.votes(1), found).at(0).text(), "a text");
+}
+
+TEST_P(AnswerRowsTest, ACoordinatorOfRelease8GetsItsUnfinishedAnswerBack) {
+  const pb::JobRow row = run_of("a1", "first");
+  roles::SaveItems save{row.job(), row.run(), now_ms_, {}, wire::reuse_scope(row)};
+  save.chunk.set_task("task");
+  save.chunk.set_items(1);
+  *save.chunk.add_results() = unfinished_answer(0);
+  write_items(connection_->session(), save);
+  EXPECT_EQ(rows_of("item_blobs"), 0);
+  pb::ItemResult found = find(row, 1, true, /*open_votes=*/false).found(0);
+  found.clear_at_ms();
+  EXPECT_EQ(found.DebugString(), unfinished_answer(0).DebugString());
+  EXPECT_TRUE(find(row).found(0).open_votes(0).votes(1).has_shared_numbers());
 }
 
 TEST_P(AnswerRowsTest, ARunWithForceFindsOnlyItsOwnAnswers) {

@@ -3,7 +3,6 @@
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/schema/packed_chunk.h"
-#include "io/database/schema/rows.h"
 
 namespace muster::io {
 namespace {
@@ -40,36 +39,6 @@ pb::ItemChunk read_chunk(soci::session& sql, const ChunkId& id) {
       << " AND task = :task AND chunk = " << id.number,
       soci::use(id.job), soci::use(id.task), soci::into(hex);
   return unpack_chunk(sql, from_hex(hex).value_or("")).value_or(pb::ItemChunk());
-}
-
-void write_unfinished(soci::session& sql, const ChunkId& id, const pb::ItemChunk& unfinished) {
-  sql << "DELETE FROM item_blobs WHERE job = :job AND run = " << id.run
-      << " AND task = :task AND chunk = " << id.number,
-      soci::use(id.job), soci::use(id.task);
-  if (unfinished.results().empty()) return;
-  sql << "INSERT INTO item_blobs (job, run, task, chunk, first, count, at_ms, data) VALUES (:job, "
-      << id.run << ", :task, " << id.number << ", -1, 0, 0, "
-      << binary_literal(sql, pack_chunk(sql, id.job, id.run, unfinished)) << ")",
-      soci::use(id.job), soci::use(id.task);
-}
-
-std::vector<ChunkId> runs_with_unfinished(soci::session& sql, int64_t ended_before_ms) {
-  std::string job;
-  long long run = 0;
-  soci::statement rows =
-      (sql.prepare << "SELECT job, run FROM jobs WHERE (job, run) IN (SELECT job, run FROM "
-                      "item_blobs WHERE first < 0) AND ended_ms < "
-                   << ended_before_ms << " AND state IN " << list_of_what_is_over(),
-       soci::into(job), soci::into(run));
-  rows.execute();
-  std::vector<ChunkId> runs;
-  while (rows.fetch()) runs.push_back({.job = job, .run = static_cast<uint32_t>(run)});
-  return runs;
-}
-
-void erase_unfinished(soci::session& sql, const std::string& job, uint32_t run) {
-  sql << "DELETE FROM item_blobs WHERE job = :job AND run = " << run << " AND first < 0",
-      soci::use(job);
 }
 
 Result<std::vector<KeptChunk>> read_chunks(soci::session& sql, const std::string& job, uint32_t run,

@@ -27,15 +27,6 @@ struct ChunkId {
 // Empty if there is none, or if it is damaged.
 pb::ItemChunk read_chunk(soci::session& sql, const ChunkId& id);
 
-// The unfinished answers of a chunk (roles/stored_answers.h) have a row of their own, with this
-// number. It covers no item, so only a lookup of answers reads it.
-constexpr uint32_t unfinished_number(uint32_t chunk) { return chunk | 1U << 31; }
-// Replaces that row by `unfinished`, or deletes it if that is empty.
-void write_unfinished(soci::session& sql, const ChunkId& id, const pb::ItemChunk& unfinished);
-// The runs that ended before this Unix time and still have such rows, as ids without a chunk.
-std::vector<ChunkId> runs_with_unfinished(soci::session& sql, int64_t ended_before_ms);
-void erase_unfinished(soci::session& sql, const std::string& job, uint32_t run);
-
 struct KeptChunk {
   pb::ItemChunk chunk;
   // When the server had the first of its items, in Unix time. Older items have no other time.

@@ -6,8 +6,10 @@
 #include "io/database/jobs/answer_rows.h"
 #include "io/database/jobs/share_rows.h"
 #include "io/database/jobs/voter_rows.h"
+#include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/schema.h"
 #include "roles/kept_items.h"
+#include "roles/open_votes.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::io {
@@ -43,27 +45,63 @@ void write_marks(soci::session& sql, const roles::SaveItems& save) {
   }
 }
 
+template <typename Is>
+std::vector<std::string> digests_of(const pb::ItemChunk& chunk, const Is& is_wanted) {
+  std::vector<std::string> digests;
+  for (const pb::ItemResult& item : chunk.results()) {
+    if (is_wanted(item) && !item.request_digest().empty()) digests.push_back(item.request_digest());
+  }
+  return digests;
+}
+
+// A coordinator of release 8 reports every vote from the database as reused, also the run's own.
+void restore_own_votes(soci::session& sql, roles::SaveItems& save) {
+  const auto digests = digests_of(save.chunk, [](const pb::ItemResult& item) {
+    return std::ranges::any_of(item.votes(), &pb::ItemVote::reused);
+  });
+  if (digests.empty()) return;
+  auto stored = read_open_votes(sql, save.reuse.model, digests);
+  for (pb::ItemResult& item : *save.chunk.mutable_results()) {
+    for (const pb::OpenVotes& part : stored[item.request_digest()][{save.job, save.run}]) {
+      for (const pb::StoredVote& own : part.votes()) {
+        for (pb::ItemVote& vote : *item.mutable_votes()) {
+          if (!own.reused() && vote.machine() == own.machine()) vote.set_reused(false);
+        }
+      }
+    }
+  }
+}
+
 }  // namespace
 
-void write_items(soci::session& sql, const roles::SaveItems& said) {
-  const ChunkId id{said.job, said.run, said.chunk.task(), said.chunk.chunk()};
-  const ChunkId apart{id.job, id.run, id.task, unfinished_number(id.number)};
-  const roles::KeptChunkParts before{read_chunk(sql, id), read_chunk(sql, apart)};
-  const bool may_repeat_own =
-      std::ranges::any_of(said.chunk.results(), &pb::ItemResult::has_reused_from);
-  roles::KeptChunkParts kept = roles::kept_chunk(
-      before, said, may_repeat_own ? revoked_voters(sql, id.job, id.run) : std::set<std::string>());
-  roles::SaveItems save{said.job, said.run, said.at_ms, std::move(kept.unfinished), said.reuse};
-  if (!save.chunk.results().empty() || !before.unfinished.results().empty()) {
-    write_voters(sql, save);
-    write_unfinished_answers(sql, save, before.unfinished);
-    write_unfinished(sql, apart, save.chunk);
-  }
-  if (roles::reports_only_unfinished(said.chunk)) return;
-  save.chunk = std::move(kept.results);
-  add_reused_voters(sql, before.results, save);
+void write_votes(soci::session& sql, const roles::SaveVotes& save) {
+  if (save.reuse.model.empty()) return;
   write_voters(sql, save);
-  write_answers(sql, save, before.results);
+  write_open_votes(sql, save.reuse.model, {save.job, save.run}, save.parts);
+}
+
+void write_items(soci::session& sql, const roles::SaveItems& said) {
+  roles::SaveItems save = said;
+  restore_own_votes(sql, save);
+  write_votes(sql, {save.job, save.run, roles::take_unfinished_answers(save.chunk), save.reuse});
+  const auto has_result = [](const pb::ItemResult& item) { return item.marks() != 0; };
+  if (std::ranges::any_of(said.chunk.results(), roles::is_unfinished_answer) &&
+      std::ranges::none_of(save.chunk.results(), has_result))
+    return;
+  const auto settled =
+      digests_of(save.chunk, [](const auto& item) { return wire::is_settled(item.marks()); });
+  if (!settled.empty()) erase_open_votes(sql, save.reuse.model, {save.job, save.run}, settled);
+
+  const pb::ItemChunk before =
+      read_chunk(sql, {save.job, save.run, save.chunk.task(), save.chunk.chunk()});
+  const bool may_repeat_own =
+      std::ranges::any_of(save.chunk.results(), &pb::ItemResult::has_reused_from);
+  save.chunk = roles::kept_items(
+      before, save,
+      may_repeat_own ? revoked_voters(sql, save.job, save.run) : std::set<std::string>());
+  add_reused_voters(sql, before, save);
+  write_voters(sql, save);
+  write_answers(sql, save, before);
   write_marks(sql, save);
   write_shares(sql, save);
   write_chunk(sql, save);

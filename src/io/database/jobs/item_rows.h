@@ -18,6 +18,7 @@ namespace muster::io {
 // A chunk, added to what its task's row of marks and its own row have (roles/kept_items.h). Reads
 // that one first.
 void write_items(soci::session& sql, const roles::SaveItems& said);
+void write_votes(soci::session& sql, const roles::SaveVotes& save);
 
 // Of each task of which some items are settled, in order of their names.
 std::vector<pb::TaskMarks> read_marks(soci::session& sql, const std::string& job, uint32_t run);

@@ -18,6 +18,7 @@
 #include "io/database/jobs/recount.h"
 #include "io/database/jobs/reported_scores.h"
 #include "io/database/schema/message_text.h"
+#include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
 #include "roles/server/permissions.h"
@@ -368,7 +369,7 @@ Status PageArchive::sweep() {
       std::max<std::chrono::milliseconds>(options_.retain, kMinRetention);
   const int64_t cutoff_ms = options_.now_ms() - retain.count();
   MUSTER_TRY_STATUS(writer_.write([&](soci::session& sql) -> Status {
-    erase_unfinished_answers(sql, cutoff_ms);
+    erase_old_open_votes(sql, cutoff_ms);
     return {};
   }));
   const std::string unused = "SELECT owner, digest FROM pages WHERE used_ms < " +

@@ -13,8 +13,9 @@
 namespace muster::io {
 namespace {
 
-constexpr const char* kTablesOfRun[] = {"jobs",       "abridged_jobs", "results",    "reasons",
-                                        "item_marks", "item_blobs",    "submitters", "reports"};
+constexpr const char* kTablesOfRun[] = {"jobs",       "abridged_jobs", "results",
+                                        "reasons",    "item_marks",    "item_blobs",
+                                        "submitters", "reports",       "open_votes"};
 
 // Converting a file rewrites it, and the server commits nothing meanwhile.
 constexpr long long kMaxConvertedBytes = 256LL << 20;

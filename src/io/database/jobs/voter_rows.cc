@@ -2,6 +2,7 @@
 
 #include "io/database/connection/execute_once.h"
 #include "io/database/schema/rows.h"
+#include "roles/distrust.h"
 
 namespace muster::io {
 
@@ -14,11 +15,10 @@ std::vector<std::string> supporters_of(const pb::ItemResult& item) {
   return machines;
 }
 
-void write_voters(soci::session& sql, const roles::SaveItems& save) {
-  std::set<std::string> machines;
-  for (const pb::ItemResult& item : save.chunk.results()) {
-    for (const std::string& machine : supporters_of(item)) machines.insert(machine);
-  }
+namespace {
+
+template <typename Save>
+void insert_voters(soci::session& sql, const Save& save, const std::set<std::string>& machines) {
   if (machines.empty()) return;
   soci::statement statement(sql);
   statement.exchange(soci::use(save.job));
@@ -36,11 +36,27 @@ void write_voters(soci::session& sql, const roles::SaveItems& save) {
                    values + ") AS voters WHERE TRUE ON CONFLICT (job, run, machine) DO NOTHING");
 }
 
+}  // namespace
+
+void write_voters(soci::session& sql, const roles::SaveItems& save) {
+  std::set<std::string> machines;
+  for (const pb::ItemResult& item : save.chunk.results()) {
+    for (const std::string& machine : supporters_of(item)) machines.insert(machine);
+  }
+  insert_voters(sql, save, machines);
+}
+
+void write_voters(soci::session& sql, const roles::SaveVotes& save) {
+  std::set<std::string> machines;
+  for (const pb::OpenVotes& part : save.parts) {
+    for (const pb::StoredVote& vote : part.votes()) machines.insert(vote.machine());
+  }
+  insert_voters(sql, save, machines);
+}
+
 void write_trust(soci::session& sql, const pb::MachineRow& machine) {
   const std::string& id = machine.machine();
-  const bool is_banned =
-      machine.removed_at_ms() != 0 && machine.drained_at_ms() == 0 && !machine.removed_by_owner();
-  if (!machine.quarantined() && !is_banned) {
+  if (!roles::is_distrusted(machine)) {
     sql << "DELETE FROM distrusted_machines WHERE machine = :machine", soci::use(id);
     return;
   }

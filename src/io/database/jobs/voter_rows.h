@@ -19,6 +19,8 @@ std::vector<std::string> supporters_of(const pb::ItemResult& item);
 
 // Records the supporters of the chunk's items. Those that are distrusted now are revoked at once.
 void write_voters(soci::session& sql, const roles::SaveItems& save);
+// The same for every voter of these open items.
+void write_voters(soci::session& sql, const roles::SaveVotes& save);
 
 // Revokes the machine's votes in all runs if it is quarantined, or if an operator removed it
 // without draining it. A pardon restores none of them.

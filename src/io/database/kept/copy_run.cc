@@ -13,6 +13,7 @@
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/revise_job.h"
 #include "io/database/schema/message_text.h"
+#include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
 #include "wire/pages/pages.h"
@@ -20,6 +21,8 @@
 
 namespace muster::io {
 namespace {
+
+constexpr long long kSchemaOfOpenVotes = 17;
 
 // Makes the tables of another file available as source.TABLE.
 class AttachedSource {
@@ -141,11 +144,16 @@ bool has_cut_texts(soci::session& sql, const pb::JobRow& row) {
 }
 
 void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
+  long long source_schema = 0;
+  sql << "SELECT version FROM source.schema_version", soci::into(source_schema);
+  const bool has_open_votes = source_schema >= kSchemaOfOpenVotes;
   for (const TableOfRuns& table : tables_of_runs(sql)) {
+    if (table.name == "open_votes" && !has_open_votes) continue;
+    const bool serves_later_runs = table.name == "answers" || table.name == "open_votes";
     // Keeping the short texts and drawing the cut ones again would raise a later score.
-    if (table.name == "answers" && has_cut_texts(sql, row)) continue;
+    if (serves_later_runs && has_cut_texts(sql, row)) continue;
     // A snapshot is deleted later, so its answers must not displace those of an ended run.
-    const bool is_tentative = wire::is_snapshot(row) && table.name == "answers";
+    const bool is_tentative = wire::is_snapshot(row) && serves_later_runs;
     if (is_tentative && row.cause() != muster::to_string(Cause::kCommandInterrupted)) continue;
     sql << (is_tentative ? "INSERT OR IGNORE INTO " : "INSERT OR REPLACE INTO ") << table.name
         << " (run, " << table.other_columns << ") SELECT " << number << ", " << table.other_columns
@@ -156,6 +164,7 @@ void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
          "digest IN (SELECT digest FROM source.run_texts"
       << where_copied_run_is(row) << ")",
       soci::use(row.job());
+  if (!has_open_votes) convert_unfinished_answers(sql);
   if (wire::is_snapshot(row)) return;
   sql << "DELETE FROM reasons WHERE job = :job AND run < " << number, soci::use(row.job());
 }

@@ -14,20 +14,10 @@ constexpr size_t kMaxUnpackedChunkBytes = 16U << 20;  // Bounds what a damaged s
 
 tl::unexpected<Error> corrupt_chunk() { return fail(Code::kDataLoss, "the data is corrupt"); }
 
-pb::PackedMessage pack_message(const google::protobuf::MessageLite& message) {
-  const std::string bytes = message.SerializeAsString();
-  pb::PackedMessage packed;
-  packed.set_size(static_cast<uint32_t>(bytes.size()));
-  packed.set_zlib(wire::compress(bytes, kChunkCompressionLevel));
-  return packed;
-}
-
 template <typename Message>
 Result<Message> unpack_message(const pb::PackedMessage& packed) {
-  if (packed.size() > kMaxUnpackedChunkBytes) return corrupt_chunk();
-  const auto bytes = wire::decompress(packed.zlib(), packed.size());
   Message message;
-  if (!bytes || !message.ParseFromString(*bytes)) return corrupt_chunk();
+  if (!io::unpack_message(packed, message)) return corrupt_chunk();
   return message;
 }
 
@@ -86,6 +76,20 @@ pb::Response* generated_response(pb::ItemChunk& chunk, int64_t index) {
 }
 
 }  // namespace
+
+pb::PackedMessage pack_message(const google::protobuf::MessageLite& message) {
+  const std::string bytes = message.SerializeAsString();
+  pb::PackedMessage packed;
+  packed.set_size(static_cast<uint32_t>(bytes.size()));
+  packed.set_zlib(wire::compress(bytes, kChunkCompressionLevel));
+  return packed;
+}
+
+bool unpack_message(const pb::PackedMessage& packed, google::protobuf::MessageLite& message) {
+  if (packed.size() > kMaxUnpackedChunkBytes) return false;
+  const auto bytes = wire::decompress(packed.zlib(), packed.size());
+  return bytes && message.ParseFromString(*bytes);
+}
 
 std::string pack_chunk(soci::session& sql, const std::string& job, uint32_t run,
                        pb::ItemChunk chunk) {

@@ -18,6 +18,11 @@ namespace muster::io {
 // ones stay in their chunk, where they compress better together.
 constexpr size_t kMinSharedTextBytes = 8U << 10;
 
+pb::PackedMessage pack_message(const google::protobuf::MessageLite& message);
+// False: it is damaged.
+[[nodiscard]] bool unpack_message(const pb::PackedMessage& packed,
+                                  google::protobuf::MessageLite& message);
+
 // Stores the chunk's long texts unless they exist, notes that the run uses them, and returns the
 // rest in compressed form.
 std::string pack_chunk(soci::session& sql, const std::string& job, uint32_t run,

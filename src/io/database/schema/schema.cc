@@ -8,6 +8,7 @@
 #include "io/database/schema/binary_migration.h"
 #include "io/database/schema/experiment_tables.h"
 #include "io/database/schema/message_text.h"
+#include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/person_keys.h"
 #include "io/database/schema/rows.h"
 
@@ -323,10 +324,15 @@ void fifteenth(Connection& connection) {
 
 void sixteenth(Connection& connection) { migrate_to_experiments(connection.session()); }
 
+void seventeenth(Connection& connection) {
+  create_open_votes(connection.session());
+  convert_unfinished_answers(connection.session());
+}
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first,      second,     third,     fourth,   fifth,    sixth,
-                                     seventh,    eighth,     ninth,     tenth,    eleventh, twelfth,
-                                     thirteenth, fourteenth, fifteenth, sixteenth};
+constexpr Migration kMigrations[] = {
+    first, second,   third,   fourth,     fifth,      sixth,     seventh,   eighth,     ninth,
+    tenth, eleventh, twelfth, thirteenth, fourteenth, fifteenth, sixteenth, seventeenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

@@ -30,6 +30,7 @@ namespace muster::io {
 //   gradings, grades, judge_jobs
 //                        verdicts that clients added to runs, and their judges (grading_rows.h)
 //   answers              which chunks have the answers that later jobs reuse (answer_rows.h)
+//   open_votes           the votes that open items have so far (open_vote_rows.h)
 //   run_voters, distrusted_machines
 //                        whose votes each run relies on, and which are revoked (voter_rows.h)
 //   machine_sightings    which machines were here: since when, until when
@@ -47,7 +48,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 16;
+constexpr long long kSchema = 17;
 
 constexpr size_t kMarksPerPart = 1024;  // In a row of item_marks.
 
@@ -82,6 +83,7 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"grades", "job, run, grading, task, first_item"},
                              {"judge_jobs", "job, run, judge_job"},
                              {"answers", "model_key, request_digest, owner"},
+                             {"open_votes", "model_key, request_digest, job, run, segment, kind"},
                              {"run_voters", "job, run, machine"},
                              {"distrusted_machines", "machine"},
                              {"machine_sightings", "machine"},

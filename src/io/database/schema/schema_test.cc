@@ -6,8 +6,12 @@
 #include <thread>
 
 #include "io/database/connection/databases_for_test.h"
+#include "io/database/connection/dialect.h"
 #include "io/database/schema/message_text.h"
+#include "io/database/schema/open_vote_rows.h"
+#include "io/database/schema/packed_chunk.h"
 #include "io/database/schema/rows.h"
+#include "roles/open_votes.h"
 #include "wire/pb.h"
 
 namespace muster::io {
@@ -99,6 +103,34 @@ TEST_P(SchemaTest, NamesThatWereThereBecomeKeys) {
   EXPECT_EQ(number("SELECT COUNT(*) FROM jobs WHERE researcher = '\u00e9va'"), 1);
   EXPECT_EQ(number("SELECT COUNT(*) FROM machine_owners WHERE owner = 'ada'"), 3);
   EXPECT_EQ(number("SELECT COUNT(*) FROM machine_sightings WHERE owner = 'ada'"), 1);
+}
+
+TEST_P(SchemaTest, UnfinishedAnswersOfSchema16BecomeOpenVotes) {
+  ASSERT_TRUE(migrate(*connection, 16));
+  soci::session& sql = connection->session();
+  const std::string model(64, 'c'), digest(32, 'd');
+  pb::ItemChunk chunk;
+  pb::ItemResult& item = *chunk.add_results();
+  item.set_request_digest(digest);
+  item.add_votes()->set_machine("m");
+  for (const uint32_t token : {5U, 6U}) {
+    item.add_first_votes()->mutable_segment()->add_token_ids(token);
+    item.add_first_votes()->set_machine("m");
+  }
+  const std::string packed = pack_chunk(sql, "a", 2, chunk);
+  sql << "INSERT INTO item_blobs (job, run, task, chunk, first, count, at_ms, data) VALUES "
+         "('a', 2, 't', -1, -1, 1, 1, "
+      << binary_literal(sql, packed) << ")";
+  sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
+         "VALUES ("
+      << binary_literal(sql, std::string(32, '\xcc')) << ", " << binary_literal(sql, digest)
+      << ", '0:a:2', 'a', 2, 't', -1, 1)";
+  ASSERT_TRUE(bring_up_to_date(*connection));
+  EXPECT_EQ(number("SELECT COUNT(*) FROM answers") + number("SELECT COUNT(*) FROM item_blobs"), 0);
+  auto parts = read_open_votes(sql, model, {digest})[digest][{"a", 2}];
+  ASSERT_EQ(parts.size(), 2U);
+  read_open_texts(sql, model, {"a", 2}, parts[1]);
+  EXPECT_EQ(roles::responses_of(parts[1].votes(0), parts[1]).at(0).token_ids(0), 6U);
 }
 
 TEST_P(SchemaTest, ANewerOneIsLeftAlone) {

@@ -6,7 +6,6 @@
 #include "base/probe.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
-#include "roles/coordinator/state/first_votes.h"
 #include "wire/envelope.h"
 #include "wire/generation_limits.h"
 #include "wire/results/merge_scores.h"
@@ -34,7 +33,6 @@ size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
 
 void ItemChunks::cut(const Items& items) {
   changed_.assign(items.size(), 0);
-  answered_.assign(items.size(), 0);
   size_t bytes = 0;
   for (const Item& item : items) {
     const size_t own = most_bytes(item, items.frozen().tasks()[item.task].scoring);
@@ -63,7 +61,6 @@ void ItemChunks::extend(const Items& items) {
     by_name_[{items.frozen().tasks().front().task, i}] = i;
     chunks_.push_back({.number = i, .first = i, .begin = i, .end = i + 1, .open = 1});
     changed_.push_back(0);
-    answered_.push_back(0);
   }
 }
 
@@ -92,16 +89,6 @@ void ItemChunks::note(const ItemIndices& changed) {
     } else if (before <= chunk.said) {
       MUSTER_PROBE("a late vote changes what the server keeps of an item");
     }
-    index_news(chunk);
-  }
-}
-
-void ItemChunks::note_answers(const ItemIndices& changed) {
-  for (const uint32_t item : changed) {
-    if (changed_[item] > 0) continue;
-    Chunk& chunk = chunk_of(item);
-    if (chunk.said == chunk.revision) ++chunk.revision;
-    answered_[item] = chunk.revision;
     index_news(chunk);
   }
 }
@@ -209,8 +196,6 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;
     if (chunk.is_whole() || is_new) result = item_result(items.outcome(i), task.scoring, wanted_);
-    if (changed_[i] == 0 && answered_[i] > chunk.committed)
-      result = unfinished_answer(items, i, wanted_);
     if (const auto scores = scores_.find(task.task); scores != scores_.end()) {
       merge_scores(scores->second.items(static_cast<int>(chunk.first + i - chunk.begin)), result);
     }

@@ -20,11 +20,10 @@ namespace muster::roles::coordinator {
 // it. kMostAtOnce are under way. While the server writes a chunk it leaves out what else is said of
 // it, so a late vote waits for the answer.
 //
-// A chunk that still has open items is sent every kBegunEvery with what is new in it, which
-// includes their unfinished answers (roles/stored_answers.h). A job's progress thus outlasts its
-// storage nodes, and people see what has settled. kMostBegun such chunks are in flight. The result
-// does not wait for them. One that is not answered is sent less often, because the database may be
-// slow, or the server may be older than release 4.
+// A chunk that still has open items is sent every kBegunEvery with what is new in it. A job's
+// progress thus outlasts its storage nodes, and people see what has settled. kMostBegun such chunks
+// are in flight. The result does not wait for them. One that is not answered is sent less often,
+// because the database may be slow, or the server may be older than release 4.
 //
 // Where chunks are cut depends on the requests alone, so that what a successor says takes the place
 // of what this coordinator said. A chunk has kMostItems items, and fewer where all that their votes
@@ -50,8 +49,6 @@ class ItemChunks {
   void extend(const Items& items);
   // What came of the items of the job so named has changed (Items::take_changed_results).
   void note(const ItemIndices& changed);
-  // The votes on these items have changed (Items::take_changed_answers).
-  void note_answers(const ItemIndices& changed);
   // The scores of all items of a task, once they are settled. Its chunks are sent again if the
   // scores are new.
   void add_scores(const pb::ItemScores& scores);
@@ -104,9 +101,8 @@ class ItemChunks {
 
   pb::JobKey key_;
   size_t wanted_;
-  std::vector<Chunk> chunks_;       // In item order.
-  std::vector<uint64_t> changed_;   // By item: in which revision of its chunk; 0: it is open.
-  std::vector<uint64_t> answered_;  // The same for its unfinished answer; 0: it has had none.
+  std::vector<Chunk> chunks_;      // In item order.
+  std::vector<uint64_t> changed_;  // By item: in which revision of its chunk; 0: it is open.
   std::map<std::pair<std::string, uint32_t>, size_t> by_name_;  // By task and chunk number.
   std::set<size_t> whole_news_, begun_news_;                    // The chunks with news.
   std::map<std::string, pb::ItemScores> scores_;                // By task.

@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "eval/item.h"
-#include "roles/stored_answers.h"
 #include "wire/bounds.h"
 #include "wire/results/item_marks.h"
 
@@ -279,30 +278,6 @@ TEST_F(ItemChunksTest, OfManyThatHaveBegunAFewAreSaidInTurn) {
                            "task1/5 from 1280: 1 new"}));
 }
 
-TEST_F(ItemChunksTest, FirstVotesOfAllChunksAreSentAsFastAsTheyAreCommitted) {
-  freeze({256 * 6});
-  for (uint32_t chunk = 0; chunk < 6; ++chunk) items_.vote(chunk * 256, vote_of("a", 2));
-  chunks_.note_answers(items_.take_changed_answers());
-  EXPECT_EQ(said(), Names{});
-  now_ += ItemChunks::kBegunEvery;
-  EXPECT_EQ(said().size(), ItemChunks::kMostBegun);
-  for (const char* next : {"task1/4 from 1024: 0 new", "task1/5 from 1280: 0 new"}) {
-    commit_last();
-    EXPECT_EQ(said(), Names{next});
-  }
-  EXPECT_TRUE(is_unfinished_answer(last_.begun().results(0)));
-  EXPECT_EQ(last_.begun().results(1).ByteSizeLong(), 0U);
-
-  // A dispute withdraws it.
-  commit_last();
-  items_.vote(5 * 256, vote_of("b", 2, -1000));
-  chunks_.note_answers(items_.take_changed_answers());
-  now_ += ItemChunks::kBegunEvery;
-  said();
-  EXPECT_FALSE(last_.begun().results(0).request_digest().empty());
-  EXPECT_FALSE(is_unfinished_answer(last_.begun().results(0)));
-}
-
 TEST_F(ItemChunksTest, AnotherServerHearsWhatHasBegunAnew) {
   freeze({9});
   settle(0, 3);
@@ -342,15 +317,6 @@ TEST_F(ItemChunksTest, ARunThatFailsSaysAllThatHasBegunAFewAtATime) {
   EXPECT_EQ(said(), Names{"task1/4 from 1024: 1 new"});
   commit_last();
   EXPECT_EQ(said(), Names{"task1/5 from 1280: 1 new"});
-}
-
-TEST_F(ItemChunksTest, TheFirstVotesOfTheLargestItemsFitIntoAMessage) {
-  freeze({100}, 256);
-  for (uint32_t i = 0; i < 100; ++i) (void)items_.vote(i, vote_of(std::string(64, 'm'), 256));
-  chunks_.note_answers(items_.take_changed_answers());
-  chunks_.say_last();
-  EXPECT_FALSE(said().empty());
-  EXPECT_EQ(last_.begun().results(0).first_votes_size(), 257);
 }
 
 // The largest item there may be, with as many votes as are kept, none of which says the same.

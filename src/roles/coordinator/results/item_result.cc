@@ -46,7 +46,9 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   out.set_agrees(judgement.agrees);
   out.set_late(vote.is_late);
   out.set_reused(vote.is_reused);
-  out.set_charged(judgement.is_outvoted);
+  out.set_charged(judgement.is_charged);
+  out.set_outvoted(judgement.is_outvoted || judgement.is_contested);
+  out.set_contested(judgement.is_contested);
   out.set_same_bits(from_value.same_bits);
   out.set_difference(from_value.largest);
   out.set_allowed(from_value.allowed);
@@ -72,6 +74,8 @@ void merge_vote(pb::ItemVote vote, pb::ItemResult& out) {
     earlier.set_gave_value(earlier.gave_value() || vote.gave_value());
     earlier.set_reused(earlier.reused() && vote.reused());
     earlier.set_charged(earlier.charged() || vote.charged());
+    earlier.set_outvoted(earlier.outvoted() || vote.outvoted());
+    earlier.set_contested(earlier.contested() || vote.contested());
     earlier.set_same_bits(earlier.same_bits() && vote.same_bits());
     return;
   }

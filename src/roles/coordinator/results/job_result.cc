@@ -148,14 +148,24 @@ bool has_contested_vote(const Item* item) {
          });
 }
 
-std::string note_on_contests(std::span<const Item> items) {
-  const auto count = std::ranges::count_if(items, [](const Item& item) {
-    return std::ranges::any_of(item.parts(), has_contested_vote);
-  });
-  if (count == 0) return "";
-  return "in " + std::to_string(count) + " of " + std::to_string(items.size()) +
-         " items one owner's machines outvoted another owner, and either may be wrong; add a third "
-         "owner's machine and use --force";
+void add_contests(const Items& items, std::span<const Item> own, pb::TaskResult& out) {
+  int64_t by_one_owner = 0, by_one_vote = 0;
+  for (const Item& item : own) {
+    const std::vector<const Item*> parts = item.parts();
+    const auto part = std::ranges::find_if(parts, has_contested_vote);
+    if (part == parts.end() && !items.has_stored_contest(item)) continue;
+    ++((part == parts.end() ? item : **part).votes_at_settling == 1 ? by_one_vote : by_one_owner);
+  }
+  const auto add = [&](int64_t count, const char* words) {
+    if (count > 0)
+      add_note("in " + std::to_string(count) + " of " + std::to_string(own.size()) + words, out);
+  };
+  add(by_one_owner,
+      " items one owner's machines outvoted another owner, and either may be wrong; add a third "
+      "owner's machine and use --force");
+  add(by_one_vote,
+      " items another machine contradicted the only vote, and either may be wrong; use --force "
+      "with --redundancy 2");
 }
 
 // The reference classes come first, in their order. Reused answers can be of others.
@@ -239,7 +249,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   add_votes(own, row.request(), added);
   add_classes(own, items.rules(), added);
   wire::finish_task(row, task, view_of_items(own), added);
-  add_note(note_on_contests(own), added);
+  add_contests(items, own, added);
   add_note(note_on_split_markers(row.model(), task), added);
   add_note(note_on_unanswered(items), added);
   add_tolerance(own, task.scoring, added);

@@ -9,6 +9,7 @@
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/reuse.h"
 #include "roles/coordinator/state/judging.h"
+#include "wire/model/text_cuts.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/result_table.h"
 
@@ -159,12 +160,13 @@ TEST_F(JobResultTest, ReusesOnlyAnswersThatThisJobWouldAccept) {
   Standings standings({});
   standings.set_quarantined({"q1"});
 
-  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 3}, standings, items), 0u);
+  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 3}, standings, items).items, 0u);
   EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 2, .distinct_owners = true},
-                          standings, items),
+                          standings, items)
+                .items,
             1u);
   EXPECT_TRUE(items[0].is_reused);
-  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 2}, standings, items), 1u);
+  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 2}, standings, items).items, 1u);
   EXPECT_TRUE(items[1].is_reused);
   EXPECT_FALSE(items[4].is_reused);
 
@@ -218,6 +220,22 @@ TEST_F(JobResultTest, CountsACutPromptThatOnlyTheNewerOfTwoVotersReports) {
     settle(item, true);
   }
   EXPECT_TRUE(result().tasks(0).note().starts_with("note 1; 1 of 2 prompts were cut"));
+}
+
+TEST_F(JobResultTest, ACutPromptDoesNotHideACacheCut) {
+  freeze({2});
+  for (const uint32_t item : {0u, 1u}) {
+    Vote vote{"a", "a", sha256("a"), "A", answer(true)};
+    vote.responses[0].set_cut_to(item == 0 ? 64 : 40);
+    vote.responses[0].set_filled_context(item == 1);
+    items.settle(item, vote, 1);
+    items.acknowledge(item);
+  }
+  const pb::TaskResult task = result().tasks(0);
+  EXPECT_EQ(task.cut_prompts(), 1);
+  EXPECT_EQ(task.cut_to(), 64u);
+  EXPECT_EQ(task.cache_cuts(), 1);
+  EXPECT_TRUE(wire::has_cache_cuts(task));
 }
 
 TEST_F(JobResultTest, NamesTheClassesOfAllAnswersTheModelAndTheTime) {

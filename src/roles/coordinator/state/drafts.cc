@@ -60,8 +60,8 @@ std::vector<std::string> repaired_voters(const Item& item, const Vote& vote) {
   if (item.repairs >= TextCheck::kMaxRepairs) return {};
   std::vector<std::string> machines;
   for (const Vote& earlier : item.votes.all()) {
-    if (!earlier.is_reused && vote.rejected(earlier.text) && !vote.refuted(earlier.text) &&
-        is_same_model(vote, earlier)) {
+    if (earlier.machine != vote.machine && vote.rejected(earlier.text) &&
+        !vote.refuted(earlier.text) && is_same_model(vote, earlier)) {
       machines.push_back(earlier.machine);
     }
   }
@@ -74,7 +74,7 @@ std::vector<std::string> voters_to_ask_again(const Item& item) {
   const Vote& latest = *drafts_of(item).back();
   std::vector<std::string> machines;
   for (const Vote& vote : item.votes.all()) {
-    if (!is_same_model(vote, latest)) return {};
+    if (!is_same_model(vote, latest) || vote.refuted(latest.text)) return {};
     if (vote.text != latest.text) machines.push_back(vote.machine);
   }
   return machines;

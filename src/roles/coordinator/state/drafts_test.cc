@@ -465,9 +465,17 @@ TEST_F(OneLongTextTest, AThirdMachineWithinTheQuorumWaitGetsTheGeneratorCharged)
 TEST_F(OneLongTextTest, MachinesThatKeepRefutingEachOtherFailTheItem) {
   ask_and_reply("a1", generated({0}));
   ask_and_reply("b1", generated({1}));
+  ASSERT_EQ(wait(kWait), "");
+  ask_and_reply("a1", generated({0}));
+  EXPECT_THAT(wait(kWait), testing::HasSubstr("a1, b1 do not agree"));
+}
+
+TEST_F(OneLongTextTest, MachinesThatKeepGivingNewTextsFailTheItem) {
+  ask_and_reply("a1", generated({0}));
+  ask_and_reply("b1", generated({1}));
   for (uint32_t i = 0; i < TextCheck::kMaxRepairs; ++i) {
     ASSERT_EQ(wait(kWait), "");
-    ask_and_reply(i % 2 == 0 ? "a1" : "b1", generated({i % 2}));
+    ask_and_reply(i % 2 == 0 ? "a1" : "b1", generated({i + 2}));
   }
   EXPECT_THAT(wait(kWait), testing::HasSubstr("a1, b1 do not agree"));
 }

@@ -5,6 +5,8 @@
 
 #include "roles/coordinator/state/drafts.h"
 #include "roles/coordinator/state/judging.h"
+#include "roles/open_votes.h"
+#include "roles/stored_answers.h"
 #include "wire/generation_limits.h"
 #include "wire/model/text_cuts.h"
 #include "wire/segments.h"
@@ -49,17 +51,12 @@ void describe_segment(pb::Response segment, const pb::Response& whole, pb::First
   *out.mutable_segment() = as_stored(std::move(segment));
 }
 
-// What is stored of one item or segment. Without voters there is nothing.
-struct StoredPart {
-  std::vector<pb::Response> responses;
-  std::vector<const pb::FirstVote*> voters;
-};
-
-StoredPart part_of_settled(const pb::ItemResult& result, const Item& item) {
+// Empty unless one vote has settled this item or segment.
+std::vector<pb::Response> settled_responses(const pb::ItemResult& result, const Item& item) {
   const auto number = static_cast<int>(item.segment);
   if (number >= result.first_votes_size()) return {};
+  if (!item.generates()) return {result.responses().begin(), result.responses().end()};
   const pb::FirstVote& stored = result.first_votes(number);
-  if (!item.generates()) return {{result.responses().begin(), result.responses().end()}, {&stored}};
   const pb::Response& whole = result.responses(0);
   const auto& ids = whole.token_ids();
   pb::Response segment = stored.segment();
@@ -69,71 +66,60 @@ StoredPart part_of_settled(const pb::ItemResult& result, const Item& item) {
   segment.mutable_token_ids()->Add(ids.begin() + begin, ids.begin() + end);
   segment.mutable_text()->insert(
       0, text_from(whole, segment.text_offset()).substr(0, stored.shared_bytes()));
-  return {{std::move(segment)}, {&stored}};
+  return {std::move(segment)};
 }
 
-StoredPart part_of_unfinished(const pb::ItemResult& result, const Item& item) {
-  StoredPart part;
-  google::protobuf::RepeatedField<uint32_t> earlier_tokens;
-  uint32_t number = 0;
-  for (const pb::FirstVote& entry : result.first_votes()) {
-    if (!entry.has_segment()) {
-      part.voters.push_back(&entry);
-      continue;
-    }
-    if (!part.voters.empty()) {
-      if (number == item.segment) break;
-      for (const pb::Response& response : part.responses)
-        earlier_tokens.MergeFrom(response.token_ids());
-      part = {};
-      ++number;
-    }
-    part.responses.push_back(entry.segment());
-  }
-  return number == item.segment && follows_tokens(item, earlier_tokens) ? part : StoredPart();
+pb::OpenVotes part_of_settled(const pb::ItemResult& result, const Item& item) {
+  pb::OpenVotes part;
+  std::vector<pb::Response> responses = settled_responses(result, item);
+  if (responses.empty()) return part;
+  const pb::FirstVote& first = result.first_votes(static_cast<int>(item.segment));
+  const auto voter =
+      std::find_if(result.votes().begin(), result.votes().end(),
+                   [&](const auto& one) { return one.machine() == first.machine(); });
+  if (voter == result.votes().end()) return part;
+  pb::StoredVote& vote = *part.add_votes();
+  vote.set_machine(voter->machine());
+  vote.set_owner(voter->owner());
+  vote.set_numeric_class(voter->numeric_class());
+  vote.set_model_digest(first.model_digest());
+  vote.set_tolerance(first.tolerance());
+  vote.set_reused(voter->reused());
+  set_responses(std::move(responses), vote, part);
+  return part;
 }
 
-// The item, or the segments that its text has so far.
-std::vector<const Item*> parts_so_far(const Items& items, const Item& item) {
-  if (!item.segments.empty()) return item.segments;
-  std::vector<const Item*> parts;
-  for (const Item* part = &item; part != nullptr; part = part->previous)
-    parts.insert(parts.begin(), part);
-  while (const Item* next = items.texts().next_ahead(*parts.back(), items.frozen().stride()))
-    parts.push_back(next);
-  return parts;
+pb::OpenVotes part_of(const pb::ItemResult& result, const Item& item) {
+  if (!result.responses().empty()) return part_of_settled(result, item);
+  const auto among = [&](const auto& parts) {
+    const auto found = std::find_if(parts.begin(), parts.end(), [&](const pb::OpenVotes& part) {
+      return part.segment() == item.segment && part.segment_digest() == item.digest();
+    });
+    return found == parts.end() ? pb::OpenVotes() : *found;
+  };
+  return is_unfinished_answer(result) ? among(from_unfinished_answer(result))
+                                      : among(result.open_votes());
 }
 
-// The vote that stands for the part, and then those that agree with it. A check that cannot be
-// verified is left out, because nothing would show that later.
-std::vector<const Vote*> standing_votes(const Items& items, const Item& part, size_t wanted) {
-  const auto& all = part.votes.all();
-  const auto value = std::ranges::find(all, part.value.digest, &Vote::digest);
-  const Vote* first = value == all.end() ? nullptr : &*value;
-  if (!part.is_settled() && !part.votes.disputed()) first = part.first_answer(items.rules_of(part));
-  if (first == nullptr || first->is_late || wire::is_cut_by_cache(first->responses.front()))
-    return {};
-  std::vector<const Vote*> votes = {first};
-  for (const Vote& vote : all) {
-    const bool is_weak = vote.took_draft() && vote.responses.front().logprobs().empty();
-    if (&vote == first || vote.is_late || is_weak || votes.size() >= wanted) continue;
-    if (vote.choices == first->choices && agree(*first, vote, part.votes.tolerance()))
-      votes.push_back(&vote);
-  }
-  return votes;
-}
-
-void list_voter(const Vote& vote, pb::ItemResult& result) {
-  auto& votes = *result.mutable_votes();
-  const auto known = std::find_if(votes.begin(), votes.end(),
-                                  [&](const auto& one) { return one.machine() == vote.machine; });
-  if (known != votes.end()) return known->set_reused(known->reused() && vote.is_reused);
-  pb::ItemVote& voter = *votes.Add();
-  voter.set_machine(vote.machine);
-  voter.set_owner(vote.owner);
-  voter.set_numeric_class(vote.numeric_class);
-  voter.set_agrees(true);
-  voter.set_reused(vote.is_reused);
+Vote restored_vote(const pb::StoredVote& stored, std::vector<pb::Response> responses,
+                   const Item& item) {
+  Vote vote;
+  vote.machine = stored.machine();
+  vote.owner = stored.owner();
+  // Without its record's digest, every coordinator derives the same.
+  vote.digest = Digest::from_bytes(stored.digest()).value_or(sha256(vote.machine + item.digest()));
+  vote.numeric_class = stored.numeric_class();
+  vote.model_digest = stored.model_digest();
+  vote.tolerance = stored.tolerance();
+  vote.is_late = stored.late();
+  vote.is_reused = stored.reused();
+  vote.has_shared_numbers = stored.has_shared_numbers();
+  vote.choices = choices_of(item.for_scoring(), responses);
+  if (item.generates()) vote.text = tokens_hash(responses.front());
+  vote.drafts.assign(stored.drafts().begin(), stored.drafts().end());
+  vote.could_copy = stored.could_copy();
+  vote.responses = std::move(responses);
+  return vote;
 }
 
 }  // namespace
@@ -154,27 +140,34 @@ void describe_first_votes(const Item& item, pb::ItemResult& result) {
   }
 }
 
-pb::ItemResult unfinished_answer(const Items& items, uint32_t index, size_t wanted) {
-  const Item& item = items.outcome(index);
-  pb::ItemResult result;
-  result.set_request_digest(std::string(item.facts->digest.view()));
-  google::protobuf::RepeatedField<uint32_t> tokens;
-  for (const Item* part : parts_so_far(items, item)) {
-    const std::vector<const Vote*> votes = standing_votes(items, *part, wanted);
-    // A segment that is ahead may follow tokens that have just been replaced.
-    if (votes.empty() || !follows_tokens(*part, tokens) ||
-        result.ByteSizeLong() > wire::kMaxTextBytesSoFar)
-      break;
-    for (pb::Response& response : votes.front()->responses.whole()) {
-      tokens.MergeFrom(response.token_ids());
-      *result.add_first_votes()->mutable_segment() = as_stored(std::move(response));
-    }
-    for (const Vote* vote : votes) {
-      add_voter(*vote, *result.add_first_votes());
-      list_voter(*vote, result);
-    }
+pb::OpenVotes stored_votes(const Item& item) {
+  pb::OpenVotes part;
+  part.set_request_digest(std::string(item.facts->digest.view()));
+  part.set_segment(item.segment);
+  part.set_segment_digest(item.digest());
+  part.set_is_disputed(item.votes.disputed());
+  std::vector<const Vote*> votes;
+  for (const Vote& vote : item.votes.all()) {
+    // More room would give another text.
+    if (!wire::is_cut_by_cache(vote.responses.front())) votes.push_back(&vote);
   }
-  return result;
+  std::ranges::sort(votes, {}, &Vote::arrival);
+  for (const Vote* vote : votes) {
+    pb::StoredVote& stored = *part.add_votes();
+    stored.set_machine(vote->machine);
+    stored.set_owner(vote->owner);
+    stored.set_digest(std::string(vote->digest.view()));
+    stored.set_numeric_class(vote->numeric_class);
+    stored.set_model_digest(vote->model_digest);
+    stored.set_tolerance(vote->tolerance);
+    stored.mutable_drafts()->Add(vote->drafts.begin(), vote->drafts.end());
+    stored.set_late(vote->is_late);
+    stored.set_reused(vote->is_reused);
+    stored.set_could_copy(vote->could_copy);
+    stored.set_has_shared_numbers(vote->has_shared_numbers);
+    set_responses(vote->responses.whole(), stored, part);
+  }
+  return part;
 }
 
 std::vector<Vote> FirstVotes::find(const Item& item, size_t job_items) const {
@@ -182,28 +175,18 @@ std::vector<Vote> FirstVotes::find(const Item& item, size_t job_items) const {
   if (found == answers_.end()) return {};
   const pb::ItemResult result = ReusableAnswers(found->second).take().value().result;
   if (result.request_digest() != item.facts->digest.view()) return {};
-  const StoredPart part =
-      result.responses().empty() ? part_of_unfinished(result, item) : part_of_settled(result, item);
-  if (std::ssize(part.responses) != item.request_count()) return {};
+  const pb::OpenVotes part = part_of(result, item);
+  // One of two different votes must not settle the item, and no further machine would be asked.
+  if (part.is_disputed() && wanted_ == 1) return {};
 
   std::vector<Vote> votes;
-  for (const pb::FirstVote* stored : part.voters) {
-    const auto voter =
-        std::find_if(result.votes().begin(), result.votes().end(),
-                     [&](const auto& one) { return one.machine() == stored->machine(); });
-    if (voter == result.votes().end()) break;
-    Vote vote;
-    vote.machine = voter->machine();
-    vote.owner = voter->owner();
-    vote.digest = sha256(vote.machine + item.digest());  // Every coordinator derives the same.
-    // All have the first voter's numbers.
-    vote.numeric_class = votes.empty() ? voter->numeric_class() : votes.front().numeric_class;
-    vote.model_digest = stored->model_digest();
-    vote.tolerance = stored->tolerance();
-    vote.is_reused = true;
-    vote.responses.assign(part.responses.begin(), part.responses.end());
-    vote.choices = choices_of(item.for_scoring(), vote.responses);
-    if (item.generates()) describe_generation(item, {}, vote);
+  for (const pb::StoredVote& stored : part.votes()) {
+    std::vector<pb::Response> responses = responses_of(stored, part);
+    if (std::ssize(responses) != item.request_count()) continue;
+    Vote vote = restored_vote(stored, std::move(responses), item);
+    vote.is_reused |= !is_own_answer(result);
+    // It would settle nothing, and only keep its machine from voting in this run.
+    if (vote.is_reused && vote.is_late && !part.is_disputed()) continue;
     votes.push_back(std::move(vote));
   }
   return votes;

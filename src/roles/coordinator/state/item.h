@@ -52,6 +52,10 @@ struct Item {
   [[nodiscard]] const Vote* first_answer(const VotingRules& rules) const;
   // A machine whose vote was withdrawn has not voted again.
   [[nodiscard]] bool awaits_recheck() const;
+  // A vote that was withdrawn in a deadlock still stands against the others until it is replaced.
+  [[nodiscard]] bool has_open_dispute() const {
+    return votes.disputed() || (was_deadlocked && votes.size() > 0 && awaits_recheck());
+  }
   // The items that were voted on: a whole text's segments, or else itself.
   [[nodiscard]] std::vector<const Item*> parts() const {
     return segments.empty() ? std::vector{this} : segments;
@@ -100,8 +104,9 @@ struct Item {
   bool trusted_alone = false;           // Settled so: one trusted answer was all it wanted.
   bool is_unanswered = false;           // lacks_answer(), as VoteDemand last counted it.
   bool acknowledged = false;
-  bool is_reused = false;  // An earlier job computed its value. It has no votes.
-  std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
+  bool is_reused = false;        // An earlier job computed its value. It has no votes.
+  bool had_reused_vote = false;  // Its researcher could know the answer from another run.
+  std::string chosen;            // Disputed, or failed before: who is to vote next, by lot.
   Instant chosen_until{};
   bool has_failed = false;     // It gets no value under this epoch. See ItemFailures.
   bool is_impossible = false;  // As in pb::ItemResult.

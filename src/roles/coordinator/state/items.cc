@@ -68,11 +68,24 @@ void Items::recount(uint32_t index, bool by_machine) {
 
 void Items::refresh_votes_of(const std::string& machine) {
   for (Item& item : items_) {
-    if (item.votes.has(machine)) demand_.refresh(item);
+    if (item.votes.find(machine) != nullptr) demand_.refresh(item);
   }
 }
 
 ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
+  Item& item = at(index);
+  if (item.is_open() && item.votes.has_reused(vote.machine)) {
+    MUSTER_PROBE("a machine replaces its vote from another run");
+    item.votes.withdraw(vote.machine, rules_of(item));
+  }
+  const ItemVotes::Added added = add_vote(index, std::move(vote));
+  if (added == ItemVotes::Added::kNew) changed_answers_.insert(place_of(index));
+  return added;
+}
+
+void Items::restore_vote(uint32_t index, Vote vote) { (void)add_vote(index, std::move(vote)); }
+
+ItemVotes::Added Items::add_vote(uint32_t index, Vote vote) {
   Item& item = at(index);
   const std::string numeric_class = vote.numeric_class;
   const bool is_reused = vote.is_reused;
@@ -82,15 +95,8 @@ ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   if (added != ItemVotes::Added::kNew) return added;
   progress_.note_answer(item.task);
   item.max_batch = UINT32_MAX;
-  if (item.votes.disputed() && !item.is_settled()) {
-    std::vector<std::string> reused;
-    for (const Vote& one : item.votes.all()) {
-      if (one.is_reused) reused.push_back(one.machine);
-    }
-    for (const std::string& machine : reused) item.votes.withdraw(machine, rules_of(item));
-  }
+  item.had_reused_vote |= is_reused;
   if (!is_reused) progress_.note_class(numeric_class);
-  if (!is_reused) changed_answers_.insert(place_of(index));
   const Item& result = items_[place_of(index)];
   if (result.acknowledged && !result.is_settled_segment()) changed_results_.insert(place_of(index));
   if (item.is_ahead) item.earlier_tokens = std::vector<uint32_t>();
@@ -208,6 +214,12 @@ Responses Items::answer_of(const Item& item) const {
   if (item.segment == 0 && !item.continued_text)
     return item.first_answer(rules_of(item))->responses;
   return {texts_.text_so_far(item, frozen_.stride(), rules_of(item))};
+}
+
+bool Items::has_stored_contest(const Item& item) const {
+  const auto found = stored_contests_.find(item.index());
+  return found != stored_contests_.end() && item.is_settled() &&
+         (found->second > 1 || item.votes_at_settling == 1);
 }
 
 void Items::acknowledge_text(uint32_t place) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <span>
@@ -44,9 +45,10 @@ class Items {
   // What is enough may have changed for the items that the machine has voted on.
   void refresh_votes_of(const std::string& machine);
 
-  // On an open item, a reused vote that another contradicts is withdrawn. Otherwise one stored
-  // mistake could deadlock the item in every later run.
+  // On an open item, it replaces a reused vote of its machine.
   ItemVotes::Added vote(uint32_t index, Vote vote);
+  // The same for a vote from the database, which does not have to be stored again.
+  void restore_vote(uint32_t index, Vote vote);
   // The machine's vote does not count any more; whether it had one.
   bool distrust(uint32_t index, const std::string& machine);
   // The item is as if nobody had answered it.
@@ -62,6 +64,8 @@ class Items {
   void settle(uint32_t index, Vote value, size_t votes, bool trusted_alone = false);
   // Settles and acknowledges an open item (checked) with an earlier job's value, without a record.
   void reuse(uint32_t index, Vote value, size_t votes);
+  // The item's stored answer, which has so many votes, had a contested vote against it.
+  void note_stored_contest(uint32_t index, size_t votes) { stored_contests_[index] = votes; }
   // Replaces the first settled segment by the next one, which it returns, or by the whole text.
   [[nodiscard]] const Item* continue_text();
   // Reviews one text whose votes have changed; there must be one (has_changed_text()). It drops the
@@ -85,8 +89,7 @@ class Items {
   // What came of these is other than when it was last asked: they were acknowledged or have failed,
   // or somebody has voted since.
   [[nodiscard]] ItemIndices take_changed_results() { return std::exchange(changed_results_, {}); }
-  // The job's items that have gained or lost a vote since it was last asked. Stored votes are no
-  // gain.
+  // The job's items that have gained or lost a vote since it was last asked.
   [[nodiscard]] ItemIndices take_changed_answers() { return std::exchange(changed_answers_, {}); }
 
   // By the index in leases and records, which may be a segment's (see LongTexts).
@@ -107,6 +110,8 @@ class Items {
   [[nodiscard]] bool is_answered(const Item& item) const;
   // That answer. Empty if the item has failed.
   [[nodiscard]] Responses answer_of(const Item& item) const;
+  // Whether note_stored_contest() applies: the item is settled, and no further vote has decided it.
+  [[nodiscard]] bool has_stored_contest(const Item& item) const;
   [[nodiscard]] const VotingRules& rules() const { return rules_; }
   [[nodiscard]] const VotingRules& rules_of(const Item& item) const {
     return item.by_machine ? rules_by_machine_ : rules_;
@@ -122,6 +127,7 @@ class Items {
  private:
   Item& at(uint32_t index) { return const_cast<Item&>((*this)[index]); }
   [[nodiscard]] uint32_t place_of(uint32_t index) const { return index % frozen_.stride(); }
+  ItemVotes::Added add_vote(uint32_t index, Vote vote);
   void acknowledge_text(uint32_t place);
   void on_changed(Item& item);
 
@@ -134,6 +140,7 @@ class Items {
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
   ItemIndices changed_results_, changed_answers_;
+  std::map<uint32_t, size_t> stored_contests_;
   ItemIndices changed_texts_;  // By place.
 };
 

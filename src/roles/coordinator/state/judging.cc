@@ -59,10 +59,23 @@ Judgement compare_with_value(const Item& item, const Vote& vote) {
   return judgement;
 }
 
+// No third vote limits the tolerance, so either machine's measurement excuses a difference.
+bool contradicts_only_vote(const Item& item, const Vote& vote) {
+  const auto only = std::ranges::find(item.votes.all(), item.value.digest, &Vote::digest);
+  const Vote& value = only == item.votes.all().end() ? item.value : *only;
+  if (item.generates() && is_same_model(value, vote)) {
+    const uint64_t text = tokens_hash(value.responses.whole().front());
+    if (vote.text != text) return vote.refuted(text) || value.refuted(vote.text);
+  }
+  return !agree(value, vote, std::max({kMinTolerance, value.tolerance, vote.tolerance}));
+}
+
 }  // namespace
 
 Judgement judgement_of(const Item& item, const Vote& vote) {
   Judgement judgement = compare_with_value(item, vote);
+  if (!judgement.agrees && item.votes_at_settling == 1)
+    judgement.is_contested = contradicts_only_vote(item, vote);
   if (!judgement.is_outvoted) return judgement;
   std::set<std::string> owners;
   for (const Vote& other : item.votes.all()) {
@@ -70,6 +83,8 @@ Judgement judgement_of(const Item& item, const Vote& vote) {
   }
   judgement.is_contested = owners.size() == 1 && !owners.contains(vote.owner);
   judgement.is_outvoted = !judgement.is_contested;
+  judgement.is_charged = judgement.is_outvoted && !vote.is_reused &&
+                         std::ranges::none_of(item.votes.all(), &Vote::has_shared_numbers);
   return judgement;
 }
 

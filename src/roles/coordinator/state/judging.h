@@ -10,8 +10,11 @@ struct Judgement {
   bool agrees = false;
   // It disagrees, and an honest machine cannot be that far off. A vote can also be neither.
   bool is_outvoted = false;
-  // Instead of that: only the machines of one other owner contradict it, so either may be wrong.
+  // Instead of that: only one vote, or only the machines of one other owner, contradict it. Either
+  // side may be wrong.
   bool is_contested = false;
+  // It is outvoted, its machine gave it in this run, and each vote has its own machine's numbers.
+  bool is_charged = false;
 };
 
 // `item` is settled; `vote` may be one of its votes, or a new one. Pure.

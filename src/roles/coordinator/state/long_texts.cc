@@ -74,6 +74,7 @@ void LongTexts::advance(Item& item, uint32_t job_items) {
   MUSTER_CHECK(ahead.mapped().request_digest == item.request_digest);
   item.votes = std::move(ahead.mapped().votes);
   item.first = std::move(ahead.mapped().first);
+  item.had_reused_vote = ahead.mapped().had_reused_vote;
   item.continued_text = ahead.mapped().continued_text;
   item.waits_to_settle = ahead.mapped().waits_to_settle;
   if (const auto next = ahead_.find(item.index() + job_items); next != ahead_.end())

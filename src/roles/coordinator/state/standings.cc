@@ -29,7 +29,7 @@ void Standings::charge(Instant now, uint32_t item, const std::string& machine,
 
 void Standings::on_contested(uint32_t item, const std::string& machine) {
   judged_.emplace(item, machine);
-  standings_[machine] = {.charged = true};
+  doubt(machine);
 }
 
 void Standings::on_noted(const pb::ChargeNoted& noted) {

@@ -38,6 +38,8 @@ class Standings {
               const std::string& difference);
   // It may be wrong. It is not charged, but must earn the right to answer alone again.
   void on_contested(uint32_t item, const std::string& machine);
+  // The same, without an item.
+  void doubt(const std::string& machine) { standings_[machine] = {.charged = true}; }
   void on_noted(const pb::ChargeNoted& noted);
   // What the server knows of it from before this job. Whether it is trusted now and was not, or
   // the other way round.

@@ -273,6 +273,11 @@ const Vote* ItemVotes::find(const std::string& machine) const {
   return found == votes_.end() ? nullptr : &*found;
 }
 
+bool ItemVotes::has_reused(const std::string& machine) const {
+  const Vote* vote = find(machine);
+  return vote != nullptr && vote->is_reused;
+}
+
 bool ItemVotes::has_owner(const std::string& owner) const {
   return std::any_of(votes_.begin(), votes_.end(),
                      [&](const Vote& vote) { return vote.owner == owner; });

@@ -24,7 +24,9 @@ struct Vote {
   double tolerance = 0;  // As its engine measured it; 0: not measured.
   uint64_t choices = 0;  // Identifies the choices that the metrics take from its responses.
   uint32_t arrival = 0;  // Its position among the item's votes, in the order they came.
-  bool is_reused = false;  // It is from an earlier run, has no record, and is not judged.
+  bool is_reused =
+      false;  // It is from another run, so its machine is neither credited nor charged.
+  bool has_shared_numbers = false;  // As in pb::StoredVote.
 
   // The members below describe a generation. Texts are named by tokens_hash() (drafts.h).
   uint64_t text = 0;
@@ -124,7 +126,12 @@ class ItemVotes {
   [[nodiscard]] bool disputed() const { return verdict_.disputed; }
   // That the votes are compared with.
   [[nodiscard]] double tolerance() const { return tolerance_; }
-  [[nodiscard]] bool has(const std::string& machine) const { return machines_.contains(machine); }
+  // The machine has voted and may not vote again. It may if its vote is a reused one in a dispute:
+  // otherwise one stored mistake could deadlock the item in every later run.
+  [[nodiscard]] bool has(const std::string& machine) const {
+    return machines_.contains(machine) && !(disputed() && has_reused(machine));
+  }
+  [[nodiscard]] bool has_reused(const std::string& machine) const;
   [[nodiscard]] const Vote* find(const std::string& machine) const;  // Null: none that counts.
   [[nodiscard]] bool has_owner(const std::string& owner) const;
   // Of the machines that agree with an answer that most agree with; a set for each such answer.

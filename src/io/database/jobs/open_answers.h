@@ -1,0 +1,51 @@
+#pragma once
+
+#include <soci/soci.h>
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/database/schema/open_vote_rows.h"
+#include "wire/model/reuse_scope.h"
+#include "wire/pb.h"
+#include "wire/records/run_key.h"
+
+namespace muster::io {
+
+// Finds the stored votes on open items that a run may use: its own, and those of its researcher's
+// runs that have ended (docs/internals/reuse.md). The methods throw what SOCI throws.
+class OpenAnswers {
+ public:
+  // `own` is the run that asks. `sql` outlives the object.
+  OpenAnswers(soci::session& sql, wire::ReuseScope scope, wire::RunKey own, bool only_own)
+      : sql_(sql), scope_(std::move(scope)), own_(std::move(own)), only_own_(only_own) {}
+
+  // Prepares find() for these digests instead of earlier ones. There is at least one.
+  void locate(const std::vector<std::string>& digests) {
+    located_ = read_open_votes(sql_, scope_.model, digests);
+  }
+
+  // An item with the `open_votes` of one run, which is the own or else the latest. It has none if
+  // no run has a vote that counts.
+  [[nodiscard]] pb::ItemResult find(const std::string& digest, bool of_other_runs);
+
+ private:
+  struct Source {
+    pb::JobRow row;  // Abridged. Empty if there is no such run.
+    std::set<std::string> revoked;
+  };
+  const Source& source_of(const wire::RunKey& run);
+  pb::ItemResult read(const wire::RunKey& run, std::vector<pb::OpenVotes> parts);
+
+  soci::session& sql_;
+  wire::ReuseScope scope_;
+  wire::RunKey own_;
+  bool only_own_;
+  std::map<std::string, OpenVotesByRun> located_;
+  std::map<wire::RunKey, Source> sources_;
+};
+
+}  // namespace muster::io
