@@ -1,6 +1,7 @@
 #include "sim/simulation.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/world/history.h"
 #include "sim/world/process.h"
@@ -45,6 +46,27 @@ void await_repair(World& world, size_t runs) {
     if (left < missing) limit = world.now() + round;
     missing = std::min(missing, left);
   }
+}
+
+int64_t runs_of(const JobPlan& job) { return job.force ? 2 : 1; }
+
+// Storage nodes compare their records for ever, and a copy or a repair may still be under way. Such
+// a read is pending only while records flow, and a copy that never ends is a leak too.
+size_t count_leaks(World& world, const Node& node, const uint64_t& records_fed) {
+  constexpr Duration kQuiet = seconds(10), kLongestCopy = seconds(180);
+  const Instant limit = world.now() + kLongestCopy;
+  Instant fed_at = world.now();
+  while (node.process->driver().pending() > 0 && world.now() < std::min(fed_at + kQuiet, limit)) {
+    const uint64_t before = records_fed;
+    world.agenda.run_until(world.now() + milliseconds(1300));
+    if (records_fed != before) fed_at = world.now();
+  }
+  return node.process->driver().pending();
+}
+
+bool takes_machine_away(FaultKind kind) {
+  return kind == FaultKind::kKill || kind == FaultKind::kWipe || kind == FaultKind::kLeave ||
+         kind == FaultKind::kLenderPauses || kind == FaultKind::kUnplug;
 }
 
 }  // namespace
@@ -258,8 +280,9 @@ Simulation::Verdict Simulation::spins() {
 }
 
 // An item fails only after it has crashed every machine twice by itself, and perhaps once in a
-// longer lease. Each crash costs that machine a pause, and may cost a load of the model.
-Duration Simulation::time_for_crashes() const {
+// longer lease. Each crash costs that machine a pause, and may cost a load of the model. A machine
+// that only reports progress holds the item for as long as it may instead.
+Duration Simulation::time_for_crashes(bool crawls) const {
   constexpr int64_t kCrashesPerMachine = 3;
   constexpr Duration kPause = milliseconds(2500);
   if (!plan_.some_items_crash) return {};
@@ -267,8 +290,9 @@ Duration Simulation::time_for_crashes() const {
   for (const NodePlan& node : plan_.nodes)
     loading = std::max(loading, node.reloads ? node.loading : Duration());
   int64_t items = 0;
-  for (const JobPlan& job : plan_.jobs) items += job.items * std::ssize(job.tasks);
-  return (kPause + loading) * kCrashesPerMachine * (items / kCrashingItemEvery);
+  for (const JobPlan& job : plan_.jobs) items += job.items * std::ssize(job.tasks) * runs_of(job);
+  const Duration attempt = crawls ? kCrawlersHold : kPause + loading;
+  return attempt * kCrashesPerMachine * (items / kCrashingItemEvery + (crawls ? 1 : 0));
 }
 
 Duration Simulation::ends_within() const {
@@ -276,8 +300,9 @@ Duration Simulation::ends_within() const {
     return node.per_item >= kCrawlersHold ||
            std::find(node.acts.begin(), node.acts.end(), Act::kOnlyProgress) != node.acts.end();
   });
-  return kEndsWithin + time_for_crashes() +
-         (crawls ? kCrawlersHold * static_cast<int64_t>(plan_.jobs.size()) : Duration());
+  int64_t runs = 0;
+  for (const JobPlan& job : plan_.jobs) runs += runs_of(job);
+  return kEndsWithin + time_for_crashes(crawls) + (crawls ? kCrawlersHold * runs : Duration());
 }
 
 // A job of this pool, by right: its items crash engines, or those who vote do not agree.
@@ -301,6 +326,25 @@ bool Simulation::was_without_model(const Researcher& researcher) const {
          });
 }
 
+// A dispute fails an item if too few honest machines are left to decide it for the quorum wait.
+bool Simulation::lacked_honest_voters(const Researcher& researcher) {
+  const auto& rows = world_.node("server").database.rows;
+  const auto row = rows.find(researcher.job());
+  if (row == rows.end() || researcher.reason().find("do not agree") == std::string::npos)
+    return false;
+  const Instant end(milliseconds(row->second.ended_at_ms()));
+  const Instant wait_began = end - milliseconds(researcher.plan().quorum_wait_ms);
+  const auto could_vote = [&](const NodePlan& node) {
+    const auto is_absence = [&](const Fault& fault) {
+      return fault.node == node.name && takes_machine_away(fault.kind) && fault.at <= wait_began &&
+             (fault.for_good || fault.until >= wait_began);
+    };
+    return world_.node(node.name).computes() && node.lie.empty() && node.acts.empty() &&
+           node.joins <= wait_began && std::ranges::none_of(plan_.faults, is_absence);
+  };
+  return std::ranges::count_if(plan_.nodes, could_vote) < researcher.plan().redundancy;
+}
+
 Simulation::Verdict Simulation::run() {
   const Instant limit = plan_.healed + ends_within();
   bool over = false;
@@ -319,7 +363,8 @@ Simulation::Verdict Simulation::run() {
     // As many machines as an item wants votes, two at most, are believed that it cannot work.
     const bool believed =
         objectors_[researcher->job()].size() >= std::min<size_t>(2, researcher->plan().redundancy);
-    if (!may_fail() && !flaps && !believed && !was_without_model(*researcher)) {
+    if (!may_fail() && !flaps && !believed && !was_without_model(*researcher) &&
+        !lacked_honest_voters(*researcher)) {
       why_ = "a job failed in a pool without liars and crashes: " + researcher->reason();
       return Verdict::kWrong;
     }
@@ -328,12 +373,17 @@ Simulation::Verdict Simulation::run() {
   for (const NodePlan& planned : plan_.nodes) {  // Two of one key would go on for ever.
     if (!planned.key_of.empty()) world_.kill(world_.node(planned.name));
   }
-  if (!plan_.old_runs.empty()) {
-    world_.agenda.run_until(world_.now() + seconds(30));  // Until the server has noticed the loss.
-    await_copy_of_old_runs();
-    await_repair(world_, plan_.old_runs.size() + plan_.jobs.size());
-  }
   world_.agenda.run_until(world_.now() + seconds(60));
+  // The server has noticed a loss by now. A suspended member may return with the lost records
+  // even later, and the other member then copies them.
+  for (uint64_t view = 0;
+       !plan_.old_runs.empty() && view != world_.server().database.view.number();) {
+    await_copy_of_old_runs();
+    view = world_.server().database.view.number();
+    await_repair(world_, plan_.old_runs.size() + plan_.jobs.size());
+    world_.agenda.run_until(world_.now() + seconds(60));
+    if (world_.server().database.view.members_size() != 2) break;
+  }
   // One that copies nothing is given up a minute after it came, or after the server did.
   const bool joins = !world_.node("server").database.view.joiners().empty();
   if (joins) world_.agenda.run_until(world_.now() + seconds(70));
@@ -348,9 +398,8 @@ Simulation::Verdict Simulation::run() {
                        });
   for (const auto& [name, node] : world_.nodes()) {
     if (!node->process || node->insider || node->disk.hangs || goes_on) continue;
-    if (node->process->driver().pending() == 0) continue;
-    why_ = "nothing leaks: " + name + " still keeps " +
-           std::to_string(node->process->driver().pending()) + " things";
+    if (const size_t leaks = count_leaks(world_, *node, records_fed_); leaks > 0)
+      why_ = "nothing leaks: " + name + " still keeps " + std::to_string(leaks) + " things";
   }
   return why_.empty() ? Verdict::kPassed : Verdict::kWrong;
 }
@@ -371,11 +420,12 @@ void Simulation::on_send(const Node& node, const pb::Envelope& envelope) {
   if (trace_ != nullptr && !envelope.has_heartbeat()) {
     const Node* to = world_.find(envelope.to().machine());
     trace(node, "-> " + (to == nullptr ? pb::Role_Name(envelope.to().role()) : to->name) + "  " +
-                    envelope.ShortDebugString().substr(0, 300));
+                    envelope.ShortDebugString().substr(0, 1000));
   }
   if (!intruders_.empty()) overheard_.note(envelope);
   if (!node.insider) count_words(envelope.GetCachedSize());
   if (envelope.has_grant()) ledger_.on_grant(node, envelope);
+  records_fed_ += static_cast<uint64_t>(envelope.feed().records_size());
   if (node.insider) hear_intruder(envelope);
   note_objection(node, envelope);
   if (envelope.has_put_done()) {

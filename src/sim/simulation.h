@@ -65,7 +65,8 @@ class Simulation final : private Observer {
   [[nodiscard]] bool all_over() const;
   [[nodiscard]] bool may_fail() const;
   [[nodiscard]] bool was_without_model(const Researcher& researcher) const;
-  [[nodiscard]] Duration time_for_crashes() const;
+  [[nodiscard]] bool lacked_honest_voters(const Researcher& researcher);
+  [[nodiscard]] Duration time_for_crashes(bool crawls) const;
   [[nodiscard]] Duration ends_within() const;
   Verdict stuck();
   Verdict spins();
@@ -85,6 +86,7 @@ class Simulation final : private Observer {
   std::vector<std::unique_ptr<Researcher>> researchers_;
   Instant begun_;
   uint64_t digest_ = 0;
+  uint64_t records_fed_ = 0;
   Instant said_since_{};
   uint64_t said_ = 0, said_bytes_ = 0;  // Since then.
 };

@@ -33,6 +33,14 @@ class LoneAnswersAreTrusted final : public Checker {
       distrusted_.try_emplace(save->row.machine(), world_.now());
   }
 
+  // A restored database may be from before a machine lost its trust.
+  void on_database_lost() override {
+    const auto& rows = world_.server().database.machines;
+    std::erase_if(distrusted_, [&](const auto& entry) {
+      return rows.contains(entry.first) && rows.at(entry.first).trusted();
+    });
+  }
+
   void on_stored(const Node&, const roles::RecordChange& change) override {
     for (const KnownRecord* known : ledger_.entries_of(change)) {
       const pb::Settled& settled = known->record.settled();

@@ -30,7 +30,8 @@ class MachinesAreShared final : public Checker {
   void on_database_lost() override { shares_.clear(); }
 
  private:
-  static constexpr Duration kSoon = seconds(10), kOneLease = seconds(120);
+  static constexpr Duration kSoon = seconds(10), kOneLease = seconds(120),
+                            kLongestLease = seconds(600);
   struct Share {  // Of a job.
     std::string coordinator;
     std::set<std::string> has, released;
@@ -136,7 +137,9 @@ class MachinesAreShared final : public Checker {
     }
     for (const auto& [run, share] : shares_) {
       for (const auto& [machine, since] : share.promised) {
-        if (world_.now() < since + kOneLease) continue;
+        // A machine that reports progress may hold a lease for as long as its texts take.
+        const bool crawls = world_.find(machine)->engine.per_item > kOneLease;
+        if (world_.now() < since + (crawls ? kLongestLease : kOneLease)) continue;
         wrong(world_.find(machine)->name + " is to be given back by job " + run.job +
               " and was not within one lease");
       }
