@@ -11,6 +11,17 @@ elseif(MUSTER_WHOLE AND NOT MUSTER_QUICK)
   # A storage node retires from one researcher's job, and does not go to the other researcher.
   muster_test(sim.retiring_store sim_seeds 592951249 1)
   muster_test(sim.failed_item_with_all_classes sim_seeds 346 1)
+  # One seed for each kind of failure that new seeds have shown.
+  foreach(case IN ITEMS stored_vote_contradicted:77101328 trust_in_restored_database:41892340
+      feed_on_shared_link:41892445 stored_text_partly_adopted:41892190 text_of_other_class:77100574
+      too_few_honest_voters:77100092 job_waits_for_store:41892257 open_job_waits_for_store:41892318
+      comparison_is_no_leak:41892054 refuted_text_asked_again:530000176 deferred_message:530001087
+      crawler_and_forced_run:530002794 crawler_holds_lease:530002836 store_returns_late:610000851)
+    string(REPLACE ":" ";" case "${case}")
+    list(GET case 0 name)
+    list(GET case 1 seed)
+    muster_test(sim.${name} sim_seeds ${seed} 1)
+  endforeach()
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
   muster_test(sim.batches sim_seeds 1 1 batches)
   muster_test(sim.conversations sim_seeds 1 1 conversations)
@@ -30,7 +41,8 @@ muster_test(eval.lm_eval_results lm_eval_results_test)
 add_executable(interaction_test)
 muster_sources(interaction_test interaction/commands.cc interaction/stage.cc)
 muster_sources(interaction_test interaction/runner.cc interaction/sweep_test.cc interaction/repeated_job_test.cc
-  interaction/partial_job_test.cc interaction/open_job_test.cc interaction/lopsided_pool_test.cc TESTS)
+  interaction/partial_job_test.cc interaction/open_job_test.cc interaction/lopsided_pool_test.cc
+  interaction/stored_votes_test.cc TESTS)
 target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 # libc comes first for its regcomp(), as in cmake/muster.cmake.
 target_link_libraries(interaction_test PRIVATE -l:libc.so.6 muster_sim source_folder GTest::gmock GTest::gtest_main)
@@ -40,6 +52,7 @@ muster_test(roles.sweep interaction_test --gtest_filter=SimulatedSweep.*)
 muster_test(roles.partial_job interaction_test --gtest_filter=PartialJob.*)
 muster_test(roles.open_job interaction_test --gtest_filter=OpenJob*)
 muster_test(roles.repeated_job interaction_test --gtest_filter=Kinds/RepeatedJob.*)
+muster_test(roles.stored_votes interaction_test --gtest_filter=Kinds/StoredVotes*)
 muster_test(roles.lopsided_pool interaction_test
   --gtest_filter=Shapes/Lopsided.*:ProvisionalScore.*:TrustedRedundancy.*:ReferenceClass.*)
 file(GLOB scripts CONFIGURE_DEPENDS interaction/*.txt)
