@@ -16,7 +16,8 @@ elseif(MUSTER_WHOLE AND NOT MUSTER_QUICK)
       feed_on_shared_link:41892445 stored_text_partly_adopted:41892190 text_of_other_class:77100574
       too_few_honest_voters:77100092 job_waits_for_store:41892257 open_job_waits_for_store:41892318
       comparison_is_no_leak:41892054 refuted_text_asked_again:530000176 deferred_message:530001087
-      crawler_and_forced_run:530002794 crawler_holds_lease:530002836 store_returns_late:610000851)
+      crawler_and_forced_run:530002794 crawler_holds_lease:530002836 store_returns_late:610000851
+      holding_lost:730000308)
     string(REPLACE ":" ";" case "${case}")
     list(GET case 0 name)
     list(GET case 1 seed)

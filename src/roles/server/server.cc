@@ -192,6 +192,8 @@ void Server::on_node_message(Instant now, const pb::Envelope& envelope, Effects&
         nodes_.set_abilities(from, envelope.heartbeat().abilities());
       if (envelope.heartbeat().has_usage()) nodes_.set_usage(from, envelope.heartbeat().usage());
       if (envelope.heartbeat().leaving()) on_leaving(now, from, effects);
+      // Its Holding may have been lost, and it sends one only in reply to a PoolState.
+      if (!loans_.is_known(from)) nodes_.mark_stale(from);
       return;
     case pb::Envelope::kPoolStateSeen:
       return nodes_.see(from, envelope.pool_state_seen().revision(),
