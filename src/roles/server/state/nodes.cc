@@ -60,7 +60,8 @@ void Nodes::excuse(Instant now) {
 void Nodes::see(const std::string& machine, uint64_t revision, bool takes_changes) {
   Node& node = nodes_.at(machine);
   node.takes_changes = takes_changes;
-  node.seen = std::max(node.seen, revision);
+  // A server on a restored database can get a late confirmation of its predecessor's state.
+  if (revision <= revision_) node.seen = std::max(node.seen, revision);
   set_timer(machine, node);
 }
 
