@@ -204,7 +204,12 @@ std::string StorageView::best(Instant now, Among among, bool even_lapsed) const 
 std::string StorageView::choose(Instant now, bool has_none) const {
   std::string chosen = best(now, Among::kIdle);
   if (!has_none) return chosen;
-  if (chosen.empty()) chosen = best(now, Among::kLent);
+  // Lent machines wait for a store too, so idle ones that fail in turn must not keep them out.
+  const std::string lent = best(now, Among::kLent);
+  const auto lapses = [this](const std::string& one) {
+    return pool_.standings.store(one).lapses();
+  };
+  if (chosen.empty() || (!lent.empty() && lapses(lent) < lapses(chosen))) chosen = lent;
   if (chosen.empty()) chosen = best(now, Among::kIdle, true);
   if (chosen.empty()) chosen = best(now, Among::kLent, true);
   return chosen;
