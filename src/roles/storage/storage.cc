@@ -449,7 +449,8 @@ void Storage::send_batch(const pb::Address& reader, const pb::Feed& feed, Effect
                          read_for(reader, request_after(feed, allowed - bytes), effects);
   const bool is_to_joiner = reader.role() == pb::ROLE_STORAGE && !view_.joiners().empty() &&
                             view_.joiners(0).machine() == reader.machine();
-  if (is_to_joiner) sent_copy_.note(feed);
+  const bool is_from_joiner = place_ == Place::kJoining && reader.role() == pb::ROLE_STORAGE;
+  if (is_to_joiner || is_from_joiner) sent_copy_.note(feed);
   pb::Envelope answer = envelope_to(reader);
   *answer.mutable_feed() = feed;
   answer.mutable_feed()->set_continues(continues);
@@ -515,7 +516,7 @@ void Storage::start_copies() {
   const uint64_t joined = view_.joiners().empty() ? 0 : view_.joiners(0).since();
   if (joined != sent_copy_.since()) {
     sent_copy_ = SentCopy(joined);
-    received_bytes_ = reported_bytes_ = 0;
+    received_bytes_ = reported_bytes_ = credited_bytes_ = 0;
     live_copied_before_.reset();
     report_at_.reset();
   }
@@ -539,7 +540,9 @@ void Storage::on_copied_batch(Instant now, const std::string& source, const pb::
   received_bytes_ += bytes;
   Instant& heard = source_heard_.try_emplace(source, now).first->second;
   // A batch crosses the source's link and then this node's, so its copy counts twice.
-  const Duration earned = time_earned(bytes, 1 + copies_.size() + live_.size());
+  // What the source copies from this node meanwhile takes the same two links.
+  const size_t sent = sent_copy_.bytes() - std::exchange(credited_bytes_, sent_copy_.bytes());
+  const Duration earned = time_earned(bytes + sent, 1 + copies_.size() + live_.size());
   heard = feed.at_end() ? now : std::min(now, heard + earned);
 }
 

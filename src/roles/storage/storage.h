@@ -170,6 +170,7 @@ class Storage final : public Role {
   // For pb::CopyProgress, since the view's joiner came.
   SentCopy sent_copy_;
   uint64_t received_bytes_ = 0, reported_bytes_ = 0;
+  uint64_t credited_bytes_ = 0;                // Of sent_copy_, in source_heard_.
   std::optional<WriteId> live_copied_before_;  // Earlier writes have all records of live runs.
   std::optional<Instant> report_at_;
   size_t copied_writes_ = 0;  // Of `writes_`, those with `copied`.
