@@ -125,7 +125,8 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
       item.generates() || is_no_vote(item, vote) ? terms_of(answer) : pb::GrantTerms();
   if (item.generates()) describe_generation(item, terms, vote);
   const LeaseId lease{opened.record.epoch(), terms.lease()};
-  if (item.is_open() && parts_.leases.was_recalled(lease, item.index())) return true;
+  const bool was_recalled = item.is_open() && parts_.leases.was_recalled(lease, item.index());
+  if (was_recalled && !contradicts_a_vote(item, vote)) return true;
   if (is_no_vote(item, vote)) {
     parts_.leasing.release(now, lease, opened.machine, item.index());
     return true;

@@ -61,6 +61,7 @@ class DisagreementsHaveConsequences final : public Checker {
       distrusted_.insert(machines.begin(), machines.end());
     }
     if (envelope.from().role() != pb::ROLE_COORDINATOR) return;
+    if (envelope.has_withdraw()) note_withdrawal(envelope.withdraw());
     for (const pb::SignedRecord& record : envelope.put().records()) note_verdicts(record);
   }
 
@@ -90,6 +91,26 @@ class DisagreementsHaveConsequences final : public Checker {
     std::set<std::string> signatures;                        // Of the verdicts' records.
     size_t read = 0;
   };
+
+  using LeaseKey = std::pair<EpochKey, uint64_t>;
+
+  void note_withdrawal(const pb::Withdraw& withdraw) {
+    EpochKey key = epoch_key(withdraw.key());
+    std::get<2>(key) = withdraw.lease().epoch();
+    withdrawn_.emplace(LeaseKey{key, withdraw.lease().number()}, withdraw);
+  }
+
+  // An answer to a withdrawn text is no vote, unless it contradicts one that the item has then.
+  [[nodiscard]] bool is_withdrawn_text(const pb::Record& record) const {
+    if (record.answer().responses(0).token_ids().empty()) return false;
+    pb::Record terms;
+    terms.ParseFromString(record.answer().grant().body());
+    const auto [first, last] = withdrawn_.equal_range({epoch_key(record), terms.grant().lease()});
+    return std::any_of(first, last, [&](const auto& entry) {
+      const auto& items = entry.second.items();
+      return items.empty() || std::ranges::count(items, record.answer().item()) > 0;
+    });
+  }
 
   void note_stored(const pb::JobRow& row) {
     const auto [epoch, is_new] = epochs_.try_emplace(epoch_key(row));
@@ -136,6 +157,7 @@ class DisagreementsHaveConsequences final : public Checker {
     for (const KnownRecord* answer : known) {
       const Node* author = world_.find(answer->author);
       if (author == nullptr || author->insider || distrusted_.contains(answer->author)) continue;
+      if (is_withdrawn_text(answer->record)) continue;
       if (answer->record.answer().request_digest() == request_digest(known))
         votes.push_back(as_vote(*answer));
     }
@@ -196,6 +218,7 @@ class DisagreementsHaveConsequences final : public Checker {
       std::ranges::any_of(plan_.nodes, [](const NodePlan& node) { return !node.lie.empty(); });
   ReadAnswers answers_{ledger_, [this](const pb::Record& record) { return is_remembered(record); }};
   std::map<EpochKey, Epoch> epochs_;
+  std::multimap<LeaseKey, pb::Withdraw> withdrawn_;
   std::set<std::string> distrusted_;
 };
 

@@ -454,6 +454,16 @@ TEST_F(OneLongTextTest, WithoutAThirdMachineALateRepairIsChecked) {
   EXPECT_EQ(items[0].votes_at_settling, 2u);
 }
 
+TEST_F(DraftsTest, ARecalledAnswerCountsOnlyIfItContradictsAVote) {
+  ask_and_reply("a1", generated({1, 2}));
+  ask("b1");
+  leasing.recall_item(items[0], effects);
+  reply("b1", generated({1, 2}));
+  EXPECT_EQ(items[0].votes.size(), 1u);
+  reply("b1", generated({1, 2}, -900));
+  EXPECT_TRUE(items[0].votes.disputed());
+}
+
 TEST_F(OneLongTextTest, AThirdMachineWithinTheQuorumWaitGetsTheGeneratorCharged) {
   ask_and_reply("a1", generated({9}));
   ask_and_reply("b1", generated({1, 2}));

@@ -60,17 +60,26 @@ Judgement compare_with_value(const Item& item, const Vote& vote) {
 }
 
 // No third vote limits the tolerance, so either machine's measurement excuses a difference.
+bool contradicts(const Item& item, const Vote& vote, const Vote& other) {
+  if (item.generates() && is_same_model(other, vote)) {
+    const uint64_t text = tokens_hash(other.responses.whole().front());
+    if (vote.text != text) return vote.refuted(text) || other.refuted(vote.text);
+  }
+  return !agree(other, vote, std::max({kMinTolerance, other.tolerance, vote.tolerance}));
+}
+
 bool contradicts_only_vote(const Item& item, const Vote& vote) {
   const auto only = std::ranges::find(item.votes.all(), item.value.digest, &Vote::digest);
-  const Vote& value = only == item.votes.all().end() ? item.value : *only;
-  if (item.generates() && is_same_model(value, vote)) {
-    const uint64_t text = tokens_hash(value.responses.whole().front());
-    if (vote.text != text) return vote.refuted(text) || value.refuted(vote.text);
-  }
-  return !agree(value, vote, std::max({kMinTolerance, value.tolerance, vote.tolerance}));
+  return contradicts(item, vote, only == item.votes.all().end() ? item.value : *only);
 }
 
 }  // namespace
+
+bool contradicts_a_vote(const Item& item, const Vote& vote) {
+  return std::ranges::any_of(item.votes.all(), [&](const Vote& other) {
+    return other.machine != vote.machine && contradicts(item, vote, other);
+  });
+}
 
 Judgement judgement_of(const Item& item, const Vote& vote) {
   Judgement judgement = compare_with_value(item, vote);

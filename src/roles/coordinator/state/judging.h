@@ -25,6 +25,9 @@ struct Judgement {
 // draft, or if all votes for those rejected its own.
 Judgement judgement_of(const Item& item, const Vote& vote);
 
+// Whether a new vote differs from another machine's by more than either's tolerance or a near tie.
+bool contradicts_a_vote(const Item& item, const Vote& vote);
+
 // What Vote::choices holds for these responses to the item.
 uint64_t choices_of(const eval::Item& item, const std::vector<pb::Response>& responses);
 
