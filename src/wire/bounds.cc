@@ -401,6 +401,7 @@ const std::vector<Bound> kListedBounds = {
     names("WantWorkers.ready", kMachines),
     list("Lend.loans", kMachines),
     names("Lend.quarantined", kMachines),
+    names("Lend.pardoned", kMachines),
     names("Lend.retiring", kMachines),
     names("Lend.paused", kMachines),
     names("Lend.trusted_machines", kMachines),

@@ -247,5 +247,23 @@ TEST_P(StoredVotes, ThoseOfARemovedMachineStopCountingAtOnce) {
   EXPECT_EQ(count_unsupported({&first}), items_);
 }
 
+TEST_P(StoredVotes, APardonAndATakeoverRestoreNoVoteFromTheRecords) {
+  Node& first = join("first", "ann");
+  submit();
+  await_first_votes();
+  pb::Envelope call = wire::envelope_to_server();
+  call.mutable_remove_machine()->set_machine(first.machine);
+  ask(call);
+  world_.kill(first);
+  call.mutable_pardon()->set_machine(first.machine);
+  ask(call);
+  world_.kill(world_.node("c"));
+  world_.start(world_.node("c"));
+  join("second", "bob");
+  join("third", "cat");
+  ASSERT_EQ(finish(), pb::JOB_STATE_DONE);
+  EXPECT_EQ(count_unsupported({&first}), items_);
+}
+
 }  // namespace
 }  // namespace muster::sim

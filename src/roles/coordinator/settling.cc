@@ -91,7 +91,9 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   // What was there when this coordinator came was in time, for all that it can know.
   const bool is_late = running_ && !has_lease;
   if (parts_.items.has(index)) return add_vote(now, opened, owner, is_late, effects);
-  if (index >= parts_.items.frozen().index_limit()) return true;
+  if (index >= parts_.items.frozen().index_limit() ||
+      parts_.standings.is_quarantined(opened.machine))
+    return true;
   Answer& early = early_answers_[index].emplace_back(Answer{opened, {}, owner, is_late});
   early.responses = take_responses(*early.opened.record.mutable_answer()->mutable_responses(),
                                    parts_.items.text_store());
@@ -454,9 +456,9 @@ void Settling::hear_standings(Instant now, const pb::Lend& lend, Effects& effect
   for (const std::string& machine :
        parts_.machines.trust.set_listed({listed.begin(), listed.end()}))
     refresh_votes_of(machine);
-  const auto& named = lend.quarantined();
-  for (const std::string& machine :
-       parts_.standings.set_quarantined({named.begin(), named.end()})) {
+  std::set<std::string> named(lend.quarantined().begin(), lend.quarantined().end());
+  if (!running_) named.insert(lend.pardoned().begin(), lend.pardoned().end());
+  for (const std::string& machine : parts_.standings.set_quarantined(std::move(named))) {
     MUSTER_PROBE("a machine is quarantined during a job");
     for (const Item& item : parts_.items) {
       const bool had_voted = !item.is_settled() && parts_.items.distrust(item.index(), machine);
@@ -464,6 +466,8 @@ void Settling::hear_standings(Instant now, const pb::Lend& lend, Effects& effect
     }
     for (const auto& [index, ahead] : parts_.items.texts().ahead())
       (void)parts_.items.distrust(index, machine);
+    for (auto& [index, answers] : early_answers_)
+      std::erase_if(answers, [&](const Answer& early) { return early.opened.machine == machine; });
   }
 }
 

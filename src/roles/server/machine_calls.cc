@@ -65,7 +65,7 @@ void MachineCalls::on_trust(const pb::Envelope& call, Effects& effects) const {
 
 void MachineCalls::on_pardon(const pb::Envelope& call, Effects& effects) const {
   const pb::Pardon& asked = call.pardon();
-  if (!asked.resume()) return standings_.pardon(call.from().machine(), asked, effects);
+  if (!asked.resume()) return standings_.pardon(call.from().machine(), asked, now_ms_, effects);
   const auto target = find_target(call.holder(), asked.acting_for(), asked.machine());
   if (!target) return effects.send.push_back({failed(call, target.error())});
   standings_.resume(call.from().machine(), target->machine, effects);

@@ -273,7 +273,7 @@ TEST_F(NoticesTest, WhatAnOperatorAsksForTwiceIsOneMail) {
     pb::Pardon pardon;
     pardon.set_machine("m1");
     effects = {};
-    standings.pardon("c", pardon, effects);
+    standings.pardon("c", pardon, 1, effects);
     (void)standings.settle(now, {effects.commits.at(0).id, Outcome::kDone, ""}, effects);
     ask(kStartMs + 99'000, Outcome::kDone);
     EXPECT_EQ(told.size(), 2u) << "another time, " << drains;

@@ -251,6 +251,11 @@ void add_distrusted(const Situation& pool, const pb::JobRow& job, pb::Lend& lend
     if (is_distrusted(row) && matters && lend.quarantined_size() < kMostQuarantined)
       lend.add_quarantined(machine);
   }
+  // A pardon restores no vote, and a successor finds the earlier ones among the records.
+  if (job.assignments_size() < 2) return;
+  for (std::string& machine : pool.standings.pardoned_since(job.accepted_at_ms())) {
+    if (lend.pardoned_size() < kMostQuarantined) lend.add_pardoned(std::move(machine));
+  }
 }
 
 std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes, bool with_stores,

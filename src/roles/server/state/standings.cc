@@ -221,7 +221,8 @@ void Standings::add_tallies(const std::vector<pb::Tally>& tallies, const OwnerOf
   }
 }
 
-void Standings::pardon(const std::string& client, const pb::Pardon& pardon, Effects& effects) {
+void Standings::pardon(const std::string& client, const pb::Pardon& pardon, int64_t now_ms,
+                       Effects& effects) {
   pb::Envelope reply = to_client(client);
   auto refuse = [&](Code code, const std::string& why) {
     *reply.mutable_pardon_reply()->mutable_failure() = to_failure({code, why});
@@ -240,6 +241,7 @@ void Standings::pardon(const std::string& client, const pb::Pardon& pardon, Effe
   if (standing.write)
     return refuse(Code::kTryLater, "that machine's record is being updated; try again");
   pb::MachineRow row = standing.row;
+  if (is_distrusted(row)) row.set_pardoned_at_ms(now_ms);
   row.set_strikes(0);
   row.set_quarantined(false);
   forgive_charges(row);
@@ -510,6 +512,15 @@ bool Standings::has_lapsed(Instant now, const std::string& machine) const {
 uint64_t Standings::agreed(const std::string& machine) const {
   const Standing* standing = find(machine);
   return standing == nullptr ? 0 : standing->row.agreed();
+}
+
+std::vector<std::string> Standings::pardoned_since(int64_t since_ms) const {
+  std::vector<std::string> machines;
+  for (const auto& [machine, standing] : standings_) {
+    const int64_t at_ms = standing.row.pardoned_at_ms();
+    if (at_ms != 0 && at_ms >= since_ms) machines.push_back(machine);
+  }
+  return machines;
 }
 
 std::vector<std::string> Standings::named(const std::string& prefix) const {

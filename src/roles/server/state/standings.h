@@ -76,7 +76,8 @@ class Standings {
                    Effects& effects);
   // Answers the client, once it is written, or cannot be, or at once. Of what was seen until then;
   // for outvoted answers it holds until their run is over, whose next coordinator names them again.
-  void pardon(const std::string& client, const pb::Pardon& pardon, Effects& effects);
+  void pardon(const std::string& client, const pb::Pardon& pardon, int64_t now_ms,
+              Effects& effects);
   // The same of one that is to be here no more, or only until it holds nothing. `now_ms`: Unix
   // time. `by_owner` names the owner if the request is theirs; they can then undo it with resume().
   void remove(const std::string& client, const std::string& machine, int64_t now_ms,
@@ -140,6 +141,8 @@ class Standings {
   [[nodiscard]] bool has_lapsed(Instant now, const std::string& machine) const;
   [[nodiscard]] uint64_t agreed(const std::string& machine) const;  // Items in a row.
   [[nodiscard]] std::vector<std::string> named(const std::string& prefix) const;
+  // Those whose votes count again since this Unix time, or a later one.
+  [[nodiscard]] std::vector<std::string> pardoned_since(int64_t since_ms) const;
   // Those that are lent, or let in, no more.
   [[nodiscard]] const std::set<std::string>& excluded() const { return excluded_; }
 

@@ -157,7 +157,7 @@ TEST_F(StandingsTest, APardonForgivesAllAndIsAnsweredWhenWritten) {
   ASSERT_TRUE(standings_.is_quarantined("m1"));
   EXPECT_EQ(standings_.excluded(), std::set<std::string>{"m1"});
   answers();
-  standings_.pardon("c", pardon_of("m"), effects_);
+  standings_.pardon("c", pardon_of("m"), 1, effects_);
   EXPECT_EQ(answers(), 0u);
   const auto settled = settle();
   ASSERT_TRUE(settled);
@@ -172,7 +172,7 @@ TEST_F(StandingsTest, APardonForgivesAllAndIsAnsweredWhenWritten) {
 
 TEST_F(StandingsTest, APardonHoldsForTheRunWhoeverTakesItOver) {
   for (uint32_t item = 0; item < 3; ++item) charge(item);
-  standings_.pardon("c", pardon_of("m1"), effects_);
+  standings_.pardon("c", pardon_of("m1"), 1, effects_);
   settle();
   answers();
   for (uint32_t item = 0; item < 5; ++item) {
@@ -217,7 +217,7 @@ TEST_F(StandingsTest, OneThatIsRemovedIsLetInNoMoreOnceThatIsWritten) {
   EXPECT_FALSE(charge(1)->is_removed) << "not by this row";
   EXPECT_FALSE(standings_.may_be_here("m1"));
   answers();
-  standings_.pardon("c", pardon_of("m1"), effects_);
+  standings_.pardon("c", pardon_of("m1"), 1, effects_);
   EXPECT_TRUE(settle()->is_pardoned);
   EXPECT_TRUE(standings_.may_be_here("m1"));
 }
@@ -258,13 +258,13 @@ TEST_F(StandingsTest, APardonNamesOneMachine) {
   settle();
   answers();
   for (const char* name : {"m", "", "x"}) {
-    standings_.pardon("c", pardon_of(name), effects_);
+    standings_.pardon("c", pardon_of(name), 1, effects_);
     ASSERT_EQ(effects_.send.size(), 1u) << name;
     EXPECT_TRUE(effects_.send[0].envelope.pardon_reply().has_failure()) << name;
     answers();
   }
   standings_.add_charge("coord", charge_of("m2", 2), effects_);
-  standings_.pardon("c", pardon_of("m2"), effects_);
+  standings_.pardon("c", pardon_of("m2"), 1, effects_);
   ASSERT_EQ(effects_.send.size(), 1u);
   EXPECT_EQ(effects_.send[0].envelope.pardon_reply().failure().code(), "try later");
 }
@@ -327,7 +327,7 @@ TEST_F(StandingsTest, WhoIsQuarantinedAlreadyIsBanishedByHisRowToo) {
 TEST_F(StandingsTest, APardonForgivesWhatNoRowSaysYet) {
   standings_.banish("m1", "spoke for others", effects_);
   settle(Outcome::kFailed);
-  standings_.pardon("c", pardon_of("m1"), effects_);
+  standings_.pardon("c", pardon_of("m1"), 1, effects_);
   const auto settled = settle();
   ASSERT_TRUE(settled);
   EXPECT_TRUE(settled->is_pardoned);
@@ -338,7 +338,7 @@ TEST_F(StandingsTest, APardonForgivesWhatNoRowSaysYet) {
 TEST_F(StandingsTest, APardonIsOfWhatWasSeenBefore) {
   for (uint32_t item = 0; item < 3; ++item) charge(item);
   answers();
-  standings_.pardon("c", pardon_of("m1"), effects_);
+  standings_.pardon("c", pardon_of("m1"), 1, effects_);
   standings_.banish("m1", "spoke for others", effects_);
   const auto settled = settle();
   ASSERT_TRUE(settled);
@@ -347,7 +347,7 @@ TEST_F(StandingsTest, APardonIsOfWhatWasSeenBefore) {
   EXPECT_TRUE(standings_.is_banished("m1"));
   settle();
   EXPECT_TRUE(rows_.back().misbehaved());
-  standings_.pardon("c", pardon_of("m1"), effects_);
+  standings_.pardon("c", pardon_of("m1"), 1, effects_);
   settle(Outcome::kFailed);
   ASSERT_EQ(effects_.send.size(), 1u);
   EXPECT_TRUE(effects_.send[0].envelope.pardon_reply().has_failure()) << "it is not pardoned";
@@ -443,7 +443,7 @@ TEST_F(StandingsTest, ADrainIsRememberedAndPardoned) {
   EXPECT_TRUE(effects_.commits.empty()) << "it is";
   pb::Pardon pardon;
   pardon.set_machine("m1");
-  standings_.pardon("c", pardon, effects_);
+  standings_.pardon("c", pardon, 1, effects_);
   EXPECT_TRUE(settle()->is_pardoned);
   EXPECT_TRUE(standings_.draining().empty());
 }
