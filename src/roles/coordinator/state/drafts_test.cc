@@ -454,6 +454,16 @@ TEST_F(OneLongTextTest, WithoutAThirdMachineALateRepairIsChecked) {
   EXPECT_EQ(items[0].votes_at_settling, 2u);
 }
 
+TEST_F(DraftsTest, ALateAnswerSettlesNothingWhileAnotherMachineCanVote) {
+  ask_and_reply("a1", generated({1, 2}));
+  ask("b1");
+  ready({"c1"});
+  leasing.close(lease_of("b1"));
+  reply("b1", generated({1, 2}));
+  EXPECT_EQ(items[0].votes.size(), 2u);
+  EXPECT_FALSE(items[0].is_settled());
+}
+
 TEST_F(DraftsTest, ARecalledAnswerCountsOnlyIfItContradictsAVote) {
   ask_and_reply("a1", generated({1, 2}));
   ask("b1");
