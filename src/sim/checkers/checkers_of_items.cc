@@ -433,6 +433,12 @@ class NoiseIsNotExploited final : public Checker {
     }
     const auto& voters = voters_[key];
     if (voters.size() != 2 || settled.votes_size() != 2) return;
+    // A third vote may be on an intruder's disk alone.
+    const auto is_third = [&](const KnownRecord* answer) {
+      return !voters.contains(answer->author) && ledger_.was_asked(*answer);
+    };
+    if (std::ranges::any_of(ledger_.answers_to(wire::run_key(record), settled.item()), is_third))
+      return;
     const Instant first = std::min(voters.begin()->second, voters.rbegin()->second);
     if (world_.now() - first > seconds(4)) return;  // The shortest quorum wait is 5 s.
     std::set<int> choices;

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <string>
 #include <vector>
+#include <set>
+#include <utility>
 
 #include "sim/checkers/checkers.h"
 #include "sim/world/history.h"
@@ -59,6 +61,10 @@ class CopyIsWhole final : public Checker {
  public:
   using Checker::Checker;
   void on_started(const Node& node) override {
+    // Until the restored server starts, stores acknowledge records of runs that it does not know.
+    // They delete those, and a repeated submission then begins a run of the same name.
+    if (node.is_server() && std::exchange(awaits_restored_server_, false))
+      forgotten_.insert(ledger_.acknowledged().begin(), ledger_.acknowledged().end());
     if (!old_.empty() || is_old_lost_) return;
     for (const roles::StoredRecord& record : node.records.records()) {
       if (is_of_old_run(record)) old_.push_back(record.digest);
@@ -74,7 +80,7 @@ class CopyIsWhole final : public Checker {
     for (const Node* member : members()) look_at(*member);
   }
   void on_database_lost() override {
-    is_old_lost_ = true;
+    is_old_lost_ = awaits_restored_server_ = true;
     lost_before_ = 0;
   }
 
@@ -88,7 +94,7 @@ class CopyIsWhole final : public Checker {
     int64_t live = 0, old = 0;
     for (const KnownRecord* acknowledged : ledger_.acknowledged()) {
       const KnownRecord& known = *acknowledged;
-      if (known.acknowledged_view < lost_before_) continue;
+      if (known.acknowledged_view < lost_before_ || forgotten_.contains(&known)) continue;
       if (!is_live(wire::run_key(known.record)) || !is_remembered(known.record)) continue;
       live += member.records.holds(known.digest) ? 0 : 1;
     }
@@ -111,6 +117,8 @@ class CopyIsWhole final : public Checker {
   bool is_old_lost_ = false;
   bool has_had_liar_ = std::ranges::any_of(
       plan_.nodes, [](const NodePlan& node) { return node.has_old_runs && !node.acts.empty(); });
+  bool awaits_restored_server_ = false;
+  std::set<const KnownRecord*> forgotten_;
 };
 
 }  // namespace
