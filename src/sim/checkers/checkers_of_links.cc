@@ -1,9 +1,9 @@
 // What the pool promises on links that take time.
 #include <algorithm>
-#include <string>
-#include <vector>
 #include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "sim/checkers/checkers.h"
 #include "sim/world/history.h"

@@ -89,8 +89,18 @@ class MachinesAreShared final : public Checker {
       side.has += share.has.size();
       side.promised += share.promised.size();
       side.barred += share.barred;
-      side.lacks += share.wants > share.has.size() ? share.wants - share.has.size() : 0;
       side.jobs.push_back(&share);
+    }
+    for (auto& [researcher, side] : sides) {
+      // Open jobs divide their researcher's machines, so a further one may go to one that has
+      // enough.
+      const bool has_content_open_job = std::ranges::any_of(side.jobs, [](const Share* job) {
+        return job->open_group > 0 && job->wants <= job->has.size();
+      });
+      for (const Share* job : side.jobs) {
+        if (job->wants > job->has.size() && (job->open_group == 0 || !has_content_open_job))
+          side.lacks += job->wants - job->has.size();
+      }
     }
     return sides;
   }

@@ -32,6 +32,19 @@ struct Share {
   bool in_vain = false;                     // Nobody has anything for him.
 };
 
+// A researcher's open jobs are limited to their parts of the machines that the researcher has
+// (open_shares.h). If each wants more than its part, any further machine would be used.
+void add_lacks_beyond_limits(const Situation& pool, Share& share) {
+  std::map<std::string, size_t> lacks;
+  for (const std::string& id : share.jobs) {
+    if (wire::route_of(pool.jobs.at(id).row.request()).ends_by_itself()) continue;
+    const size_t lent = pool.loans.lent(id).size(), wants = pool.loans.wants(id);
+    if (pool.loans.is_idle(id) || wants <= std::max(lent, pool.loans.claims(id))) return;
+    lacks[id] = wants - lent;
+  }
+  for (const auto& [id, count] : lacks) share.lacks[id] = count;
+}
+
 std::map<std::string, Share> shares_of(const Situation& pool) {
   std::map<std::string, Share> shares;
   for (const std::string& id : pool.jobs.live()) {
@@ -43,6 +56,7 @@ std::map<std::string, Share> shares_of(const Situation& pool) {
     if (!row.coordinator().empty() && !pool.loans.is_idle(id) && wants > lent)
       share.lacks[id] = wants - lent;
   }
+  for (auto& [researcher, share] : shares) add_lacks_beyond_limits(pool, share);
   return shares;
 }
 

@@ -112,6 +112,23 @@ TEST_F(OpenSharesTest, TwoResearchersTakeTurnsInsteadOfSplittingTheOnlyGroup) {
   EXPECT_EQ(loans_after(), "ada's=cd eve's=ab");
 }
 
+TEST_F(OpenSharesTest, AResearcherWithTwoBusyOpenJobsGetsAnEqualShare) {
+  join("abcd");
+  for (const char* job : {"judge", "model"}) {
+    submit(job, true, "ada");
+    has_work_[job] = true;
+  }
+  loans_after();
+  submit("other", false, "ben");
+  has_work_["judge"] = has_work_["model"] = false;
+  join("efghijkl");
+  loans_after(seconds(1));
+  has_work_["judge"] = has_work_["model"] = true;
+  for (int i = 0; i < 5; ++i) loans_after(seconds(1));
+  EXPECT_EQ(pool_.loans.lent("other").size(), 6U);
+  EXPECT_EQ(pool_.loans.lent("judge").size() + pool_.loans.lent("model").size(), 6U);
+}
+
 TEST_F(OpenSharesTest, EachGroupHasTwoOwners) {
   join("ab", "x");
   submit("model");

@@ -88,7 +88,7 @@ TEST_F(NodesTest, ToldAnewTheyHaveNotSeenIt) {
 TEST_F(NodesTest, AreSilentAfterEightSecondsWithoutAnyWord) {
   join("a");
   join("b");
-  for (const char* machine : {"a", "b"}) nodes_.see(machine, kBefore + 9);
+  for (const char* machine : {"a", "b"}) nodes_.see(machine, kBefore + 2);
   said();
   EXPECT_TRUE(nodes_.hear(kStart + seconds(5), "b"));
   EXPECT_EQ(watch(kStart + kSilence - milliseconds(1)), Lines{});
