@@ -326,23 +326,30 @@ bool Simulation::was_without_model(const Researcher& researcher) const {
          });
 }
 
-// A dispute fails an item if too few honest machines are left to decide it for the quorum wait.
-bool Simulation::lacked_honest_voters(const Researcher& researcher) {
+// The honest machines that could compute so long before the job ended. -1: it has no row.
+int64_t Simulation::honest_machines(const Researcher& researcher, Duration before_end) {
   const auto& rows = world_.node("server").database.rows;
   const auto row = rows.find(researcher.job());
-  if (row == rows.end() || researcher.reason().find("do not agree") == std::string::npos)
-    return false;
-  const Instant end(milliseconds(row->second.ended_at_ms()));
-  const Instant wait_began = end - milliseconds(researcher.plan().quorum_wait_ms);
-  const auto could_vote = [&](const NodePlan& node) {
+  if (row == rows.end()) return -1;
+  const Instant then = Instant(milliseconds(row->second.ended_at_ms())) - before_end;
+  return std::ranges::count_if(plan_.nodes, [&](const NodePlan& node) {
     const auto is_absence = [&](const Fault& fault) {
-      return fault.node == node.name && takes_machine_away(fault.kind) && fault.at <= wait_began &&
-             (fault.for_good || fault.until >= wait_began);
+      return fault.node == node.name && takes_machine_away(fault.kind) && fault.at <= then &&
+             (fault.for_good || fault.until >= then);
     };
     return world_.node(node.name).computes() && node.lie.empty() && node.acts.empty() &&
-           node.joins <= wait_began && std::ranges::none_of(plan_.faults, is_absence);
-  };
-  return std::ranges::count_if(plan_.nodes, could_vote) < researcher.plan().redundancy;
+           node.joins <= then && std::ranges::none_of(plan_.faults, is_absence);
+  });
+}
+
+// After the quorum wait, a dispute fails an item if too few honest machines are left to decide it,
+// and one machine's objection fails the job if there is none.
+bool Simulation::lacked_honest_voters(const Researcher& researcher) {
+  if (researcher.reason().starts_with("no machine of this pool has the model"))
+    return honest_machines(researcher, seconds(1)) == 0;
+  if (researcher.reason().find("do not agree") == std::string::npos) return false;
+  const int64_t count = honest_machines(researcher, milliseconds(researcher.plan().quorum_wait_ms));
+  return count >= 0 && count < researcher.plan().redundancy;
 }
 
 Simulation::Verdict Simulation::run() {

@@ -65,6 +65,7 @@ class Simulation final : private Observer {
   [[nodiscard]] bool all_over() const;
   [[nodiscard]] bool may_fail() const;
   [[nodiscard]] bool was_without_model(const Researcher& researcher) const;
+  [[nodiscard]] int64_t honest_machines(const Researcher& researcher, Duration before_end);
   [[nodiscard]] bool lacked_honest_voters(const Researcher& researcher);
   [[nodiscard]] Duration time_for_crashes(bool crawls) const;
   [[nodiscard]] Duration ends_within() const;
