@@ -22,6 +22,12 @@ class LoneAnswersAreTrusted final : public Checker {
   void on_send(const Node&, const pb::Envelope& envelope) override {
     if (envelope.has_assign())
       requests_[envelope.assign().row().job()] = envelope.assign().row().request();
+    if (envelope.has_remove_machine_reply()) {
+      // A commit with an unknown outcome is reported as failed, and the operator must repeat it.
+      const pb::RemoveMachineReply& reply = envelope.remove_machine_reply();
+      if (reply.has_failure()) distrusted_.erase(unanswered_);
+      if (reply.has_failure() || reply.machine() == unanswered_) unanswered_.clear();
+    }
     if (!envelope.has_report_charge()) return;
     const pb::Charge& charge = envelope.report_charge().charge();
     charged_.try_emplace({charge.job(), charge.run(), charge.machine()}, world_.now());
@@ -29,8 +35,9 @@ class LoneAnswersAreTrusted final : public Checker {
 
   void on_committed(const Node&, const roles::Change& change) override {
     const auto* save = std::get_if<roles::SaveMachine>(&change);
-    if (save != nullptr && save->row.has_trusted() && !save->row.trusted())
-      distrusted_.try_emplace(save->row.machine(), world_.now());
+    if (save == nullptr || !save->row.has_trusted() || save->row.trusted()) return;
+    if (distrusted_.try_emplace(save->row.machine(), world_.now()).second)
+      unanswered_ = save->row.machine();
   }
 
   // A restored database may be from before a machine lost its trust.
@@ -88,6 +95,7 @@ class LoneAnswersAreTrusted final : public Checker {
 
   std::map<std::string, pb::JobRequest> requests_;  // By job.
   std::map<std::string, Instant> distrusted_;       // By machine.
+  std::string unanswered_;  // The latest of those, until the operator has a reply.
   std::map<std::tuple<std::string, uint32_t, std::string>, Instant> charged_;
   std::set<std::pair<std::string, uint32_t>> seen_;  // Votes and items.
 };
