@@ -20,7 +20,7 @@ elseif(MUSTER_WHOLE AND NOT MUSTER_QUICK)
       holding_lost:730000308 confirmation_for_other_server:740001396 copy_in_both_directions:740000351
       idle_stores_fail_in_turn:740001581 withdrawn_text:740001051 vote_on_intruders_disk:750002822
       record_of_forgotten_run:750001011 two_open_jobs:750000806 objector_alone:760000682
-      distrust_with_unknown_outcome:760001856)
+      distrust_with_unknown_outcome:760001856 huge_epoch:760003761)
     string(REPLACE ":" ";" case "${case}")
     list(GET case 0 name)
     list(GET case 1 seed)

@@ -383,13 +383,15 @@ Simulation::Verdict Simulation::run() {
   world_.agenda.run_until(world_.now() + seconds(60));
   // The server has noticed a loss by now. A suspended member may return with the lost records
   // even later, and the other member then copies them.
-  for (uint64_t view = 0;
-       !plan_.old_runs.empty() && view != world_.server().database.view.number();) {
+  // An intruder can keep the view changing, so the rounds are limited.
+  const pb::View& latest = world_.node("server").database.view;
+  uint64_t view = 0;
+  for (int round = 0; round < 3 && !plan_.old_runs.empty() && view != latest.number(); ++round) {
     await_copy_of_old_runs();
-    view = world_.server().database.view.number();
+    view = latest.number();
     await_repair(world_, plan_.old_runs.size() + plan_.jobs.size());
     world_.agenda.run_until(world_.now() + seconds(60));
-    if (world_.server().database.view.members_size() != 2) break;
+    if (latest.members_size() != 2) break;
   }
   // One that copies nothing is given up a minute after it came, or after the server did.
   const bool joins = !world_.node("server").database.view.joiners().empty();

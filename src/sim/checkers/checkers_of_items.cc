@@ -2,6 +2,7 @@
 #include "sim/checkers/checkers.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "eval/tasks/evaluate.h"
 #include "roles/coordinator/state/votes.h"
@@ -493,7 +494,7 @@ class ItemsAreKept final : public Checker {
       uint64_t epoch = save->row.epoch();
       std::string fault = fault_of({epoch, key}, *kept[i], items, scoring);
       // A value from the database was settled under an earlier epoch.
-      while (!fault.empty() && reused_.find(key) != nullptr && --epoch > 0)
+      while (!fault.empty() && reused_.find(key) != nullptr && (epoch = epoch_before(epoch)) > 0)
         fault = fault_of({epoch, key}, *kept[i], items, scoring);
       if (!fault.empty()) return wrong(name_of(key) + fault);
     }
@@ -516,6 +517,11 @@ class ItemsAreKept final : public Checker {
     return kept;
   }
   using OfEpoch = std::pair<uint64_t, ItemKey>;
+  // The latest earlier one in which an item was settled, or 0. Epochs can jump by billions.
+  [[nodiscard]] uint64_t epoch_before(uint64_t epoch) const {
+    const auto later = settled_.lower_bound({epoch, {}});
+    return later == settled_.begin() ? 0 : std::prev(later)->first.first;
+  }
   // Empty if the item is kept as it was settled under that epoch.
   std::string fault_of(const OfEpoch& by, const pb::ItemResult& kept, const JobItems& items,
                        const eval::Scoring& scoring) {
