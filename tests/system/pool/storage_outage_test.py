@@ -15,7 +15,8 @@ STORAGE, COMPUTE = ["--role", "storage"], ["--role", "compute", "--threads", "1"
 class StorageOutage(PoolTest):
     def stored_answers(self):
         with contextlib.closing(sqlite3.connect(os.path.join(self.server.state, "server.db"))) as database:
-            return database.execute("SELECT (SELECT COUNT(*) FROM answers) + (SELECT COUNT(*) FROM open_votes)").fetchone()[0]
+            both = "SELECT (SELECT COUNT(*) FROM answers) + (SELECT COUNT(*) FROM open_votes)"
+            return database.execute(both).fetchone()[0]
 
     def test_a_first_vote_outlasts_them_also_with_force_and_no_reuse(self):
         self.start_pool([STORAGE, STORAGE, ["--role", "compute"]])
