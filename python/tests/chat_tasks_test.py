@@ -8,10 +8,12 @@ import pytest
 import stock_tasks
 from tasks_bad_input_test import check_error, sent
 
+from muster.chat.task_files import reply_code
 from muster.chat.tasks import CHAT_FOLDER, CHAT_TASKS
 
-# Job ids and the leaderboard know a task by its name alone. To change what one asks or how it is scored, add a task
-# with a new name. Update a hash only for a change that no request and no score can show.
+# Job ids know a task by its name alone. To change what one asks, add a task with a new name. To correct its scoring,
+# raise its version, which gives it a new leaderboard column, and list it under "Corrected scores" in
+# docs/reference/compatibility.md. Otherwise update a hash only for a change that no request and no score can show.
 FROZEN = {
     "_choice": "c62a27fb4c63841e",
     "_math": "26713a8f7aab4bbd",
@@ -20,11 +22,11 @@ FROZEN = {
     "muster_aime24.yaml": "ad22b73cefbb36c1",
     "muster_aime25.yaml": "f666ffe545b0e783",
     "muster_gpqa_diamond.yaml": "50d2ec9c3ba778a0",
-    "muster_humaneval.yaml": "f7010ff78872d765",
+    "muster_humaneval.yaml": "ff01a2105e52ebfb",
     "muster_ifeval.yaml": "053a6e8636bd1aad",
     "muster_math500.yaml": "389ab7c6a18ba506",
     "muster_mmlu_pro.yaml": "ccaf62b664643d2a",
-    "reply_code.py": "0045644e523bcc06",
+    "reply_code.py": "6265a54a779653a4",
 }
 REAL_TEMPLATES = Path(__file__).parents[2] / "build/deps/llama-source/models/templates"
 CHAT_SET = [name for name in CHAT_TASKS if name != "muster_humaneval"]
@@ -145,9 +147,124 @@ def test_humaneval_runs_the_code_of_a_reply(child):
         "```python\nreturn 3\n```",
         "```python\ndef f():\n    return 4\n```\nOr:\n```python\ndef f():\n    return 0\n```",
         "I cannot.",
+        "```python\nimport math\n```\nHere it is: ```python\ndef f():\n    return math.isqrt(36)```",
     ]
     request = chat() | {"tasks": ["muster_humaneval"], "limit": len(replies), "stock_only": False}
     assert "--confirm_run_unsafe_code" in child.step("resolve", **request)["error"]["message"]
     request["confirm_run_unsafe_code"] = True
     reply = child.score(child.build(**request)[1], lambda item: [[{"text": replies[item["doc_id"]]}]], **request)
-    assert [sample["values"] for sample in reply["tasks"][0]["samples"]] == [[1], [1], [1], [0], [0]]
+    assert [sample["values"] for sample in reply["tasks"][0]["samples"]] == [[1], [1], [1], [0], [0], [1]]
+
+
+PROBLEM = {"prompt": 'def one():\n    return 1\n\n\ndef f(x):\n    """Doubles x."""\n', "entry_point": "f"}
+RIGHT, WRONG = "def f(x):\n    return 2 * x", "def f(x):\n    return x"
+HELPER, CALLER = "def twice(x):\n    return 2 * x", "def f(x):\n    return twice(x)"
+EXAMPLES = "assert f(1) == 3\nn = int(input())\nprint(f(n))"
+FENCE_IN_STRING = 'def f(x):\n    """\n    ```\n    f(1)\n    ```\n    """\n    return 2 * x'
+
+
+def fenced(*blocks):
+    return "".join(f"And then:\n```python\n{block}\n```\n" for block in blocks)
+
+
+def passes(reply):
+    ((program,),) = reply_code.programs([[reply]], [PROBLEM])
+    try:
+        exec(f"{program}\nassert f(4) == 8", {})
+    except Exception:
+        return False
+    return True
+
+
+@pytest.mark.parametrize(
+    "reply",
+    [
+        f"Here it is: ```python\n{RIGHT}\n```",
+        f"Here it is: ```\n{RIGHT}\n```\nOr call it: ```f(1)```",
+        f"```python\n{RIGHT}```",
+        f"```python\n{RIGHT}``` That's it:\n```\nf(1)\n```",
+        f"```python\n{RIGHT}  # Done```\nThat's it.",
+        f"```python {RIGHT}\n```",
+        "Try ```def f(x): return 2 * x```.",
+        f"I put it between ``` and ```\n\n{fenced(RIGHT)}",
+        f"Call ```f(1)``` so\n{RIGHT}\nUse ```f(2)``` too",
+        f"```python\n{RIGHT}\n\nDone",
+        f"Begin with ```python\nimport math\n```\n{RIGHT}\n```",
+        f"~~~python\n{WRONG}\n~~~\nNo:\n~~~\n{RIGHT}\n~~~",
+        f"Solution\n~~~~~~~~\n```python\n{RIGHT}\n```",
+        f"````markdown\n```python\n{RIGHT}\n```\n````",
+        "1. The function:\r\n   ```python\r\n   def f(x):\r\n\r\n       return 2 * x\r\n   ```",
+        f"```python\n{RIGHT}\n\nthat's all",
+        f"```python\n{HELPER}\n```python\n{CALLER}\n```",
+        f"```python\n{RIGHT}\n```python\nThat is all.",
+        f"{RIGHT}\n```",
+        f"```bash\npip install nothing```\n{fenced(RIGHT)}```\n>>> f(1)\n2\n```",
+        f"```sh\n$ python\n```\n{RIGHT}\n**Note:** it's linear.",
+        f"{RIGHT}\n\nComplexity: linear\n\n{WRONG}",
+        f"{RIGHT}<eos>",
+        f"{RIGHT}</s></s>",
+        f"```python\n{RIGHT}<|im_end|>\n<|im_start|>user",
+        f"```python\n{RIGHT}\n<end_of_turn>\n```",
+        f"```python\n{RIGHT}```<|im_end|>",
+        "    return 2 * x<eos>",
+        "    return 2 * x\n```\nThat's it.",
+        fenced(FENCE_IN_STRING),
+        FENCE_IN_STRING,
+        fenced('def f(x):\n    # Not ```\n    return x * len("```<eos>") // 4'),
+        fenced('def f(x):\n    """Never closed', RIGHT),
+        fenced(WRONG, RIGHT),
+        fenced(RIGHT, "def f(x):", "def f(x)", PROBLEM["prompt"]),
+        fenced("pip install nothing", "return 2 * x"),
+        fenced("f = lambda x: 2 * x"),
+    ],
+)
+def test_the_code_of_a_reply_is_found(reply):
+    assert passes(reply)
+
+
+@pytest.mark.parametrize(
+    "reply",
+    [
+        fenced(HELPER, CALLER),
+        fenced(CALLER, HELPER),
+        fenced(HELPER, "return twice(x)"),
+        f"First:\n{HELPER}\nAnd then:\n{CALLER}\nThat's it.",
+        f"    return twice(x)\n\n{HELPER}",
+        "Let\nTWO = 2\ndef f(x):\n    return TWO * x",
+        fenced("import absent, os\nimport operator", "def twice(x):\n    return operator.add(x, x)", CALLER),
+        fenced("from operator import *", "def f(x):\n    return add(x, x)", "from solution import *"),
+        fenced("try:\n    from absent import twice\nexcept ImportError:\n    twice = lambda x: 2 * x", CALLER),
+        fenced("from __future__ import annotations", "def f(x: Number):\n    return 2 * x"),
+        fenced(f"{HELPER}\n{WRONG}\n{EXAMPLES}", CALLER, EXAMPLES),
+        fenced(f"{HELPER}\n>>> twice(1)\n2", CALLER, "from solution import f, twice"),
+        fenced("def twice(x):\n    return x", CALLER, HELPER),
+        fenced(f"{CALLER}\nassert f(1) == 2", HELPER),
+        fenced(f"from functools import cache\n{CALLER}\nf(1)", f"@cache\n{HELPER}"),
+        fenced("twice = lambda x: f(x - 1) + 2 if x else 0", CALLER),
+        fenced("T = []\nfor i in range(9):\n    T.append(2 * i)\nassert not T.pop()", "return T[x]", "T = []"),
+        fenced("def ask():\n    return input()\nn = 2\nn = ask()\nn = f(0)", "def f(x):\n    return n * x"),
+        # What the answer, the prompt or Python defines is never replaced.
+        fenced(f"{HELPER}\n{CALLER}", "def twice(x):\n    return x"),
+        fenced("one = abs = None", "def f(x):\n    return abs(2 * x) * one()"),
+        fenced("x = 1 / 0", f"{RIGHT}\nif __name__ == '__main__':\n    f(x)"),
+    ],
+)
+def test_other_blocks_supply_only_the_definitions_that_are_needed(reply):
+    assert passes(reply)
+
+
+@pytest.mark.parametrize(
+    "reply",
+    [
+        "",
+        fenced(CALLER),
+        fenced(RIGHT, WRONG),
+        fenced(RIGHT, "def f(x):\n    return (2 *"),
+        f"```python\n{RIGHT}\n    if x >",
+        f"{RIGHT}\n    x +\nThat's it.",
+        pytest.param(fenced("def f(x):\n    return " + "-" * 9000 + "y"), id="nested"),
+        pytest.param(fenced(f"{CALLER}\0\ud800"), id="not text"),
+    ],
+)
+def test_wrong_code_stays_wrong(reply):
+    assert not passes(reply)

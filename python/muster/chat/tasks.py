@@ -1,7 +1,8 @@
 """muster's own task files, for chat and reasoning models. src/eval/tasks/task_sets.cc lists the same names.
 
-A job's id covers their names but not their contents, so a changed task needs a new name. Under `metadata.muster`, a
-file has `data_of`, the task of lm-eval whose data set it reads; its number of `samples`; and its `scorer`.
+A job's id covers their names but not their contents, so a task that asks differently needs a new name. Corrected
+scoring needs a higher `metadata.version`. Under `metadata.muster`, a file has `data_of`, the task of lm-eval whose data
+set it reads; its number of `samples`; and its `scorer`.
 """
 
 from collections.abc import Callable, Iterable

@@ -18,5 +18,5 @@ metric_list:
     aggregation: mean
     higher_is_better: true
 metadata:
-  version: 1.0
+  version: 2.0
   muster: {data_of: humaneval, samples: 1}
