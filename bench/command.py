@@ -4,6 +4,9 @@ On the CPU, lm-eval has `--model hf`, and the scores must be equal. With `--devi
 both use the first visible card. 16-bit rounding and sampling then change single answers, so a sign test over the
 documents must find no difference. Exits with 1 if the scores differ, or if muster did not use the expected engine.
 
+In the case `labels`, muster builds the prompts of a plain `text,label` file and lm-eval those of a task file, so these
+must be equal too.
+
 muster's first run starts with an empty cache directory, and its later runs keep it. No run reuses an answer.
 lm_eval first evaluates one document untimed, so that neither program waits for a download, the disk or Python's
 compiler. That also fills vLLM's cache of kernels, so muster's later runs are the fair comparison.
@@ -19,10 +22,12 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from bench import command_labels
 from bench.contenders.cases import DEPS, ROOT, SMOL
 from bench.engine import cpu_name, names_from, positive
 
@@ -39,12 +44,15 @@ class Case:
     batch_size: str  # lm-eval's.
     flags: tuple[str, ...] = ()
     engine: str = ""  # What muster's numeric class must contain.
+    # Writes muster's benchmark file and lm-eval's task into a folder, and returns the former. Their prompts must match.
+    write_task: Callable[[Path], Path] | None = None
 
 
 _INSTRUCT, _BASE = str(ROOT / "build/models" / SMOL), str(DEPS / "bench-models/SmolLM2-135M")
 _FOR_GPU = "Qwen/Qwen2.5-1.5B-Instruct"
 _ALL_ARC_EASY, _ALL_GSM8K = 2376, 1319
 _CHAT = ("--apply_chat_template", "--gen_kwargs=max_gen_toks=160")
+_LABELS = ("--apply_chat_template", f"--gen_kwargs=max_gen_toks={command_labels.TOKEN_LIMIT}")
 # For a setting that is not given, muster would take the model's and lm-eval would take vLLM's.
 _SAMPLED = (
     "--apply_chat_template",
@@ -55,6 +63,15 @@ CASES = {
         "whole": Case("A whole benchmark", _BASE, "arc_easy", _ALL_ARC_EASY, "16"),
         "scoring": Case("Multiple choice", _INSTRUCT, "arc_easy", 100, "16"),
         "chat": Case("Chat", _INSTRUCT, "gsm8k", 80, "40", _CHAT),
+        "labels": Case(
+            "Classification",
+            _INSTRUCT,
+            command_labels.TASK,
+            command_labels.ROWS,
+            "16",
+            _LABELS,
+            write_task=command_labels.write_task,
+        ),
     },
     "cuda": {
         "scoring": Case("Multiple choice", _FOR_GPU, "arc_easy", _ALL_ARC_EASY, "auto", engine="cuda"),
@@ -69,6 +86,7 @@ class Run:
     scores: dict[str, float]
     values: dict[str, dict[int, float]]  # By score and document.
     responses: dict[int, list[Any]]  # By document: a text, or a log-likelihood and a flag, for each request.
+    prompts: dict[int, list[str]]  # By document, for each request.
     classes: list[str]  # muster's numeric classes, which name the engine.
 
 
@@ -137,10 +155,14 @@ class Commands:
         return f"{self._output([self._muster, '--version'])}; {theirs}"
 
     def muster(self, case: Case) -> Run:
-        return self._run([self._muster, "run", "--local", "--no_keep", f"--device={self._device}"], case)
+        tasks = case.write_task(self._scratch / case.task) if case.write_task else case.task
+        program = [self._muster, "run", "--local", "--no_keep", f"--device={self._device}", f"--tasks={tasks}"]
+        return self._run(program, case)
 
     def lm_eval(self, case: Case) -> Run:
-        program = [str(self._bin / "lm_eval"), f"--batch_size={case.batch_size}"]
+        program = [str(self._bin / "lm_eval"), f"--batch_size={case.batch_size}", f"--tasks={case.task}"]
+        if case.write_task:
+            program.append(f"--include_path={case.write_task(self._scratch / case.task).parent}")
         if self._device == "cpu":
             return self._run([*program, "--model=hf", "--device=cpu"], case)
         # vLLM does not reserve the memory for the log-probabilities of prompts.
@@ -157,7 +179,7 @@ class Commands:
         output = Path(tempfile.mkdtemp(dir=self._scratch))
         model_args += ",max_length=4096" if self._device == "cuda" else ""
         command = [*program, f"--model_args=pretrained={case.model},dtype={self._dtype}{model_args}"]
-        command += [f"--tasks={case.task}", f"--limit={case.items}", "--num_fewshot=0", *case.flags]
+        command += [f"--limit={case.items}", "--num_fewshot=0", *case.flags]
         command += [f"--output_path={output}", "--log_samples"]
         start = time.perf_counter()
         self._output(command, XDG_CACHE_HOME=str(self._scratch / case.title.replace(" ", "-")))
@@ -176,6 +198,7 @@ def read_run(output: Path, task: str, seconds: float) -> Run:
         {name: value for name, value in results["results"][task].items() if name in values},
         values,
         {sample["doc_id"]: [response[0] for response in sample["resps"]] for sample in samples},
+        {sample["doc_id"]: [request["arg_0"] for request in sample["arguments"].values()] for sample in samples},
         results.get("muster", {}).get("classes", []),
     )
 
@@ -198,12 +221,17 @@ def has_same_score(name: str, ours: Run, theirs: Run, is_exact: bool) -> bool:
 
 
 def report(comparison: Comparison, is_exact: bool) -> bool:
-    """Returns whether every run has the expected engine and lm-eval's scores."""
+    """Returns whether every run has the expected engine and lm-eval's scores, and for a file also its prompts."""
     theirs, runs, engine = comparison.lm_eval, [comparison.first, *comparison.later], comparison.case.engine
     classes = sorted({name for run in runs for name in run.classes})
     passed = bool(theirs.scores) and bool(classes) and all(engine in name for name in classes)
     print(f"  muster's arithmetic: {', '.join(classes)}" + ("" if passed else f", but {engine} was expected: FAILED"))
     print(f"  lm_eval: {theirs.seconds:.1f} s; muster: {', '.join(f'{run.seconds:.1f} s' for run in runs)}")
+    if comparison.case.write_task:
+        same = sum(all(run.prompts.get(doc) == own for run in runs) for doc, own in theirs.prompts.items())
+        are_same = same == len(theirs.prompts)
+        print(f"  {same} of {len(theirs.prompts)} prompts are the same" + ("" if are_same else ": FAILED"))
+        passed &= are_same
     print(f"  {describe_agreement(comparison.first, theirs, is_exact)}")
     for name, value in theirs.scores.items():
         own = " and ".join(sorted({f"{run.scores.get(name, math.nan):.4f}" for run in runs}))
@@ -245,7 +273,7 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("bin", type=Path, help="Directory of muster and muster-engine")
     add("--device", choices=CASES, default="cpu", help="[cpu]")
-    add("--cases", default="scoring,chat", help="scoring, chat, on the CPU also whole, or all [scoring,chat]")
+    add("--cases", default="scoring,chat", help="scoring, chat, on a CPU also whole and labels, or all [scoring,chat]")
     add("--model", help=f"A directory or a name on the Hub [SmolLM2, and on a GPU {_FOR_GPU}]")
     add("--dtype", help="[float32, and on a GPU bfloat16; a T4 needs float16]")
     add("--items", type=positive, help="The most items per case [the case's own number]")
