@@ -52,7 +52,7 @@
           {#each data.items as machine (machine.machine)}
             <li class="card stack tight">
               <div class="row apart">
-                <p class="row"><Shape of={machine.paused && ['idle', 'storing', 'computing'].includes(machine.state) ? 'waiting' : machine.state} /><a class="mono strong" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<span class="label cut" dir="auto" title={machine.label}>{machine.label}</span>{/if}{#if machine.agreed >= kProvenAt && machine.state !== 'quarantined'}<span class="second small-text"><Definition term="proven" /></span>{/if}</p>
+                <p class="row"><Shape of={machine.paused && ['idle', 'storing', 'computing'].includes(machine.state) ? 'waiting' : machine.state} /><a class="mono strong" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<span class="label cut" dir="auto" title={machine.label}>{machine.label}</span>{/if}{#if machine.agreed >= kProvenAt && machine.state !== 'quarantined'}<span class="second small-text"><Definition term="proven" text="proven" /></span>{/if}</p>
                 <MachineActs {machine} small taken={(changed) => mine.change((data) => with_machine_event(data, changed))} />
               </div>
               <p>

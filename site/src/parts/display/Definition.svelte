@@ -1,15 +1,20 @@
 <script lang="ts">
-  // A word, and on asking what it means: the text of /docs/scores.
-  import { kDefinitions, type Term } from '../../lib/definitions.ts';
+  // A word, and on asking what it means: the text of /docs/scores. The texts are loaded then, which keeps the first load small.
+  import type { Term } from '../../lib/definitions.ts';
   import Marked from './Marked.svelte';
   import Popover from './Popover.svelte';
-  let { term, text }: { term: Term; text?: string } = $props();
-  const definition = $derived(kDefinitions[term]);
+  let { term, text }: { term: Term; text: string } = $props();
+
+  let is_wanted = $state(false);
 </script>
 
-<Popover>
-  {#snippet word()}{text ?? definition[0].toLowerCase()}{/snippet}
-  <strong>{definition[0]}</strong>
-  <span><Marked text={definition[1]} /></span>
+<Popover onopen={() => (is_wanted = true)}>
+  {#snippet word()}{text}{/snippet}
+  {#if is_wanted}
+    {#await import('../../lib/definitions.ts') then { kDefinitions }}
+      <strong>{kDefinitions[term][0]}</strong>
+      <span><Marked text={kDefinitions[term][1]} /></span>
+    {:catch}<span>The definition could not be loaded. Reload the page.</span>{/await}
+  {/if}
   <a href="/docs/scores#{term}">More</a>
 </Popover>

@@ -1,7 +1,7 @@
 <script lang="ts">
   // A word that opens a small box with more text.
   import type { Snippet } from 'svelte';
-  let { word, children }: { word: Snippet; children: Snippet } = $props();
+  let { word, children, onopen }: { word: Snippet; children: Snippet; onopen?: () => void } = $props();
   const id = $props.id();
   let button = $state<HTMLElement>();
   let box = $state<HTMLElement>();
@@ -9,6 +9,7 @@
   // Under its word, within the window. By style properties set from here: the policy has no objection to those.
   function placed(event: ToggleEvent): void {
     if (event.newState !== 'open' || !button || !box) return;
+    onopen?.();
     const at = button.getBoundingClientRect();
     const width = Math.min(340, innerWidth - 16);
     box.style.width = `${width}px`;
