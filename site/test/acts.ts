@@ -797,10 +797,11 @@ for (const url of [`/viewer/experiments/${experiment_id('models')}`, `/viewer/ex
   await test(`experiments: groups are rows of the summary at ${url}`, 'user=lender', async (page) => {
     await shown(page, url);
     await page.getByLabel('Group by').selectOption('topic');
-    const groups = page.locator('th.group [dir=auto]');
+    const groups = page.locator('th.group .value');
     await groups.first().waitFor();
     assert.deepEqual(await groups.allTextContents(), ['fraud', kHostile.markup, '(empty)', kHostile.arabic]);
     assert.match(await at(page), /group_by=topic/);
+    await page.getByText('never answered').waitFor();
     await page.getByRole('button', { name: 'Show all 6 groups' }).click();
     assert.equal(await groups.count(), 6);
     await page.getByLabel('Group by').selectOption('');
@@ -933,6 +934,20 @@ await test('uploads: reported metrics are marked as not checked', 'user=lender',
   await shown(page, `${run(kOfPlugin)}?tab=scores`);
   await page.getByRole('heading', { name: 'Metrics reported by Ada, not checked', exact: true }).waitFor();
   assert.match((await page.locator('main h1').textContent())!, /tinyMMLU \(uploaded\)/);
+});
+await test('uploads: a cell of the confusion matrix opens its answers, and an item keeps the filter', 'user=lender', async (page) => {
+  await shown(page, run(kOwnFile));
+  await page.getByText('The 10 most confused of 12 labels.').waitFor();
+  await page.getByRole('button', { name: 'Show the whole matrix' }).click();
+  const matrix = page.getByRole('table', { name: 'Confusion matrix' });
+  await matrix.getByRole('rowheader', { name: kHostile.markup }).waitFor();
+  await matrix.getByRole('link', { name: /: 2 items$/ }).first().press('Enter');
+  await until('only its answers are listed', async () => (await page.locator('#list [data-row]').count()) === 2);
+  await page.locator('#list [data-row]').first().click();
+  await page.locator('a[rel=next]').click();
+  await page.getByRole('link', { name: /^Items: Target/ }).click();
+  await page.getByRole('link', { name: /^Remove the filter: Target/ }).click();
+  await until('all answers are listed', async () => (await page.locator('#list [data-row]').count()) === 40);
 });
 await test('uploads: a page says why it has no text', '', async (page) => {
   await shown(page, run(kOwnFile));

@@ -3,6 +3,7 @@ import type { Found } from './contract.ts';
 import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
 import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
+import { confusion_cells, parts_of } from './fixtures_parts.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
 import { experiment_page, experiments, summary } from './fixtures_experiments.ts';
 import { checkpoint_scores, model_sweeps, ranking } from './answers_sweeps.ts';
@@ -56,7 +57,8 @@ function matching_items(job: fx.JobFixture, task: fx.TaskFixture, q: URLSearchPa
   const only = q.get('only'), text = q.get('q')?.toLowerCase();
   const bit = { right: 1, disagreed: 2, below: 4, ties: 8 }[only ?? ''];
   const marks = marks_by_verdict(job, task, q);
-  return Array.from(marks, (_, i) => i).filter((i) => {
+  const numbers = q.has('cell') ? (confusion_cells(job, task)[Number(q.get('cell'))]?.items ?? []) : Array.from(marks, (_, i) => i);
+  return numbers.filter((i) => {
     const bits = marks.charCodeAt(i) - 48, settled = (bits & 32) !== 0;
     const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : bit === undefined ? (only === 'misses' ? fx.cause_of(job, task, i) !== 'right' : only === fx.cause_of(job, task, i)) : (bits & bit) !== 0));
     return passes && (!text || task.row(i).question.toLowerCase().includes(text));
@@ -98,10 +100,11 @@ const kAnswers: Record<string, Ask> = {
   listRunReasons: (p, q) => a_run(p, (job) => ok(paged(fx.reasons_of(job.job, job.run, null), q))),
   listRunMachines: (p, q, _b, s) => a_run(p, (job) => ok(paged(job.begun ? fx.machines_in(s).slice(1, 16).map((_, i) => fx.share_of(job, i + 1)) : [], q))),
   getMarks: (p, q) => with_task(p, q.get('task'), (job, task) => ok({ job: job.job, run: job.run, task: task.task, marks: marks_by_verdict(job, task, q), event: 'b0.1' })),
+  getTaskParts: (p, q, _b, s) => with_task(p, q.get('task'), (job, task) => (fx.text_status(job, s) === 'private' ? problem(403, 'forbidden', 'Forbidden', 'The text of this run is private.') : ok(parts_of(job, task)))),
   listItems: (p, q, _b, s) => with_task(p, p['task'], (job, task) => {
     const n = fx.marks_of(job, task).length, only = q.get('only'), text = q.get('q')?.toLowerCase();
     const numbers = Array.from({ length: n }, (_, i) => i);
-    if (!only && !text) {
+    if (!only && !text && !q.has('cell')) {
       const from = Number(q.get('from') ?? 0), limit = Number(q.get('limit') ?? 100);
       return ok({ items: numbers.slice(from, from + limit).map((i) => with_verdict(row_for(job, task, i, s), task, q)), text_status: fx.text_status(job, s), next: null, matching: n });
     }

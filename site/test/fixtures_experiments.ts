@@ -84,7 +84,7 @@ export function summary(query: URLSearchParams, scenario: fx.Scenario): fx.Schem
       const change = { difference, text: points(difference), trend: low > 0 ? 'better' : high < 0 ? 'worse' : 'unclear', interval: { low, high, text: `${points(low)} to ${points(high)}` } } as const;
       return { score, text: points(score).slice(1), ...(m > 0 && { change }), ...(rows.length === 1 && { interval: { low: 0.32, high: 0.48, text: '32.0 to 48.0' } }) };
     };
-    const values = kTopics.map((value, v) => ({ value, questions: 5, cells: rows.map(({ cells }, m) => (cells.length === 0 ? { score: null, text: '' } : cell(m === 0 ? 0 : 0.05 * v - 0.2, m))) }));
+    const values = kTopics.map((value, v) => ({ value, questions: 5, cells: rows.map(({ cells }, m) => (cells.length === 0 ? { score: null, text: '' } : { ...cell(m === 0 ? 0 : 0.05 * v - 0.2, m), ...(v === 0 && m === rows.length - 1 && { remark: 'never answered' }) })) }));
     const column = query.get('group_by'), is_grouped = column === 'topic';
     const tasks = experiment.columns.filter((column) => !column.measures_divergence).map(({ task, metric }, t) => ({
       task, metric, is_share: true, is_at_chance: t === 0,

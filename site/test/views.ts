@@ -55,6 +55,7 @@ export const kViews: View[] = [
   { name: 'job-timeline', url: `${run(5)}?tab=details`, does: async (page) => page.getByRole('button', { name: 'Show 12 machines' }).click() },
   { name: 'job-perplexity', url: run(9) },
   { name: 'job-own-file', url: run(kOwnFile), pool: 'user=lender' },
+  { name: 'job-confusion-cell', url: `${run(kOwnFile)}?cell=1`, pool: 'user=lender', does: click('Show the whole matrix') },
   { name: 'job-publish', url: run(kOwnFile), pool: 'user=lender', does: click('Publish texts') },
   { name: 'job-own-file-private', url: run(kOwnFile) },
   { name: 'job-plugin', url: run(kOfPlugin), pool: 'user=lender' },

@@ -1435,6 +1435,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/jobs/{job}/runs/{run}/parts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a task's scores by label, field, tool or named score
+         * @description For those who may read the task's texts. Only a user's own file has parts. Returns 409 if the run is not done or the task is too large.
+         */
+        get: operations["getTaskParts"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/boards": {
         parameters: {
             query?: never;
@@ -4970,22 +4990,60 @@ export interface components {
             /** @description Its filter or scorer. */
             filter: string;
             /** @description At most 200 values. */
-            items: {
-                /** @description The value. Empty for an empty cell. */
-                value: string;
-                /** @description The number of documents. */
-                n: number;
-                /** @description Those without a verdict. If there are any, the score is null. */
-                ungraded: number;
-                /** @description The score. */
-                score: number | null;
-                /** @description Its standard error. */
-                stderr: number | null;
-                /** @description The lower bound of the 95 % interval. */
-                low: number | null;
-                /** @description The upper bound. */
-                high: number | null;
-            }[];
+            items: components["schemas"]["ValueScore"][];
+        };
+        /** @description The documents with one value. */
+        ValueScore: {
+            /** @description The value. Empty for an empty cell. */
+            value: string;
+            /** @description The number of documents. */
+            n: number;
+            /** @description Those without a verdict. If there are any, the score is null. */
+            ungraded: number;
+            /** @description The score. */
+            score: number | null;
+            /** @description Its standard error. */
+            stderr: number | null;
+            /** @description The lower bound of the 95 % interval. */
+            low: number | null;
+            /** @description The upper bound. */
+            high: number | null;
+            /** @description For a label or a tool, its commonest miss, such as `never answered; 4 taken for billing`. */
+            remark?: string;
+        };
+        /** @description A cell of a confusion matrix that is not empty. */
+        Confusion: {
+            /** @description Its number, for the parameter `cell`. It holds only for this task and verdict. */
+            cell: number;
+            /** @description The right label. */
+            target: string;
+            /** @description The label that was answered. Null if the reply has none. */
+            answer: string | null;
+            /** @description The number of items. */
+            count: number;
+        };
+        /** @description A task's scores by one kind of part. */
+        TaskPart: {
+            /**
+             * @description A label, a field of JSON, a tool, or a named score of the user's function.
+             * @enum {string}
+             */
+            part: "label" | "field" | "tool" | "score";
+            /** @description The metric. */
+            metric: string;
+            /** @description Its filter or scorer. */
+            filter: string;
+            /** @description Sentences on how to read the scores. */
+            notes: string[];
+            /** @description One for each label, field, tool or name. */
+            items: components["schemas"]["ValueScore"][];
+            /** @description Empty except for labels that muster's rules have read. */
+            confusions: components["schemas"]["Confusion"][];
+        };
+        /** @description The parts of a task. */
+        TaskParts: {
+            /** @description Empty for a task without any. */
+            parts: components["schemas"]["TaskPart"][];
         };
         /** @description One command or Python call. */
         Experiment: {
@@ -5036,6 +5094,8 @@ export interface components {
             text: string;
             /** @description The run that has it, as JOB.RUN. Absent in `group_by`. */
             run?: string;
+            /** @description For a label or a tool in `group_by`: how the model misses it, such as `never answered`. */
+            remark?: string;
             /** @description The 95% interval of the score. Only with a single model. */
             interval?: {
                 /** @description Its lower end. */
@@ -5082,7 +5142,7 @@ export interface components {
             is_at_chance: boolean;
             /** @description By model. */
             cells: components["schemas"]["SummaryCell"][];
-            /** @description The scores by the values of a column. A value's trend may be clear although the model's is not, and changes no verdict. */
+            /** @description The scores by the values of a column. Those who may read the texts also get a task's labels, fields and tools without the parameter `group_by`. A value's trend may be clear although the model's is not. The verdict names only those in `lost`. */
             group_by?: {
                 /** @description Its name. */
                 column: string;
@@ -5115,6 +5175,8 @@ export interface components {
                 };
                 /** @description `done`, or else why its scores are not final. */
                 state: string;
+                /** @description The labels, fields, tools or named scores that have clearly fallen. */
+                lost?: string[];
                 /** @description The tasks on which it generated only white space. */
                 wrote_nothing?: string[];
                 trend?: components["schemas"]["Trend"];
@@ -5739,7 +5801,7 @@ export interface components {
         id: string;
         /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
         settings: string;
-        /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+        /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
         verdict: string;
     };
     requestBodies: never;
@@ -6241,7 +6303,7 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -6367,7 +6429,7 @@ export interface operations {
     getJob: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -6539,7 +6601,7 @@ export interface operations {
     getRun: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -6913,7 +6975,7 @@ export interface operations {
             query: {
                 /** @description The task's name. */
                 task: components["schemas"]["TaskName"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -6962,17 +7024,19 @@ export interface operations {
     listItems: {
         parameters: {
             query?: {
-                /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q or cursor. */
+                /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q, cell or cursor. */
                 from?: components["schemas"]["ItemNumber"];
                 /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). right and wrong follow the main metric. The other values select by `grade.cause`, and misses selects every cause but right; such a page may be short or empty and still have `next`. */
                 only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile" | "not_graded";
                 /** @description Return only items whose prompt, choices, target or generated text, including its thinking, contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
+                /** @description Return only the items in this cell of the confusion matrix, as the task's `parts` number it under the same verdict. Returns 404 if there is no such cell, and 403 to those who may not read the texts. */
+                cell?: number;
                 /** @description Maximum number of items. */
                 limit?: number;
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -7043,12 +7107,14 @@ export interface operations {
             query?: {
                 /** @description If true, return the full prompt, whatever its length. */
                 whole?: boolean;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
                 /** @description As in the list of items. It selects the `neighbours`. */
                 only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile" | "not_graded";
                 /** @description As in the list of items. It selects the `neighbours`. */
                 q?: string;
+                /** @description As in the list of items. It selects the `neighbours`. */
+                cell?: number;
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -7223,7 +7289,7 @@ export interface operations {
             query?: {
                 /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
                 partial?: components["parameters"]["partial"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -7265,7 +7331,7 @@ export interface operations {
             query?: {
                 /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
                 partial?: components["parameters"]["partial"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -7623,7 +7689,7 @@ export interface operations {
             query?: {
                 /** @description A commit, or a prefix of at least 7 digits. Defaults to the latest commit that has run a full benchmark, or else the latest commit. */
                 commit?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -7854,7 +7920,7 @@ export interface operations {
             query?: {
                 /** @description A job id. Only the series that this job belongs to are returned. */
                 job?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -8004,7 +8070,7 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -10296,7 +10362,7 @@ export interface operations {
                 task: components["schemas"]["TaskName"];
                 /** @description The column's name, or a path such as metadata.topic. With [] at its end, a row counts under each of its tags. */
                 group_by: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10330,12 +10396,51 @@ export interface operations {
             503: components["responses"]["Unavailable"];
         };
     };
+    getTaskParts: {
+        parameters: {
+            query: {
+                /** @description The task's name. */
+                task: components["schemas"]["TaskName"];
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                verdict?: components["parameters"]["verdict"];
+            };
+            header?: never;
+            path: {
+                /** @description The full job id. */
+                job: components["parameters"]["job"];
+                /** @description The run number. */
+                run: components["parameters"]["run"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a task's scores by label, field, tool or named score */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TaskParts"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            410: components["responses"]["Gone"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
     listBoards: {
         parameters: {
             query?: {
                 /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10363,7 +10468,7 @@ export interface operations {
     getBoard: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10403,7 +10508,7 @@ export interface operations {
                 b?: string;
                 /** @description A column of the user's file, for those who may read the runs' texts. If no task has it, or it has too many values, `warnings` says so. */
                 group_by?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10439,7 +10544,7 @@ export interface operations {
                 task: components["schemas"]["TaskName"];
                 /** @description One of the runs. Defaults to the earliest, or to the largest model if a model is quantized. */
                 baseline?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10504,7 +10609,7 @@ export interface operations {
     getExperiment: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10537,7 +10642,7 @@ export interface operations {
     getCheckpoints: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;

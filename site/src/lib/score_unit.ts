@@ -31,7 +31,7 @@ export const kPercent = unit(true, (value) => fixed(100 * value, 1));
 export const kOwnUnit = unit(false, (value) => (Math.abs(value) < 1e4 ? String(Number(value.toPrecision(4))) : value.toExponential(3)));
 
 // The names of is_share_metric() in src/results/score_interval.cc, and the mean over samples.
-const kShareNames = /(^|_)((acc|accuracy|exact_match|em|f1|precision|recall)(_|$)|(pass|maj)@)|^avg@/i;
+const kShareNames = /(^|_)((acc|accuracy|exact_match|em|f1|precision|recall|muster)(_|$)|(pass|maj)@)|^avg@/i;
 
 // `values` are the scores that will share the unit.
 export function unit_of({ metric, higher_is_better, is_proportion }: Measure, ...values: (number | null)[]): Unit {

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { kOwnUnit, kPercent, score_text, unit_of } from './score_unit.ts';
 
 test.each([
+  [{ metric: 'muster_chrf' }, 0.539, '53.9%'], [{ metric: 'muster_valid_json' }, 0.9, '90.0%'],
   [{ metric: 'acc_norm' }, 0.35, '35.0%'], [{ metric: 'muster_acc,contains' }, 1, '100.0%'], [{ metric: 'pass@4' }, 0, '0.0%'],
   [{ metric: 'judged', is_proportion: true }, 0.5, '50.0%'], [{ metric: 'acc' }, 1 / 16, '6.2%'], [{ metric: 'acc' }, null, '–'],
   [{ metric: 'bleu' }, 0.35, '0.35'], [{ metric: 'f1' }, 71.25, '71.25'], [{ metric: 'accent' }, 0.5, '0.5'],

@@ -3,7 +3,7 @@ import type { Schemas } from './api.ts';
 import { count } from './format.ts';
 import { type Axis, axis_of, place, tick_text, ticks } from './scale.ts';
 import { type Unit, unit_of } from './score_unit.ts';
-import { is_of_scorer, metric_and_shots, part_scored } from './words.ts';
+import { is_of_scorer, is_overlap, metric_and_shots, part_scored } from './words.ts';
 
 export type Series = Schemas['SweepSeries'];
 // What a plot needs of it.
@@ -60,7 +60,8 @@ export function score_scale(series: PlottedSeries): Scale {
 // The series to show unless one is chosen. It is that of muster_acc if the first task has one, because
 // the main metric may count every sentence as wrong. The same rule is in src/cli/output/plot_link.cc.
 export function default_series(all: Series[]): Series | undefined {
-  return all.find((one) => one.task === all[0]?.task && is_of_scorer(one)) ?? all[0];
+  const of_first = all.filter((one) => one.task === all[0]?.task);
+  return of_first.find(is_overlap) ?? of_first.find(is_of_scorer) ?? all[0];
 }
 
 export function items_text(series: Series): string {

@@ -76,13 +76,20 @@ export function is_by_length(item: Pick<Schemas['Item'], 'choices'>): boolean {
   return item.choices.some((choice) => choice.per_character !== undefined);
 }
 
+export const kOverlapMetric = 'muster_chrf';
+// The metrics of a user's own file that exist only for a whole task.
+export const kWholeTaskMetrics = new Map([['muster_macro_f1', 'macro F1'], ['muster_valid_json', 'valid JSON']]);
+
 // lm-eval's name of a metric, as `muster run` prints it, and its filter.
 export function metric(name: string, filter = 'none'): string {
-  return name.replace(/_raw$/, ' (raw)') + (filter === 'none' ? '' : `, ${filter}`);
+  return (kWholeTaskMetrics.get(name) ?? name.replace(/_raw$/, ' (raw)')) + (filter === 'none' ? '' : `, ${filter}`);
 }
-// Whether it is muster_acc or derives from it.
+export function is_overlap(of: { metric: string }): boolean {
+  return of.metric.startsWith(kOverlapMetric);
+}
+// Whether it is muster_acc or muster_chrf, or derives from one.
 export function is_of_scorer(of: { metric: string }): boolean {
-  return of.metric.startsWith('muster_acc');
+  return of.metric.startsWith('muster_acc') || is_overlap(of);
 }
 type ColumnName = Pick<Schemas['Column'], 'metric' | 'shots' | 'settings'> & { filter?: string };
 // What a score is of, beside its task: "acc, 5-shot".

@@ -23,7 +23,7 @@
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { score_text } from '../lib/score_unit.ts';
-  import { is_of_scorer, metric, run_path } from '../lib/words.ts';
+  import { is_of_scorer, is_overlap, metric, run_path } from '../lib/words.ts';
   import { go, place, with_query } from '../lib/router.svelte.ts';
 
   const kRun = /^[0-9a-f]{16}\.[1-9][0-9]{0,8}$/;
@@ -68,7 +68,7 @@
 
 <div class="row apart">
   <h1>Compare</h1>
-  {#if data?.has_muster_acc || data?.gradings?.length}<VerdictChoice gradings={data.gradings} changes={{ task: data.task }} />
+  {#if data?.has_muster_acc || data?.gradings?.length}<VerdictChoice gradings={data.gradings} has_overlap={is_overlap(data.a.score ?? { metric: '' })} changes={{ task: data.task }} />
   {:else if comparison.problem && verdict !== 'leading'}<a href={with_query({ by: null })}>Compare by the runs’ own scorer</a>{/if}
 </div>
 <details class="no-print" bind:open={is_picking}>
@@ -125,7 +125,7 @@
           <section class="card stack">
             <h2>{data.has_samples && has_verdicts ? 'Right samples by document' : 'Items'}</h2>
             {#if has_counts}<Fourfold counts={data.counts} {names} />
-            {:else if has_verdicts}<Filters name="only" label="Filter documents" choices={[{ value: '', text: 'All' }, { value: 'changed', text: 'Changed' }, { value: 'only_a', text: `Only ${names[0]} mostly right` }, { value: 'only_b', text: `Only ${names[1]} mostly right` }]} />{/if}
+            {:else if has_verdicts && (only || !is_overlap(data.a.score ?? { metric: '' }))}<Filters name="only" label="Filter documents" choices={[{ value: '', text: 'All' }, { value: 'changed', text: 'Changed' }, { value: 'only_a', text: `Only ${names[0]} mostly right` }, { value: 'only_b', text: `Only ${names[1]} mostly right` }]} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
             {#if data.items.length === 0}<Empty says={only === 'changed' ? 'Both runs get the same questions right.' : 'No items match this filter.'} />
             {:else if has_texts}<CompareTexts items={data.items} a={data.a} b={data.b} {names} task={data.task} verdict={has_verdicts ? verdict : null} is_filtered={only !== undefined} />

@@ -8,6 +8,8 @@
   import Missing from '../parts/display/Missing.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
   import OtherRuns from '../parts/items/OtherRuns.svelte';
+  import PartScores from '../parts/runs/PartScores.svelte';
+  import ProblemBox from '../parts/display/ProblemBox.svelte';
   import Reported from '../parts/jobs/Reported.svelte';
   import RunActions from '../parts/jobs/RunActions.svelte';
   import RunDetails from '../parts/runs/RunDetails.svelte';
@@ -97,6 +99,10 @@
   });
   const tab = $derived((tabs.find((one) => one.key === place.query.get('tab')) ?? tabs[0]!).key);
 
+  const task_name = $derived(task?.task ?? '');
+  const may_have_parts = $derived(detail.data?.state === 'done' && detail.data.uploaded === true && task !== undefined && task.scores.length > 0 && (task.is_readable === true || (detail.data.is_readable ?? true)) && !session.lacks('items'));
+  const parts = resource((signal) => GET('/jobs/{job}/runs/{run}/parts', { params: { path: { job, run: at_run }, query: { task: task_name, verdict } }, signal }), { when: () => may_have_parts, identity: () => `${task_name} ${verdict}` });
+
   const form_settings = $derived(settings_of_run(detail.data?.run_settings ?? {}));
   // The form, filled in with what was asked, of the very same weights.
   function again_path(data: Schemas['JobDetail']): string {
@@ -149,7 +155,14 @@
         {#if data.report && !data.reported}<Reported report={data.report} by={data.by} />{/if}
         {#if data.uploaded && task?.scores.length}<ColumnScores job={data.job} run={data.run} task={task.task} {verdict} />{/if}
         {#if grading && grading.kind !== 'rules'}<GradingFacts {grading} />{/if}
-      {:else if task}<ItemExplorer detail={data} {task} {verdict} {is_over} has_map={tab === 'map' || !is_over} has_list={tab !== 'map'} />{/if}
+      {:else if task}
+        {#if may_have_parts && tab === ''}
+          {#if parts.problem?.status === 409}<p class="second small-text">{parts.problem.detail}</p>
+          {:else if parts.problem && parts.problem.status !== 403}<ProblemBox problem={parts.problem} what="The table of labels, fields or tools" again={() => void parts.load()} />{/if}
+          {#each parts.data?.parts ?? [] as part (part.part)}<PartScores {part} />{/each}
+        {/if}
+        <ItemExplorer detail={data} {task} {verdict} {is_over} has_map={tab === 'map' || !is_over} has_list={tab !== 'map'} parts={parts.data?.parts} />
+      {/if}
     </div>
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>

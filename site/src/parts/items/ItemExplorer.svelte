@@ -12,9 +12,10 @@
   import ProblemBox from '../display/ProblemBox.svelte';
   import Search from '../controls/Search.svelte';
   import Shown from '../display/Shown.svelte';
-  import { filter_of, kFilterWords } from './filters.ts';
+  import { cell_of, cell_words } from './confusions.ts';
+  import { filter_of, kFilterWords, kNoFilter } from './filters.ts';
   import { causes_in } from './grades.ts';
-  import { carrying } from '../scores/verdict.ts';
+  import { carrying, is_by_overlap } from '../scores/verdict.ts';
   import { GET, type Schemas } from '../../lib/api.ts';
   import { with_marks_event } from '../../lib/events.ts';
   import { count } from '../../lib/format.ts';
@@ -24,8 +25,8 @@
   import { resource } from '../../lib/resource.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
-  interface Props { detail: Schemas['JobDetail']; task: Schemas['JobTask']; verdict: string; is_over: boolean; has_map: boolean; has_list: boolean }
-  let { detail, task, verdict, is_over, has_map, has_list }: Props = $props();
+  interface Props { detail: Schemas['JobDetail']; task: Schemas['JobTask']; verdict: string; is_over: boolean; has_map: boolean; has_list: boolean; parts?: Schemas['TaskPart'][] | undefined }
+  let { detail, task, verdict, is_over, has_map, has_list, parts }: Props = $props();
 
   const kPage = 100;
   const kMaxSearchSteps = 8;
@@ -36,21 +37,24 @@
   const name = $derived(task.task);
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
   const miss = $derived(only ? undefined : filter_of(place.query));
-  const is_judged = $derived(task.has_right_answers ?? true);
+  const is_overlap = $derived(is_by_overlap(task.scores, verdict));
+  const is_judged = $derived(!is_overlap && (task.has_right_answers ?? true));
   // A scorer's verdicts replace those of the marks when the task is scored.
   const is_by_scorer = $derived(verdict !== 'lm_eval' && task.misses?.scorer !== undefined);
   const identity = () => `${job}.${run}.${name} ${verdict} ${is_by_scorer}`;
   const is_readable = $derived(task.is_public || task.is_readable === true || (detail.is_readable ?? true));
   const q = $derived(is_readable ? (place.query.get('q') ?? undefined) : undefined);
+  const cell = $derived(is_readable ? cell_of(place.query) : undefined);
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const from = $derived(Number(place.query.get('from') ?? 0) || 0);
+  const in_order = $derived(!only && !miss && !q && cell === undefined && !cursor);
 
   // Both once more when the run is over: who cancels it hears that before the last marks, and a filter may let others through.
   const marks = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/marks', { params: { path: { job, run }, query: { task: name, verdict } }, signal })), { identity });
   // One request searches only a part of a very large task, so the search goes on until it finds something.
   async function list_items(signal: AbortSignal) {
     const path = { job, run, task: name };
-    const query = only || miss || q || cursor ? { only: only ?? miss, q, cursor, verdict, limit: kPage } : { from, verdict, limit: kPage };
+    const query = in_order ? { from, verdict, limit: kPage } : { only: only ?? miss, q, cell, cursor, verdict, limit: kPage };
     let got = await GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path, query }, signal });
     for (let step = 1; step < kMaxSearchSteps && got.data?.items.length === 0 && got.data.next !== null; ++step) {
       got = await GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path, query: { ...query, cursor: got.data.next } }, signal });
@@ -82,7 +86,7 @@
     return () => clearTimeout(timer);
   });
 
-  const task_path = (other: string) => with_query({ task: other, only: null, q: null, from: null });
+  const task_path = (other: string) => with_query({ ...kNoFilter, task: other });
   const text_status = $derived(items.data?.text_status ?? 'shown');
   const shown_marks = $derived(marks.data ? with_not_graded(marks.data.marks, marks.data.not_graded) : null);
   const counts = $derived(shown_marks === null ? null : tally(shown_marks));
@@ -109,18 +113,18 @@
   // Of what a filter lets through more may have settled since its list was asked for: it waits, and what is read stays.
   // `listed` is asked first: worked out once another filter is chosen, it would take the list of the one before for that one's.
   const listed = $derived((void items.at_ms, untrack(() => ({ only, matching: items.data?.matching ?? null }))));
-  const fresh = $derived(only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
-  const choices = $derived(q ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
+  const fresh = $derived(cell === undefined && only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
+  const choices = $derived(q || cell !== undefined ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
   function what_is_missing(): string {
     if (items.data?.next) return 'Nothing matches in this part of the task. Press Next to search further.';
     if (q && cursor) return `No further items contain “${q}”.`;
+    if (cell !== undefined) return 'No answers in this cell match.';
     if (miss && !q) return cursor ? 'No further texts have this cause.' : 'No texts have this cause.';
     if (q) return only || miss ? `No items in this filter contain “${q}”.` : `No items contain “${q}”.`;
     return only ? { right: 'No answer is right.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void items.at_ms, untrack(what_is_missing)));
-  const in_order = $derived(!only && !miss && !q && !cursor);
   // A page of very long items is shorter than was asked for.
   const last = $derived(items.data?.next && items.data.items[0]?.number === from ? from + items.data.items.length : Math.min(size, from + kPage));
 </script>
@@ -148,7 +152,8 @@
 {#if has_list}<section class="card stack tight" id="list" aria-labelledby="list-title">
   <h2 id="list-title" class="visually-hidden">List of items</h2>
   <div class="row apart">
-    <Filters name="only" {choices} label="Filter items" />
+    {#if cell !== undefined}<a class="button cell" href={with_query({ cell: null })} data-changes="list" title="Remove this filter"><span class="visually-hidden">Remove the filter:</span>{cell_words(parts, cell)}<span aria-hidden="true">✕</span></a>{/if}
+    {#if cell === undefined || only || miss}<Filters name="only" {choices} label="Filter items" />{/if}
     <div class="find">
       {#if !has_map}{@render task_choice()}{/if}
       {#if is_readable && text_status !== 'private'}<Search label="Search prompts and answers" />{/if}
@@ -158,7 +163,7 @@
   <NewRows count={fresh} again={() => void items.load()} />
   <Shown of={items} what="The list of items" bars={8}>
     {#snippet children(data)}
-      {#if data.items.length === 0}<Empty says={nothing}><a class="button" href={with_query({ only: null, q: null })}>All items</a></Empty>
+      {#if data.items.length === 0}<Empty says={nothing}><a class="button" href={with_query(kNoFilter)}>All items</a></Empty>
       {:else}<ItemTable items={data.items} {job} {run} task={name} {verdict} has_reasons={detail.gradings?.some((one) => one.shown && one.kind === 'judge') ?? false} />{/if}
     {/snippet}
   </Shown>
@@ -176,6 +181,7 @@
   .legend { padding-bottom: 0.25rem }
   .unknown { visibility: hidden }
   #list { padding-block: 0.75rem }
+  .cell { min-height: 2rem; border-color: var(--link); background: var(--selected); font-size: var(--size-13); font-weight: 600; white-space: normal }
   .find { display: flex; flex: 1 1 18rem; justify-content: flex-end; gap: 0.5rem; min-width: 0; font-size: var(--size-13) }
   .find select { max-width: min(50%, 14rem) }
   @media (max-width: 639px) { #list :global(.filters) { flex-wrap: nowrap; overflow-x: auto } }

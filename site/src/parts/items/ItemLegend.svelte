@@ -17,7 +17,7 @@
 </script>
 
 <ul class="plain-list">
-  {#each all as entry (entry.look)}<li><a href={with_query({ only: entry.look === 'settled' ? null : entry.look, q: null, from: null, tab: null })} data-changes="list"><Cell look={entry.look} />{entry.text} <strong>{count(entry.n)}</strong></a></li>{/each}
+  {#each all as entry (entry.look)}<li><a href={with_query({ only: entry.look === 'settled' ? null : entry.look, q: null, cell: null, from: null, tab: null })} data-changes="list"><Cell look={entry.look} />{entry.text} <strong>{count(entry.n)}</strong></a></li>{/each}
 </ul>
 
 <style>

@@ -4,6 +4,7 @@
   import { count, counted } from '../../lib/format.ts';
   import { with_query } from '../../lib/router.svelte.ts';
   import Definition from '../display/Definition.svelte';
+  import { kNoFilter } from '../items/filters.ts';
   import { causes_in, grading_metric } from '../items/grades.ts';
   import ByTask from './ByTask.svelte';
   let { tasks }: { tasks: Schemas['JobTask'][] } = $props();
@@ -22,7 +23,7 @@
         {#each shown as row (row.task)}
           <li class="row">
             <span><strong><bdi>{row.task}</bdi></strong>: {count(row.missed)} of {counted(row.texts, 'text')} missed <span class="second">by {row.metric}</span></span>
-            {#each row.causes as cause (cause.value)}<a href={with_query({ task: row.task, only: cause.value, q: null, from: null, tab: null })} data-changes="list">{cause.text}: {count(cause.count)}</a>{/each}
+            {#each row.causes as cause (cause.value)}<a href={with_query({ ...kNoFilter, task: row.task, only: cause.value, tab: null })} data-changes="list">{cause.text}: {count(cause.count)}</a>{/each}
           </li>
         {/each}
       </ul>

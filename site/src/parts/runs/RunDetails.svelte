@@ -16,6 +16,7 @@
   import Shape from '../display/Shape.svelte';
   import Shown from '../display/Shown.svelte';
   import When from '../display/When.svelte';
+  import { kNoFilter } from '../items/filters.ts';
   import JobFiles from '../jobs/JobFiles.svelte';
   import JobSettings from '../jobs/JobSettings.svelte';
   import Timeline from '../jobs/Timeline.svelte';
@@ -54,7 +55,7 @@
   {#if data.full_run}<span>{data.full_run}</span>{/if}
 </p>
 {#if disputed.length > 0}
-  <p class="second small-text">Machines disagreed on {#each disputed.slice(0, kMaxDisputed) as one, i (one.task)}{i > 0 ? ', ' : ''}<a href={with_query({ task: one.task, only: 'disagreed', q: null, from: null, tab: null })}>{counted(one.counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${one.task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</p>
+  <p class="second small-text">Machines disagreed on {#each disputed.slice(0, kMaxDisputed) as one, i (one.task)}{i > 0 ? ', ' : ''}<a href={with_query({ ...kNoFilter, task: one.task, only: 'disagreed', tab: null })}>{counted(one.counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${one.task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</p>
 {/if}
 <JobSettings settings={data.run_settings ?? {}} />
 <div class="columns">

@@ -2,11 +2,12 @@
   // The top of a run's page: one score for each of its first tasks and groups, and for the task whose answers are listed.
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted } from '../../lib/format.ts';
-  import { unit_of } from '../../lib/score_unit.ts';
+  import { score_text, unit_of } from '../../lib/score_unit.ts';
   import { with_query } from '../../lib/router.svelte.ts';
   import { by_task, task_tree } from '../../lib/task_tree.ts';
   import { span } from '../../lib/time.ts';
-  import { is_of_scorer, metric_and_shots, part_scored } from '../../lib/words.ts';
+  import { is_of_scorer, is_overlap, kWholeTaskMetrics, metric, metric_and_shots, part_scored } from '../../lib/words.ts';
+  import { kNoFilter } from '../items/filters.ts';
   import NotesButton from '../scores/NotesButton.svelte';
   import { score_by } from '../scores/verdict.ts';
   import VerdictChoice from '../scores/VerdictChoice.svelte';
@@ -25,7 +26,8 @@
   // Until a task is scored, only lm-eval's metric has verdicts on generated text.
   const has_choice = $derived((detail.gradings ?? []).length > 0 || (!is_done && task.output_type === 'generate_until'));
 
-  const answers_path = (name: string) => with_query({ task: name, only: null, q: null, from: null, tab: null });
+  const answers_path = (name: string) => with_query({ ...kNoFilter, task: name, tab: null });
+  const further_scores = (of: Schemas['Score']) => (verdict === 'lm_eval' && scores_of.get(of.task)?.some(is_of_scorer) ? [] : (scores_of.get(of.task) ?? []).filter((one) => kWholeTaskMetrics.has(one.metric)));
   // A judge that left answers without a verdict gives a range instead of a score.
   const upper_bound = (of: Schemas['Score']) => (of.metric.includes('at_least') ? scores_of.get(of.task)?.find((one) => one.metric === of.metric.replace('at_least', 'at_most')) : undefined);
 </script>
@@ -45,14 +47,17 @@
             {:else if one.is_proportion && one.higher_is_better && one.value !== null && detail.tasks.includes(one.task)}{count(Math.round(one.value * one.n))} of {count(one.n)} right
             {:else}on {counted(one.n, 'item')}{one.higher_is_better ? '' : ', lower is better'}{/if}
           </p>
-          <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, ${part_scored(one)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95% interval{one.subset ? ' for the full run' : ''}: {unit.range(one.interval)}</span>{/if}</p>
+          <p class="second small-text"><bdi>{metric_and_shots(upper ? { ...one, metric: 'muster_acc' } : one)}</bdi>{one.provisional ? ', provisional' : ''}{one.n < one.documents ? `, ${part_scored(one)}` : ''} {#if one.interval && !upper}· <span class="no-wrap">95% interval{one.subset ? ' for the full run' : ''}: {unit.range(one.interval)}</span>{/if}
+            {#each further_scores(one) as other (other.metric)}· <span class="no-wrap">{metric(other.metric)} {score_text(other, other.value)}</span>{/each}
+            {#if is_overlap(one)}· <span>overlap with the targets, not meaning</span>{/if}
+          </p>
         </div>
       {:else}
         {#if is_done}<p><strong class="value">{counted(detail.settled, 'answer')}</strong> {#if detail.report}<a href={with_query({ tab: 'scores' })}>with {counted(detail.report.metrics.length, 'reported metric')}</a>{:else}without a score{/if}</p>{/if}
       {/each}
     </div>
     <div class="aside">
-      {#if has_choice}<VerdictChoice gradings={detail.gradings} has_lm_eval={!is_done || all.some((one) => !is_of_scorer(one))} />{/if}
+      {#if has_choice}<VerdictChoice gradings={detail.gradings} has_overlap={task.scores.some(is_overlap)} has_lm_eval={!is_done || all.some((one) => !is_of_scorer(one))} />{/if}
       <p class="second small-text remarks">
         {#if is_done}<span><span>Done</span>{detail.ended_at_ms === null ? '' : ` in ${span((detail.ended_at_ms - detail.accepted_at_ms) / 1000)}`}</span>{/if}
         {#if more > 0}<a href={with_query({ tab: 'scores' })}>{counted(more, 'more score')}</a>{/if}

@@ -2,13 +2,15 @@
   // Chooses what decides whether an answer is correct. Without `gradings`, it offers the leading verdict.
   import type { Schemas } from '../../lib/api.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
+  import { kOverlapMetric } from '../../lib/words.ts';
   import { kByLmEval } from './verdict.ts';
-  interface Props { gradings?: Schemas['Grading'][] | undefined; has_lm_eval?: boolean; changes?: Record<string, string | null> }
-  let { gradings = [], has_lm_eval = true, changes = {} }: Props = $props();
+  interface Props { gradings?: Schemas['Grading'][] | undefined; has_lm_eval?: boolean; has_overlap?: boolean; changes?: Record<string, string | null> }
+  let { gradings = [], has_lm_eval = true, has_overlap = false, changes = {} }: Props = $props();
 
   const id = $props.id();
   const value_of = (grading: Schemas['Grading'] | undefined) => (grading === undefined || grading.leads ? '' : grading.verdict);
   function label_of(grading: Schemas['Grading']): string {
+    if (has_overlap && grading.kind === 'rules' && grading.shown) return kOverlapMetric;
     const has_namesake = gradings.some((other) => other !== grading && other.scorer === grading.scorer);
     return (grading.kind === 'rules' ? `muster_acc, ${grading.scorer}` : grading.scorer) + (has_namesake && grading.version ? ` (${grading.version.slice(0, 8)})` : '');
   }
@@ -23,7 +25,7 @@
 {#if choices.length > 1}
   <span class="choice no-print">
     <label for={id}>Verdict by</label>
-    <select {id} value={chosen} onchange={(event) => go(with_query({ ...changes, by: event.currentTarget.value }))}>
+    <select {id} value={chosen} onchange={(event) => go(with_query({ ...changes, cell: null, by: event.currentTarget.value }))}>
       {#each choices as choice (choice.value)}<option value={choice.value}>{choice.text}</option>{/each}
     </select>
   </span>

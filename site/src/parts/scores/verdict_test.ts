@@ -18,3 +18,8 @@ test('a link carries only the named parameters', () => {
   expect(carrying('/run?task=t', query, ['q', 'only'])).toBe('/run?task=t&q=a%26b');
   expect(carrying('/run', query, ['only'])).toBe('/run');
 });
+
+test('muster_chrf leads before muster_acc, and macro F1 never does', () => {
+  const scores = ['exact_match', 'muster_macro_f1', 'muster_acc', 'muster_chrf'].map((metric, index) => ({ metric, main: index === 0 }));
+  expect([score_by(scores, 'leading'), score_by(scores.slice(0, 3), 'leading'), score_by(scores, 'lm_eval')].map((one) => one?.metric)).toEqual(['muster_chrf', 'muster_acc', 'exact_match']);
+});

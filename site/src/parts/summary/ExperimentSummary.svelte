@@ -15,6 +15,7 @@
 
   const experiment = $derived(id), verdict = $derived(verdict_of(place.query)), group_by = $derived(place.query.get('group_by') ?? undefined);
   const summary = resource((signal) => GET('/summary', { params: { query: { experiment, verdict, group_by } }, signal }));
+  const is_grouped = $derived(group_by !== undefined || (summary.data?.tasks.some((row) => row.group_by?.length) ?? false));
   let loaded = untrack(() => version);
   $effect(() => {
     if (version !== loaded) untrack(() => summary.again());
@@ -22,14 +23,14 @@
   });
 </script>
 
-{#if ungrouped && group_by === undefined}{@render ungrouped()}{/if}
+{#if ungrouped && !is_grouped}{@render ungrouped()}{/if}
 <Shown of={summary} what="The summary" bars={ungrouped ? 0 : 6}>
   {#snippet missing(problem)}<Missing {problem} what="experiment" asked={id} />{/snippet}
   {#snippet children(data)}
     {#snippet controls()}<GroupBy columns={data.columns} />{/snippet}
     {#if is_foreign}<h1>A colleague’s experiment</h1>{/if}
     {#if ungrouped}
-      {#if group_by !== undefined}<SummaryPlot summary={data} answers={answers_path} />{/if}
+      {#if is_grouped}<SummaryPlot summary={data} answers={answers_path} />{/if}
       {@render controls()}
     {:else if data.tasks.length > 0 || is_foreign}<SummaryPlot summary={data} answers={answers_path} {controls} />{/if}
   {/snippet}

@@ -27,6 +27,8 @@
 
 {#snippet breakable(text: string)}{#each text.split(/(?<=[_/=>(])/) as part, i (i)}{#if i > 0}<wbr />{/if}{part}{/each}{/snippet}
 
+{#snippet remark({ cells }: Line, model: number)}{#if cells[model]!.remark}<span class="caption remark" dir="auto">{@render breakable(cells[model]!.remark)}</span>{/if}{/snippet}
+
 {#snippet opener(line: Line, text: string)}
   {@const href = line.row.metric === '' || line.group ? undefined : answers(line)}
   {#if href === undefined}<bdi>{@render breakable(text)}</bdi>{:else}<a {href} dir="auto" data-row onclick={() => onopen?.(line.row.task)}>{@render breakable(text)}</a>{/if}
@@ -64,16 +66,17 @@
               <th scope="row" {rowspan} class:group>
                 {#if group}
                   {#if row.group_by!.length > 1}<bdi class="second">{grouping!.column}</bdi>:{/if}
-                  <span class="value" dir="auto" class:second={group.value === ''}>{@render breakable(group.value || '(empty)')}</span> <span class="caption">{counted(group.questions, 'question')}</span>
+                  <span class="value" dir="auto" class:roomy={!has_changes} class:second={group.value === ''}>{@render breakable(group.value || '(empty)')}</span> <span class="caption">{counted(group.questions, 'question')}</span>
+                  {#if !has_changes}{@render remark(line, 0)}{/if}
                 {:else}
                   {#if models.length > 2}<bdi>{@render breakable(label)}</bdi>{:else}{@render opener(line, label)}{/if}
                   {#if row.group_by?.length === 1}<span class="caption">by <bdi>{row.group_by[0]!.column}</bdi></span>{/if}
                 {/if}
               </th>
-              {#if has_changes}<td class="right" class:wide={models.length > 2} {rowspan}>{score_of(line, 0)}</td>{/if}
+              {#if has_changes}<td class="right" class:wide={models.length > 2} {rowspan}>{score_of(line, 0)}{@render remark(line, 0)}</td>{/if}
             {/if}
             {#if models.length > 2}<th scope="row">{@render opener(line, models[model]!.name)}</th>{/if}
-            <td class="right">{score_of(line, model)}</td>
+            <td class="right">{score_of(line, model)}{#if has_changes}{@render remark(line, model)}{/if}</td>
             {#if has_changes}
               <td class={['right', change?.trend]}>{kWords[change?.trend ?? 'unclear']} {change?.text}<span class="caption narrow">{change?.interval?.text}</span></td>
               <td class={['plot', 'wide', change?.trend]}>{#if plot}<Interval {axis} {...plot} height={32} zero />{/if}</td>
@@ -109,7 +112,11 @@
   .table tbody .mean > * { font-weight: 600 }
   .table .group { padding-left: 1.25rem }
   th .caption { display: inline-block }
+  td .remark { display: block; line-height: 1.2; white-space: normal; overflow-wrap: normal }
+  th .remark { color: var(--text-2) }
+  th .caption:has(+ .remark) { margin-right: 0.5rem }
   .value { display: inline-block; max-width: min(14rem, 20vw); margin-right: 0.25rem; vertical-align: top }
+  .value.roomy { max-width: min(24rem, 42vw) }
   .table thead th:not(:has(bdi)) { white-space: nowrap }
   .table .plot { width: 40%; padding-inline: 1.5rem }
   .table tbody td.plot { padding-block: 0; line-height: 0 }
