@@ -57,6 +57,18 @@ constexpr std::string_view kEncoderDecodersByDefault[] = {
 }  // namespace
 
 Status check_causal(const Json& config) {
+  // Such a checkpoint has the type of a language model, and would be loaded without its head.
+  for (const Json& entry : get_or_null(config, "architectures")) {
+    const std::string name = entry.is_string() ? entry.get<std::string>() : "";
+    if (!name.ends_with("ForSequenceClassification") && !name.ends_with("ForTokenClassification"))
+      continue;
+    return fail(Code::kUnsupported,
+                printable(name, 100) +
+                    " has a classification head, and muster evaluates only models that "
+                    "generate text; write its predictions to a file with the columns label and "
+                    "prediction, and "
+                    "run 'muster score FILE'");
+  }
   const std::string type = get_string(config, "model_type").value_or("");
   if (eval::is_native_family(type)) return {};
   const bool is_encoder_decoder = config.contains("is_encoder_decoder")

@@ -79,6 +79,9 @@ def open_adapter(directory: Path, options: Options) -> Checkpoint:
     # The first imports a module that the file names; the second loads further adapters.
     if config.get("megatron_config") or config.get("peft_type") == "XLORA":
         raise EngineError(Code.UNSUPPORTED, f"{directory}: Megatron and X-LoRA adapters are not supported")
+    if (task := config.get("task_type")) in ("SEQ_CLS", "TOKEN_CLS"):
+        problem = f"an adapter for {task} has a classification head, and muster evaluates only models that generate text"
+        raise EngineError(Code.UNSUPPORTED, f"{directory}: {problem}")
     for name in ("adapter_model.safetensors", "adapter_model.bin"):
         if (directory / name).is_file():
             return _open([directory / name], name, options)
