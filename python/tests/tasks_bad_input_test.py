@@ -40,7 +40,7 @@ def check_error(reply, code, message, needs_client=False):
 @pytest.mark.parametrize(
     ("template", "message"),
     [
-        (None, "has no chat template; remove --apply_chat_template"),
+        (None, "has no chat template; pass --apply_chat_template auto"),
         ("{% for a in range(99999) %}{% for b in range(99999) %}{% endfor %}{% endfor %}", "did not finish within"),
         ("{{ 9 ** (9 ** 9) }}", "did not finish within"),
         ("{{ 'a' * 2 ** 30 }}", "more than 256 MiB"),

@@ -57,6 +57,7 @@ class Request:
     files_command: str = ""
     memory_bytes: int = 0
     conversations: list[list[dict[str, str]]] = field(default_factory=list)
+    tools: list[list[dict[str, Any]] | None] = field(default_factory=list)  # By conversation. It may be shorter.
     parts: list[dict[str, Any]] = field(default_factory=list)
     describes_markers: bool = False
 

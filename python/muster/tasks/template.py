@@ -37,6 +37,10 @@ _UNKNOWN_THINKING = (
     "the format of this model's thinking is unknown, so its end was inferred from the chat template; "
     "read a few answers, or pass think_end_token"
 )
+_NO_TOOLS = (
+    "the chat template leaves out the tools, so the model does not see them; "
+    "describe them in the system message, or give a template that takes them"
+)
 _APRIEL_ANSWER_END = "[END FINAL RESPONSE]"
 _STANDARD_TOKEN = re.compile(r"\b(?:bos|eos|unk|sep|pad|cls|mask)_token\b")
 _RESERVED_ARGUMENTS = {"add_generation_prompt", "continue_final_message", "conversation", "messages", "tokenize"}
@@ -60,7 +64,10 @@ class ChatTemplate:
         if not text and request.template_name:
             raise TaskError(Code.INVALID, f"{name} has no chat template named '{request.template_name}'")
         if not text:
-            remedy = "remove --apply_chat_template, or give one as chat_template in chat_template_args"
+            remedy = (
+                "pass --apply_chat_template auto to ask it without one, "
+                "or give one as chat_template in chat_template_args"
+            )
             if CHAT_TASKS.keys() & set(request.tasks):
                 remedy = "these tasks are for chat models, so for a base model run --tasks muster_finetune"
             if self._adapter_template:
@@ -76,6 +83,21 @@ class ChatTemplate:
         self._last_prompt = self._render(messages, add_generation_prompt, self._request.template_args, self._notes.add)
         self._notes.see(messages, add_generation_prompt, self._last_prompt)
         return self._last_prompt
+
+    def with_tools(self, messages: list[dict[str, Any]], tools: list[dict[str, Any]] | None) -> str:
+        """The prompt of a file's row. A template may leave out tools and calls without an error."""
+        if not tools:
+            prompt = self(messages, messages[-1]["role"] != "assistant")
+        else:
+            arguments = {**self._request.template_args, "tools": tools}
+            prompt = self._last_prompt = self._render(messages, True, arguments, self._notes.add)
+            if prompt.count(name := tools[0]["function"]["name"]) <= str(messages).count(name) and (
+                prompt == self._render(messages, True, self._request.template_args, lambda _: None)
+            ):
+                self._notes.add(_NO_TOOLS)
+        if any(call["function"]["name"] not in prompt for one in messages for call in one.get("tool_calls", [])):
+            self._notes.add("the chat template leaves out the earlier tool calls of a conversation")
+        return prompt
 
     def render(self, messages: Messages, add_generation_prompt: bool | None, arguments: Mapping[str, Any]) -> str:
         """Renders with further template arguments. It collects no notes, and never drops a system message."""
@@ -184,7 +206,8 @@ class ChatTemplate:
         """The template, the special tokens, and a way to find others."""
         name, text = request.template_name or "default", str(request.template_args.get("chat_template") or "")
         files = TokenizerFiles(request.tokenizer, hub_only=request.stock_only)
-        if not text and not request.template_name and request.template_args.get("tools") is not None:
+        has_tools = request.template_args.get("tools") is not None or any(request.tools)
+        if not text and not request.template_name and has_tools:
             text = files.template("tool_use")
         if not (text := text or files.template(name)):
             files.check_complete()
@@ -205,15 +228,15 @@ class ChatTemplate:
 
 def render_conversations(request: Request) -> dict[str, Any]:
     """The reply of the step `render`."""
-    template, conversations = ChatTemplate(request), iter(request.conversations)
+    template, conversations = ChatTemplate(request), itertools.zip_longest(request.conversations, request.tools)
     import_only_chat_templates()  # A tokenizer that the template needs has been loaded by now.
     prompts: list[str] = []
     notes = []
     for part in request.parts or [{"conversations": len(request.conversations)}]:
         own = itertools.islice(conversations, part["conversations"])
-        prompts += [template(messages, messages[-1]["role"] != "assistant") for messages in own]
+        prompts += [template.with_tools(messages, tools) for messages, tools in own]
         notes.append(template.take_notes() + (template.generation_notes() if part.get("generates") else []))
-    reply: dict[str, Any] = {"prompts": prompts, "parts": [{"notes": own} for own in notes]}
+    reply: dict[str, Any] = {"prompts": prompts, "takes_tools": True, "parts": [{"notes": own} for own in notes]}
     if any(part.get("generates") for part in request.parts):
         if end := template.turn_end:
             reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}
