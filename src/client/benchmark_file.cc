@@ -172,7 +172,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   const Path path = expanded(typed);
   MUSTER_TRY(const Path task_file, find_task_file(path));
   MUSTER_TRY(files::Settings settings, read_benchmark_settings(task_file, overrides));
-  settings.has_chat_template = options.chat.apply_chat_template;
+  settings.has_chat_template = options.chat.apply_chat_template || use.asks_plainly;
   const std::string name = files::benchmark_name(
       settings.name.empty() ? unpacked_name(path).stem().string() : settings.name);
   if (std::ranges::count(all.tasks, name, &eval::TaskData::task) > 0) {
@@ -183,6 +183,8 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   settings.use = use;
   MUSTER_TRY(auto file, read_document_file(path, settings, std::nullopt));
   settings.use = {};  // It does not apply to the examples.
+  // A few examples are too few to show that they have labels.
+  if (file.kind == eval::answers::TargetKind::kLabels) settings.task_type = file.type;
   // The first line of a text may happen to be a word such as "Context".
   if (file.lacks_targets && !use.needs_no_targets &&
       kind_of_extension(unpacked_name(path)) == files::Extension::kText) {
@@ -232,7 +234,8 @@ Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const 
   const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
     return task.scoring.output == eval::Output::kGenerate;
   });
-  if (!paths.empty() && !generates && !eval::without_defaults(options.gen_kwargs).empty()) {
+  if (!paths.empty() && !generates && !use.asks_plainly &&
+      !eval::without_defaults(options.gen_kwargs).empty()) {
     all.notes.emplace_back("--gen_kwargs has no effect on these files: none generates text");
   }
   return all;

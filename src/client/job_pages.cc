@@ -11,6 +11,7 @@
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 #include "wire/token_limit.h"
 
 namespace muster::client {
@@ -70,6 +71,10 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
     request.add_features(pb::FEATURE_NO_TARGETS);
   if (std::ranges::any_of(tasks, eval::is_divergence_task))
     request.add_features(pb::FEATURE_TOKEN_LISTS);
+  if (std::ranges::any_of(tasks,
+                          [](const auto& task) { return task.config.contains(eval::kCallsKey); }))
+    request.add_features(pb::FEATURE_TARGET_KINDS);
+  wire::set_file_facts(tasks, request);
   if (job.has_sections) request.add_features(pb::FEATURE_MANIFEST_SECTIONS);
   return job;
 }

@@ -73,6 +73,12 @@ Result<Json> list_local_tasks(const LocalLmEval& options) {
   return host::list_lm_eval_tasks(lm_eval_settings(options));
 }
 
+Result<pb::ResolvedTasks> resolve_local_tasks(const LocalLmEval& options,
+                                              const pb::JobRequest& request) {
+  MUSTER_TRY_STATUS(check_has_lm_eval("only lm-eval knows which of its tasks generate text"));
+  return host::resolve_lm_eval_tasks(lm_eval_settings(options), unsubmitted_job(request));
+}
+
 Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options,
                                                       pb::JobRequest& request) {
   pb::JobRow job = unsubmitted_job(request);

@@ -42,6 +42,10 @@ Status check_has_lm_eval(const std::string& reason);
 // lm-eval's tasks, groups and tags, as lists of names under these keys.
 Result<Json> list_local_tasks(const LocalLmEval& options);
 
+// The tasks that the request selects, and their kinds of requests.
+Result<pb::ResolvedTasks> resolve_local_tasks(const LocalLmEval& options,
+                                              const pb::JobRequest& request);
+
 // Builds the tasks that the request selects, and records lm-eval's version in it.
 Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options,
                                                       pb::JobRequest& request);

@@ -124,6 +124,8 @@ Result<pb::ItemScores> regrade_stored_answers(wire::ItemCursor answers, const ev
   const std::string scorer = scorer_name_of(*wire::scorer_metric(stored->metrics()));
   host::Grading grading{.scorer = eval::answers::to_scorer(scorer)};
   grading.math = std::move(math);
+  if (scorer == "contains" && wire::overlap_metric(stored->metrics()) != nullptr)
+    grading.scorer = eval::answers::Scorer::kChrf;
   if (!grading.scorer) {
     if (!scorer.starts_with(wire::kRulesAndJudge))
       return fail(Code::kUnsupported, "this release lacks the scorer " + printable(scorer));
@@ -156,7 +158,7 @@ Result<host::Grading> parse_scorer(const std::string& text) {
     grading.function = expanded(text.substr(0, colon)).string() + text.substr(colon);
   } else if (!text.empty() && !grading.scorer) {
     return fail(Code::kInvalidArgument,
-                "--scorer must be number, rounded, letter, math, contains, judge:MODEL, "
+                "--scorer must be number, rounded, letter, math, contains, chrf, judge:MODEL, "
                 "rules+judge:MODEL, or your "
                 "own function as FILE.py:NAME, not '" +
                     printable(text) + "'");
@@ -206,6 +208,7 @@ Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskD
   if (!answered.has_only_texts() || std::cmp_not_equal(scores.items_size(), settled.size()))
     return graded;
   const eval::TaskData& answered_task = *answered.data;
+  if (answered.kind == pb::TARGET_KIND_UNSPECIFIED) answered.kind = result.target_kind();
   host::ResponseSet set = host::response_set_of(std::move(answered));
   const auto has_ending = [](const roles::Responses& one) {
     return !one.empty() && one.front().ending() != pb::ENDING_UNSPECIFIED;

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "client/benchmark_file.h"
+#include "eval/answers/target_kind.h"
+#include "eval/files/documents.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
 #include "eval/question_key.h"
@@ -60,6 +62,7 @@ Status read_response_rows(const Table& table, const eval::files::Settings& setti
   MUSTER_TRY(auto read, eval::files::read_response_table(table, settings));
   host::ResponseSet& set = file.set;
   set.unit = table.unit();
+  set.kind = read.kind;
   for (eval::files::ResponseRow& row : read.rows) {
     if (const size_t index = set.problems.size(); settings.use.has_judge)
       set.sources.push_back(
@@ -132,6 +135,10 @@ class SampleReader {
       if (name.is_string() && name != "bypass") file_.metrics.push_back(name.get<std::string>());
     }
     file_.scorer = eval::answers::to_scorer(get_string(muster_[first], "scorer").value_or(""));
+    const auto kind =
+        eval::answers::to_target_kind(get_string(muster_[first], "target_kind").value_or(""));
+    if (kind || eval::files::is_file_row(doc_[first]))
+      file_.set.kind = kind ? *kind : target_kind_of(file_.set.problems);
     find_open_thinking(prompt_in(arguments_[first]));
     if (file_.grades.size() != file_.set.texts.size()) file_.grades.clear();
     table_.report(unanswered_, "the document has no answer, so it is left out", file_.notes);
@@ -221,6 +228,7 @@ class SampleReader {
       auto targets = eval::files::texts_of(target);
       if (!targets) return fail(target_.error(row, targets.error().message));
       set.problems.back().targets = *std::move(targets);
+      set.problems.back().is_array = true;
     }
     file_.columns.push_back(columns_[row]);
     if (has_judge_) {

@@ -23,6 +23,7 @@ Status apply_grading(const host::Grading& grading, ScoredResponses& scored) {
   if (graded.judge_check && wire::has_failed_controls(*graded.judge_check))
     scored.judge_warning = wire::controls_in_words(*graded.judge_check);
   scored.grades = std::move(graded.grades);
+  scored.overlaps = std::move(graded.overlaps);
   for (const eval::answers::Reading& reading : graded.readings)
     scored.scores.push_back(reading.score);
   return {};
@@ -126,10 +127,16 @@ ScoredResponses scored_responses(host::ResponseSet set, const pb::TaskResult& re
   }
   scored.scorer = wire::split_metric_name(first->name()).filter;
   scored.grades = std::move(grades);
-  const uint32_t index = first->traits().value_index();
-  for (const pb::ItemScore& item : items.items())
-    scored.scores.push_back(
-        std::cmp_less(index, item.values_size()) ? item.values(static_cast<int>(index)) : 0);
+  const auto values_of = [&](const pb::Metric& metric) {
+    const auto index = static_cast<int>(metric.traits().value_index());
+    std::vector<double> values;
+    for (const pb::ItemScore& item : items.items())
+      values.push_back(index >= 0 && index < item.values_size() ? item.values(index) : 0);
+    return values;
+  };
+  scored.scores = values_of(*first);
+  if (const pb::Metric* overlap = wire::overlap_metric(result.metrics()))
+    scored.overlaps = values_of(*overlap);
   for (const pb::Metric& metric : result.metrics()) {
     if (metric.traits().is_of_scorer()) scored.metrics.push_back(metric);
   }

@@ -26,7 +26,8 @@ struct ScoredResponses {
   std::string model{};                      // Set if the command scores several runs.
   std::string judge_warning{};              // Set if the judge has failed its controls.
   std::vector<Json> columns{};              // Of a file, as in ResponseFile.
-  eval::ItemList items{};  // One per problem, to show its question. Empty for a table.
+  eval::ItemList items{};          // One per problem, to show its question. Empty for a table.
+  std::vector<double> overlaps{};  // Each text's chrF, if the metrics have that.
 };
 
 // `path` is a samples file of muster or lm-eval, or a table with the columns response and target.

@@ -200,6 +200,14 @@ Result<Json> read_template_files(const pb::ModelPin& model, const pb::JobRequest
               Cause::kNeedsClient);
 }
 
+bool folder_has_template(const std::string& path) {
+  if (path.empty()) return false;
+  const Json settings =
+      read_settings_file(Path(path) / model_file::kTokenizerConfig).value_or(Json());
+  return is_plain_file(Path(path) / host::kChatTemplateFile) ||
+         !get_or_null(settings, "chat_template").is_null();
+}
+
 void add_own_chat_template(const pb::JobRow& run, Json& configs) {
   for (Json& config : configs) {
     const auto digest = get_string(config, "chat_template_sha");

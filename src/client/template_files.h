@@ -18,6 +18,9 @@ namespace muster::client {
 // wrong.
 Result<Json> read_template_files(const pb::ModelPin& model, const pb::JobRequest& request);
 
+// Whether a tokenizer's or an adapter's directory has a chat template. False for an empty path.
+bool folder_has_template(const std::string& path);
+
 // The stored configuration of a task names a directory's template only by its hash, because other
 // users can read it. This adds the text to `configs` if the run's directory still has it.
 void add_own_chat_template(const pb::JobRow& run, Json& configs);

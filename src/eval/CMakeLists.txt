@@ -1,6 +1,7 @@
 add_subdirectory(answers)
 add_subdirectory(files)
 add_subdirectory(statistics)
+add_subdirectory(values)
 # muster-large replaces the object of bundle.cc.
 muster_library(eval FOLDERS tasks ALONE bundle.cc
   DEPS muster_base LIBS onig utf8proc)

@@ -184,6 +184,7 @@ Json conversation_of(const Document& document, const std::vector<Document>& exam
                                              : example.choices[static_cast<size_t>(example.gold)]));
   }
   const std::string whole = join_paragraphs(system, add_turns(document, inline_examples, turns));
+  turns.front()["content"].get_ref<std::string&>().insert(0, prompting.instruction);
   // An empty system message of the document's own turns off a template's default one.
   const bool has_own =
       !document.messages.is_null() && document.messages.front()["role"] == "system";
@@ -212,7 +213,7 @@ Result<std::vector<Item>> assemble_items(const Documents& documents, const Docum
         document ? check_gold(*document, prompting.output) : fail(document.error());
     if (!valid) return fail(valid.error().in("document " + std::to_string(index)));
     MUSTER_TRY(const auto shots, sampler.next(*document));
-    std::string prefix = system;
+    std::string prefix = system + prompting.instruction;
     for (const Document& example : shots) prefix += example_text(example, prompting.output);
     prefix += document->preamble;
     Json messages = is_chat ? conversation_of(*document, shots, system, prompting) : Json();

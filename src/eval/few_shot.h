@@ -61,6 +61,7 @@ struct ChatOptions {
 struct Prompting {
   Output output = Output::kMultipleChoice;
   std::string description;  // Begins every context, with no separator after it.
+  std::string instruction;  // Follows it. In a chat, it begins the user's first message.
   int64_t num_fewshot = 0;
   Sampler sampler = Sampler::kRandom;
   uint32_t seed = kDefaultSeed;

@@ -13,11 +13,20 @@
 namespace muster::eval {
 
 struct IrtParameters;
+namespace answers {
+enum class TargetKind : uint8_t;
+}
 
 // A key of TaskData::config for a user's file: a hash of its prompts before the chat template.
 inline constexpr char kConversationsHash[] = "conversations_hash";
 // Another, if a task file names a scorer: that name.
 inline constexpr char kScorerKey[] = "scorer";
+// Another, with the labels that a file's default prompt lists.
+inline constexpr char kLabelsKey[] = "labels";
+// Another, which is true if a file has tool calls in OpenAI's or ShareGPT's layout.
+inline constexpr char kCallsKey[] = "has_tool_calls";
+// A key of Item::doc for such a file: the row's tools, in OpenAI's format.
+inline constexpr char kToolsKey[] = "tools";
 // Of a chat task in a job without --repeats: its own number of samples.
 inline constexpr char kSamplesKey[] = "samples";
 
@@ -32,6 +41,14 @@ struct Subset {
   // In the first task of a requested group: its tasks that got no question, and left the job.
   std::vector<OmittedTask> omitted;
   Json targets;  // host::describe_targets() of the whole task.
+};
+
+// As pb::FileFacts, whose values these have.
+struct FileFacts {
+  enum class Form : uint8_t { kAsTyped, kPlain, kQuestionAndAnswer };
+
+  answers::TargetKind target_kind;
+  Form form = Form::kAsTyped;
 };
 
 // One task of a job with its items. It is the same whether it was built from a built-in task, read
@@ -53,6 +70,7 @@ struct TaskData {
   std::optional<Subset> subset{};
   // Of lm-eval's tasks: the outermost requested group that has it, if any. Not stored in pages.
   std::string requested_group{};
+  std::optional<FileFacts> file{};  // Set if it was just read from a file. Not stored in pages.
 };
 
 }  // namespace muster::eval

@@ -262,7 +262,9 @@ AnswerRow answer_row(const eval::Scoring& scoring, const pb::TaskResult& result,
   row.doc_id = item.doc_id;
   row.columns = item.columns;
   add_row_question(applied, item, row);
-  row.is_by_length = picks_by_length(applied, followed);
+  // A file of choices without answers has the picks that it would have with them.
+  row.is_by_length = picks_by_length(applied, followed) ||
+                     (applied.output == eval::Output::kUnscored && wire::is_ungraded(result));
   row.is_generated = item.requests.front().kind == eval::Kind::kGenerate;
   row.is_answered = std::cmp_equal(answer.responses_size(), item.requests.size());
   if (!row.is_answered) return row;

@@ -232,9 +232,9 @@ std::vector<ValueScore> scores_by_value(const ColumnCells& column,
   };
   std::map<std::string, Members> by_value;
   for (size_t i = 0; i < scores.size(); ++i) {
-    for (const size_t group : column.values[i]) {
-      Members& members = by_value[column.groups[group]];
-      members.scores.push_back(scores[i]);
+    for (size_t j = 0; j < column.values[i].size(); ++j) {
+      Members& members = by_value[column.groups[column.values[i][j]]];
+      members.scores.push_back(column.own_scores.empty() ? scores[i] : column.own_scores[i][j]);
       if (is_perplexity) members.words.push_back(column.words[i]);
       if (column.questions.size() == scores.size())
         members.questions.push_back(column.questions[i]);

@@ -26,6 +26,9 @@ struct ColumnCells {
   std::vector<double> words{};              // Only for perplexity.
   std::vector<uint64_t> questions{};        // As eval::question_key(). Empty: not known.
   std::vector<std::string> notes{};         // On values that the user may see otherwise.
+  // Like `values`, if a document has a score of its own in each group, as it has for each field.
+  // Each entry of `values` is then sorted.
+  std::vector<std::vector<double>> own_scores{};
 };
 
 // A value of eval::Item::columns as text. That of an empty cell is empty.

@@ -7,6 +7,7 @@
 #include "results/run_settings.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
+#include "wire/results/leading_metric.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
@@ -96,14 +97,18 @@ std::vector<MainScore> main_scores(const pb::JobRow& run) {
 }
 
 std::vector<MainScore> scorer_scores(const pb::JobRow& run) {
-  return scores_by(run,
-                   [](const pb::TaskResult& task) { return wire::scorer_metric(task.metrics()); });
+  std::vector<MainScore> scores = scores_by(
+      run, [](const pb::TaskResult& task) { return wire::scorer_metric(task.metrics()); });
+  for (MainScore& overlap : scores_by(
+           run, [](const pb::TaskResult& task) { return wire::overlap_metric(task.metrics()); }))
+    scores.push_back(std::move(overlap));
+  return scores;
 }
 
 std::vector<MainScore> leading_scores(const pb::JobRow& run, wire::Lead lead) {
   std::vector<MainScore> scores = main_scores(run);
   if (lead != wire::Lead::kScorer) return scores;
-  for (MainScore& own : scorer_scores(run)) {
+  for (MainScore& own : scores_by(run, wire::own_leading_metric)) {
     std::erase_if(scores, [&](const auto& main) { return main.task.task() == own.task.task(); });
     scores.push_back(std::move(own));
   }

@@ -21,7 +21,7 @@ struct MainScore {
 // One score for each requested group, and for each task that is in no such group.
 std::vector<MainScore> main_scores(const pb::JobRow& run);
 
-// The same tasks and groups under muster_acc, as far as they have it.
+// The same tasks and groups under muster_acc and then under muster_chrf, as far as they have them.
 std::vector<MainScore> scorer_scores(const pb::JobRow& run);
 
 // Each of these once, under the metric that `lead` selects.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "eval/answers/target_kind.h"
 #include "eval/documents_digest.h"
 #include "eval/metric.h"
 #include "eval/repeats.h"
@@ -137,11 +138,23 @@ class SampleLine {
                {"reached_limit", answered.responses(0).ending() == pb::ENDING_LIMIT}};
     const double score = metric == nullptr ? 0 : stored_value(*metric, answered).value_or(0);
     if (score != 0 && score != 1) entry["score"] = score;
+    const pb::Metric* overlap = wire::overlap_metric(result_.metrics());
+    if (const auto value = overlap == nullptr ? std::nullopt : stored_value(*overlap, answered))
+      entry["chrf"] = *value;
+    for (const pb::NamedScore& named : grade.scores())
+      entry["scores"][named.name()] = named.score();
     if (!grade.program().empty()) entry["program"] = grade.program();
     if (grade.decided_by() != pb::Grade::ONLY_SCORER)
       entry["decided_by"] = wire::decider_name(grade);
     line_["muster"]["scorer"] =
         metric != nullptr ? Json(wire::split_metric_name(metric->name()).filter) : Json();
+    if (metric != nullptr && overlap != nullptr && line_["muster"]["scorer"] == "contains" &&
+        result_.target_kind() != pb::TARGET_KIND_SENTENCES)
+      line_["muster"]["scorer"] = "chrf";
+    if (result_.target_kind() != pb::TARGET_KIND_UNSPECIFIED &&
+        pb::TargetKind_IsValid(result_.target_kind()))
+      line_["muster"]["target_kind"] =
+          to_string(static_cast<eval::answers::TargetKind>(result_.target_kind()));
     line_["muster"]["grades"].push_back(std::move(entry));
     if (wire::has_failed_controls(result_.judge_check()))
       line_["muster"]["judge_check"] = wire::judge_check_json(result_);

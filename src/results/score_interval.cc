@@ -26,7 +26,7 @@ constexpr int64_t kMostCounted = int64_t{1} << 53;
 // 100. These parts of a name denote a share.
 constexpr auto kShareWords =
     std::to_array<std::string_view>({"_acc_", "_accuracy_", "_exact_match_", "_em_", "_f1_",
-                                     "_precision_", "_recall_", "_pass@", "_maj@"});
+                                     "_precision_", "_recall_", "_pass@", "_maj@", "_muster_"});
 
 // Sampling without replacement has this share of the standard error with replacement.
 // Source: W. G. Cochran, Sampling Techniques, 3rd ed., 1977, sections 2.6 and 3.2.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <span>
@@ -12,8 +13,30 @@
 #include "results/column_scores.h"
 #include "wire/results/leading_metric.h"
 
-// Reads the columns of --group_by from the tasks of one model.
+// Reads the groups of one model's tasks: the columns of --group_by, and the parts of task_parts.h.
 namespace muster::results {
+
+// What the groups of a column are, unless they are the values of --group_by.
+enum class Part : uint8_t { kNone, kLabel, kField, kTool, kNamedScore };
+
+// "label", "field", "tool" or "score", which is also the name of such a column.
+const char* part_name(Part part);
+
+// What went wrong most often with a label or a tool.
+struct PartRemark {
+  std::string never{};  // "never answered" or "never called", if that is so.
+  std::string miss{};   // Such as "4 taken for billing". It is printable.
+
+  [[nodiscard]] std::string text() const {
+    return never + (never.empty() || miss.empty() ? "" : "; ") + miss;
+  }
+};
+
+// The texts that have one label as their target, and give another, the same or none.
+struct Confusion {
+  std::string target, answer;  // The second is empty for none.
+  std::vector<size_t> items{};
+};
 
 // One column of one task.
 struct TaskColumn {
@@ -21,6 +44,9 @@ struct TaskColumn {
   ColumnCells cells;
   std::vector<double> scores;  // By document, as scores_by_value() takes them.
   bool lower_is_better = false;
+  Part part = Part::kNone;
+  std::map<std::string, PartRemark> remarks{};  // By group. Some may have none.
+  std::vector<Confusion> confusions{};          // Only for labels that rules have read.
 };
 using TaskColumns = std::vector<TaskColumn>;
 
@@ -29,7 +55,12 @@ class TaskColumnReader {
   // `names` are as for read_column(). `lead` chooses each task's metric.
   TaskColumnReader(std::vector<std::string> names, wire::Lead lead);
 
-  // Reads all items of the task, and its answers if it has one of the columns.
+  // Whether the task may have a group, so that add() needs it.
+  [[nodiscard]] bool wants(const pb::TaskResult& task) const;
+  // Whether this error of opening or adding a task only leaves out its parts. Few may read those.
+  [[nodiscard]] bool can_do_without(const Error& error) const;
+
+  // Reads all items of the task, and its answers if it has parts or one of the columns.
   // kUnsupported: a column has too many values. Other errors are those of the cursor.
   Status add(AnswerSource source);
 
@@ -45,6 +76,13 @@ class TaskColumnReader {
   std::map<std::string, std::string> missing_;  // The columns not found so far, and why.
   TaskColumns found_;
 };
+
+// The column with these parts of the task, or null.
+const TaskColumn* find_parts(std::span<const TaskColumn> columns, const std::string& task,
+                             Part part);
+
+// Appends a task's parts to its columns. They replace a column that has their name and groups.
+void join_parts(TaskColumns parts, TaskColumns& columns);
 
 // The results file's `muster.group_by`, or null if there is no column.
 Json task_columns_json(std::span<const TaskColumn> columns);

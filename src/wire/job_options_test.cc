@@ -26,7 +26,7 @@ TEST(JobOptions, EveryFieldHasARowOrIsNoOption) {
       "model", "directory_pin", "options", "typed_name", "template_files",
       // The tasks, and what follows from them.
       "tasks", "groups", "selection", "manifest", "lm_eval", "kinds", "features",
-      "keeps_token_limit", "default_fewshot", "is_open", "prompt_template",
+      "keeps_token_limit", "default_fewshot", "is_open", "prompt_template", "files",
       // How the pool runs the job, which changes no score.
       "redundancy", "adaptive", "trusted_alone", "quorum_wait_ms", "username", "force", "setup",
       "manifest_without_columns", "is_private"};

@@ -10,6 +10,7 @@ inline constexpr size_t kMaxMetrics = 64, kMaxFilters = 4;
 inline constexpr size_t kMaxMetricKeyBytes = 128;
 // A longer extracted answer is stored cut.
 inline constexpr size_t kMaxAnswerBytes = 256;
+inline constexpr size_t kMaxNamedScores = 100, kMaxScoreNameBytes = 64;  // Of one Grade.
 inline constexpr size_t kMaxProgramBytes = size_t{8} << 10;
 inline constexpr size_t kMaxMissKinds = 16;  // Later releases may add some.
 inline constexpr uint32_t kMaxRepeats = 1024;

@@ -57,7 +57,7 @@ muster_fuzz_target(benchmark_file 500 LIBS muster_eval_files)
 muster_fuzz_target(pickle 1000 LIBS muster_eval)
 muster_fuzz_target(scoring 1000 LIBS muster_eval)
 muster_fuzz_target(token_lists 10000 LIBS muster_eval_statistics)
-muster_fuzz_target(answers 1000 LIBS muster_eval_answers)
+muster_fuzz_target(answers 1000 LIBS muster_eval_answers muster_eval_statistics)
 muster_fuzz_target(safetensors 27500 LIBS muster_engine_weights)
 muster_fuzz_target(checkpoint_index 5000 LIBS muster_engine_weights)
 muster_fuzz_target(hub_listing 2500 SOURCES "${CMAKE_SOURCE_DIR}/src/io/hub/hub_listing.cc"

@@ -3,10 +3,25 @@
 #include "base/check.h"
 #include "base/printable.h"
 #include "eval/answers/conventions.h"
+#include "eval/answers/own_answer.h"
+#include "eval/answers/target_kind.h"
+#include "eval/statistics/chrf.h"
+#include "eval/values/json_value.h"
 #include "input.h"
 #include "target.h"
 
 namespace muster::fuzz::answers_target {
+
+void check_reading(eval::answers::Scorer scorer, const eval::answers::Problem& problem,
+                   std::string_view response, const eval::answers::Conventions& conventions) {
+  const eval::answers::Reading reading = read_answer(scorer, problem, response, conventions);
+  notes_on(conventions, {&reading, 1});
+  MUSTER_CHECK(reading.begin <= reading.end && reading.end <= response.size());
+  MUSTER_CHECK(reading.answer.size() <= 400 && is_utf8(reading.answer));
+  MUSTER_CHECK(reading.vote.size() <= 400 && is_utf8(reading.vote));
+  MUSTER_CHECK(!reading.reason.empty());
+  MUSTER_CHECK(reading.score == 0 || (reading.score == 1 && !reading.answer.empty()));
+}
 
 void run(std::string_view input) {
   using eval::answers::Scorer;
@@ -24,14 +39,22 @@ void run(std::string_view input) {
   // The choices are also the other targets of the file.
   std::vector<eval::answers::Problem> file(2, problem);
   for (const std::string& choice : problem.choices) file.insert(file.end(), 2, {"", {}, {choice}});
-  const eval::answers::Conventions conventions = eval::answers::conventions_of(file);
-  const eval::answers::Reading reading = read_answer(scorer, problem, response, conventions);
-  notes_on(conventions, {&reading, 1});
-  MUSTER_CHECK(reading.begin <= reading.end && reading.end <= response.size());
-  MUSTER_CHECK(reading.answer.size() <= 400 && is_utf8(reading.answer));
-  MUSTER_CHECK(reading.vote.size() <= 400 && is_utf8(reading.vote));
-  MUSTER_CHECK(!reading.reason.empty());
-  MUSTER_CHECK(reading.score == 0 || (reading.score == 1 && !reading.answer.empty()));
+  eval::answers::Conventions conventions = eval::answers::conventions_of(file);
+  check_reading(scorer, problem, response, conventions);
+  for (eval::answers::Problem& one : file)
+    one = {.targets = one.targets, .is_array = file.size() % 4 == 0};
+  apply_target_kind(target_kind_of(file, true), file, {}, conventions);
+  check_reading(scorer, file.front(), response, conventions);
+
+  const double overlap = eval::chrf(own_answer(problem, response).text, problem.targets);
+  MUSTER_CHECK(overlap >= 0 && overlap <= 1);
+  // A value that is written and read again stays the same.
+  if (const auto value = eval::values::read_value(response)) {
+    const Json ordered = eval::values::read_in_order(response);
+    MUSTER_CHECK(ordered.is_null() ||
+                 eval::values::read_value(eval::values::written_value(ordered)) == *value);
+    MUSTER_CHECK(eval::values::compare_fields(*value, *value).further_key.empty());
+  }
   eval::answers::fitting_scorer({&problem, 1});
 
   can_judge(scorer, problem);
@@ -71,6 +94,15 @@ std::vector<std::string> seeds() {
       {"<answer>Run: ls -l | wc</answer>", "ls -l", ""},
       {"1. a b\n2. c d, e and f", "c d", "", "a b, c d", "e; f"},
       {"user\nWhy?\nassistant\n7user\n\nAnd so?assistant\n\n8 [INST] x [/INST]", "7", "Why?"},
+      {"<bos><|im_start|>user\nWhy is it so?<|im_end|>\n<|im_start|>assistant\n7<eos>", "7",
+       "Why is it so?"},
+      {R"(<tool_call>{"name": "f", "arguments": "{\"a\": null}"}</tool_call> g(1) [{'name': 'g'}])",
+       R"([{"name": "f", "arguments": {}}, {"function": {"name": "g", "arguments": {"b": 1}}}])",
+       "", "Hi!"},
+      {"{'a': (1, 2.5, True), 'b': {'c': None, 'd': 'it\\'s }'}}", "<x>{\"a\": [1]}</x>", ""},
+      {"Tags: ['red', 2]", "red", "", "blue"},
+      {"- Top up: money\n- C++\n1. yes | -1", "top_up", "", "C++", "C", "yes", "+", "Ärger"},
+      {"Run grep -r 'a' . now; it's `x`.", "grep -r \"a\" .", ""},
       {"It is 42, not Lyon.", "b", "Which?", "Lyon", "42"},
       {R"(So $x = \boxed{1\frac{1}{2} \text{ cm}^2}$. {"answer": "\\sqrt{2}"})", "2\\pi", ""},
       {"Who was it? No, M. Curie and 北京 on 4th July. <answer>] )</answer>", "Marie Curie (x)",
@@ -99,6 +131,12 @@ std::vector<std::string> words() {
           "\"answer\":",
           "<answer>",
           "</think>",
+          "<tool_call>",
+          "\"name\":",
+          "\"arguments\":",
+          "<|im_end|>",
+          "assistant\n",
+          "None",
           "\nQuestion: ",
           "\n1. ",
           "\n2. ",

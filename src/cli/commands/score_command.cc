@@ -207,6 +207,9 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
   if (has_any || !options.name.empty()) {
     MUSTER_TRY(auto columns, read_run_columns(pool, {graded.row}, graded.item_scores,
                                               options.group_by, wire::Lead::kScorer));
+    std::erase_if(columns, [&](const auto& column) {
+      return column.part != results::Part::kNone && !titles.contains(column.task);
+    });
     for (results::TaskColumn& column : columns) {
       const std::string of = model.empty() ? "" : " of " + model + ", job " + row.job();
       column.task = shows_summary() ? titles[column.task] : column.task + of;

@@ -137,11 +137,11 @@ std::string comparison_paragraph(const results::TaskComparison& one, bool are_ma
   if (!one.result || one.divergence) return text;
   text += difference_line(one, are_many);
   if (!one.metric.empty()) {
-    text +=
-        "  metric: " + printable(one.metric) +
-        (one.prompts_differ ? "; the runs have the same documents but different prompts or settings"
-                            : "") +
-        "\n";
+    text += "  metric: " + printable(one.metric) +
+            (one.prompts_differ && !one.has_own_forms
+                 ? "; the runs have the same documents but different prompts or settings"
+                 : "") +
+            "\n";
   }
   for (const std::string& note : results::notes_of(one)) text += "  " + compared_line(note);
   return text;

@@ -22,7 +22,8 @@ void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& 
   command
       .add_option(
           "--scorer", flags.name,
-          "How muster_acc grades generated answers: number, rounded, letter, math, contains, a "
+          "How muster_acc grades generated answers: number, rounded, letter, math, contains, chrf, "
+          "a "
           "model as "
           "judge:MODEL, the rules and then a model on their misses as rules+judge:MODEL, or your "
           "function as FILE.py:NAME (default: what fits the targets)")

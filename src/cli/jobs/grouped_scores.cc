@@ -13,9 +13,11 @@
 #include "cli/output/table.h"
 #include "client/ended_run.h"
 #include "client/job_pages.h"
+#include "eval/answers/reading.h"
 #include "eval/metric.h"
 #include "results/answer_row.h"
 #include "results/column_scores.h"
+#include "results/task_parts.h"
 #include "wire/results/grades.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
@@ -52,15 +54,25 @@ Result<results::TaskColumns> read_run_columns(client::PoolClient& pool,
                                               wire::Lead lead) {
   results::TaskColumnReader reader(names, lead);
   for (const pb::JobRow& row : runs) {
-    if (names.empty() || !wire::route_of(row).is_upload()) continue;
-    MUSTER_TRY(const auto run, client::EndedRun::open(pool, row));
-    for (const pb::TaskResult& result : run.tasks()) {
-      MUSTER_TRY(eval::TaskData task, client::read_run_task(pool, row, result));
-      const auto own = std::ranges::find(item_scores, task.task, &pb::ItemScores::task);
-      wire::ItemCursor answers = run.answers(task.task, own == item_scores.end() ? nullptr : &*own);
-      MUSTER_TRY_STATUS(
-          reader.add({std::move(task), wire::with_item_metrics(result), std::move(answers)}));
-    }
+    const auto is_wanted = [&](const pb::TaskResult& task) { return reader.wants(task); };
+    if (!wire::route_of(row).is_upload() ||
+        (names.empty() && std::ranges::none_of(row.result().tasks(), is_wanted)))
+      continue;
+    const auto add_tasks = [&](const client::EndedRun& run) -> Status {
+      for (const pb::TaskResult& result : run.tasks()) {
+        if (!is_wanted(result)) continue;
+        MUSTER_TRY(eval::TaskData task, client::read_run_task(pool, row, result));
+        const auto own = std::ranges::find(item_scores, task.task, &pb::ItemScores::task);
+        wire::ItemCursor answers =
+            run.answers(task.task, own == item_scores.end() ? nullptr : &*own);
+        MUSTER_TRY_STATUS(
+            reader.add({std::move(task), wire::with_item_metrics(result), std::move(answers)}));
+      }
+      return {};
+    };
+    if (const Status added = client::EndedRun::open(pool, row).and_then(add_tasks);
+        !added && !reader.can_do_without(added.error()))
+      return fail(added.error());
   }
   for (const std::string& task : reader.unscored())
     pool.on_news(printable(task) + " has no score to group");
@@ -71,25 +83,47 @@ Result<results::TaskColumns> read_scored_columns(const client::ScoredResponses& 
                                                  const std::string& title,
                                                  const std::vector<std::string>& names) {
   results::TaskColumns columns;
-  if (names.empty() || scored.metrics.empty()) return columns;
+  const results::PartKinds kinds{
+      .kind = static_cast<pb::TargetKind>(scored.set.kind),
+      .is_by_rules = eval::answers::to_scorer(scored.scorer).has_value(),
+      .has_named_scores = std::ranges::any_of(
+          scored.grades, [](const auto& one) { return !one.scores().empty(); })};
+  if ((names.empty() && !kinds.any()) || scored.metrics.empty()) return columns;
+  results::PartCounter counter(kinds);
   std::vector<std::vector<double>> samples(scored.set.problems.size());
   for (size_t i = 0; i < scored.grades.size(); ++i) {
     const bool is_graded = scored.grades[i].miss() != pb::MISS_NOT_GRADED;
-    samples[scored.set.texts[i].problem].push_back(is_graded ? scored.scores[i] : kUngradedScore);
+    const auto& [problem, text] =
+        std::tie(scored.set.problems[scored.set.texts[i].problem], scored.set.texts[i].text);
+    std::vector<double>& own = samples[scored.set.texts[i].problem];
+    if (own.empty())
+      counter.begin_document(problem.targets.empty() ? "" : problem.targets[0], problem.choices);
+    own.push_back(!is_graded                ? kUngradedScore
+                  : scored.overlaps.empty() ? scored.scores[i]
+                                            : scored.overlaps[i]);
+    counter.add_text(i, text, scored.grades[i], own.back());
   }
   std::vector<double> scores;
   for (const std::vector<double>& one : samples) scores.push_back(eval::mean(one));
   const auto columns_of = [&](size_t i) {
     return i < scored.columns.size() ? scored.columns[i] : Json();
   };
-  const std::string metric = scored.scorer.empty() ? scored.metrics.front().name()
-                                                   : wire::kScorerMetric + ("," + scored.scorer);
+  pb::TaskResult task;
+  task.mutable_metrics()->Add(scored.metrics.begin(), scored.metrics.end());
+  const pb::Metric* leading = wire::own_leading_metric(task);
+  const std::string metric = (leading != nullptr ? *leading : scored.metrics.front()).name();
+  results::TaskColumns parts = std::move(counter).finish(
+      {.task = title, .metric = metric, .cells = {}, .scores = scores}, scored.set.questions);
   for (const std::string& name : names) {
     auto column = results::read_column(scores.size(), columns_of, name);
+    if (!column &&
+        std::ranges::count(parts, name, [](const auto& one) { return one.cells.name; }) > 0)
+      continue;
     if (!column) return fail(column.error().in("--group_by: " + title));
     column->questions = scored.set.questions;
     columns.push_back({title, metric, *std::move(column), scores});
   }
+  results::join_parts(std::move(parts), columns);
   return columns;
 }
 
@@ -107,6 +141,9 @@ std::string grouped_summary_text(const std::vector<results::SummaryRow>& models)
                                     {"n", Table::Align::kRight},
                                     {printable(metric), Table::Align::kRight},
                                     {"95% interval"}};
+    const Json& part = get_or_null(entry, "part");
+    const bool has_remarks = part == "label" || part == "tool";
+    if (has_remarks) head.push_back({"commonest miss"});
     if (models.size() > 1) head.insert(head.begin(), Table::Column{"Model"});
     Table& table =
         tables.try_emplace(std::array{task, column, metric}, std::move(head)).first->second;
@@ -114,6 +151,7 @@ std::string grouped_summary_text(const std::vector<results::SummaryRow>& models)
       notes[{task, column, metric}].insert(note.get<std::string>());
     for (const Json& score : entry["values"]) {
       std::vector<std::string> cells = grouped_cells(score);
+      if (has_remarks) cells.push_back(get_string(score, "remark").value_or(""));
       if (models.size() > 1) cells.insert(cells.begin(), model);
       table.add_row(std::move(cells));
     }

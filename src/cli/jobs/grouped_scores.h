@@ -11,7 +11,7 @@
 #include "results/task_columns.h"
 #include "wire/results/leading_metric.h"
 
-// The scores of --group_by.
+// The scores of --group_by, and those of labels, fields and tools.
 namespace muster::cli {
 
 // The columns of the ended runs of one model. `item_scores` are as in write_job_files(). It reads

@@ -16,6 +16,7 @@
 #include "wire/bounds.h"
 #include "wire/pages/pages.h"
 #include "wire/results/grades.h"
+#include "wire/runs/file_facts.h"
 #include "wire/token_limit.h"
 
 namespace muster::cli {
@@ -83,6 +84,7 @@ Result<pb::JobRow> served_row(pb::JobRequest request, pb::ModelPin model,
   request.set_manifest(pages.manifest);
   request.set_keeps_token_limit(true);
   request.add_kinds(pb::REQUEST_KIND_GENERATE);
+  wire::set_file_facts(tasks, request);
   for (const eval::TaskData& task : tasks) {
     request.add_tasks(task.task);
     row.set_total_items(row.total_items() + std::ssize(task.items));

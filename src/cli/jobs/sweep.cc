@@ -458,9 +458,11 @@ Status Sweep::write_model_files(const SweepJob& job) {
   for (const SweepJob& part : parts)
     item_scores.insert(item_scores.end(), part.item_scores.begin(), part.item_scores.end());
   Status status;  // The files are written even if the scores cannot be grouped.
-  if (has_scores(runs) && !job.lacks_columns) {
+  if (has_scores(runs)) {
     status =
-        read_run_columns(pool_, runs, item_scores, output_.group_by, output_.lead)
+        read_run_columns(pool_, runs, item_scores,
+                         job.lacks_columns ? std::vector<std::string>() : output_.group_by,
+                         output_.lead)
             .map([&](results::TaskColumns&& read) { parts.front().columns = std::move(read); });
   }
   if (output_.output_path.empty()) return status;

@@ -40,6 +40,7 @@ struct MainScore {
   std::string task;
   pb::Metric metric;
   std::optional<pb::Metric> by_scorer{};  // muster_acc, if it is not the main metric.
+  std::optional<pb::Metric> overlap{};
 };
 
 std::vector<MainScore> main_scores_of(const pb::JobResult& result) {
@@ -50,6 +51,8 @@ std::vector<MainScore> main_scores_of(const pb::JobResult& result) {
     if (main == nullptr) continue;
     scores.push_back({task.task(), *main});
     if (other != nullptr && other != main) scores.back().by_scorer = *other;
+    if (const pb::Metric* overlap = wire::overlap_metric(task.metrics()))
+      scores.back().overlap = *overlap;
   }
   return scores;
 }
@@ -63,7 +66,8 @@ std::string scores_text(const pb::JobRow& row, const pb::JobResult& result) {
     const bool is_whole_job = scores[i].task == joined_tasks(wire::selection_of(row.request()));
     cell += (i == 0 ? "" : ", ") + (is_whole_job ? "" : scores[i].task + " ") +
             wire::to_words(scores[i].metric);
-    if (scores[i].by_scorer) cell += " and " + wire::to_words(*scores[i].by_scorer);
+    if (const auto& own = scores[i].overlap ? scores[i].overlap : scores[i].by_scorer)
+      cell += " and " + wire::to_words(*own);
   }
   if (scores.size() > kMaxShownScores) cell += ", ...";
   return wire::judge_warning(result).empty() ? cell : "(judge failed) " + cell;
@@ -77,9 +81,10 @@ std::string provisional_text(const pb::JobRow& row) {
 
 Json scores_json(const pb::JobResult& result) {
   Json scores = Json::array();
-  for (const auto& [task, metric, by_scorer] : main_scores_of(result)) {
+  for (const auto& [task, metric, by_scorer, overlap] : main_scores_of(result)) {
     scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
     if (by_scorer) scores.back()[wire::kScorerMetric] = by_scorer->value();
+    if (overlap) scores.back()[wire::kOverlapMetric] = overlap->value();
     if (const std::string warning = wire::judge_warning(result, task); !warning.empty())
       scores.back()["warning"] = warning;
   }

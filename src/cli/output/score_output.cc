@@ -71,6 +71,8 @@ Json scored_text_json(const client::ScoredResponses& scored, size_t text) {
             {"task", set.name},
             {has_documents ? "doc_id" : "row", set.numbers[set.texts[text].problem]}};
   if (grade.miss() == pb::MISS_NOT_GRADED) line["correct"] = line["score"] = nullptr;
+  if (!scored.overlaps.empty()) line["chrf"] = scored.overlaps[text];
+  for (const pb::NamedScore& named : grade.scores()) line["scores"][named.name()] = named.score();
   if (!scored.labels.empty() && scored.labels[text]) line["label"] = *scored.labels[text];
   if (grade.decided_by() != pb::Grade::ONLY_SCORER) line["decided_by"] = wire::decider_name(grade);
   if (!scored.judge_warning.empty()) line["warning"] = scored.judge_warning;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "results/summary/value_rows.h"
+#include "wire/results/grades.h"
 
 namespace muster::cli {
 namespace {
@@ -58,10 +59,19 @@ Result<JudgedPair> judge_pair(const FoundModels& found, const PairRequest& reque
   results::PairedTasks paired = std::move(judged.tests.tasks);
   const bool is_selection = !request.task.empty() || !request.metric.empty();
   judged.summary = results::summarize(models, {&paired, 1}, request.lead, is_selection);
-  results::add_value_rows(columns, {&paired, 1}, judged.summary);
+  MUSTER_TRY(const auto parts_of_new, read_readable_columns(models[1], {}, request.lead));
+  results::add_value_rows(columns, {&paired, 1}, {&parts_of_new, 1}, judged.summary);
   judged.tests.tasks = *std::move(paired);
   results::adopt_trends(judged.summary, judged.tests.tasks);
   if (!request.limits) return judged;
+  TestFamily accuracies;
+  if (request.metric.empty() && std::ranges::any_of(judged.tests.tasks, [](const auto& one) {
+        return one.metric.starts_with(wire::kOverlapMetric);
+      })) {
+    PairRequest by_accuracy = request;
+    by_accuracy.metric = wire::kScorerMetric;
+    MUSTER_TRY(accuracies, compare_family(models, by_accuracy, results::Insight::kNone, known));
+  }
   const results::GateRule rule{
       .limits = *request.limits,
       .task = request.task,
@@ -69,7 +79,9 @@ Result<JudgedPair> judge_pair(const FoundModels& found, const PairRequest& reque
       .names = names_of_pair(models),
       .speaks_in_points = request.is_for_people,
       .columns = columns,
-      .unchecked = found.unchecked};
+      .unchecked = found.unchecked,
+      .parts_of_new = parts_of_new,
+      .accuracies = accuracies.tasks};
   MUSTER_TRY(judged.gate,
              results::check_gate(models[0].parts, models[1].parts, judged.tests.tasks, rule));
   return judged;

@@ -129,7 +129,11 @@ results::ExperimentSummary summarize_readable(std::span<results::ModelResult> mo
     }
     return paired;
   };
-  return results::pair_and_summarize(models, {regrade_readable, compare}, lead, columns);
+  const auto read_parts = [&](const results::ModelResult& model) {
+    return read_readable_columns(model, {}, lead);
+  };
+  return results::pair_and_summarize(models, {regrade_readable, compare, read_parts}, lead,
+                                     {columns.begin(), columns.end()});
 }
 
 Result<results::TaskColumns> read_readable_columns(const results::ModelResult& model,

@@ -35,7 +35,7 @@ std::string ScoredScreen::text(const results::TaskColumns& columns, bool lists_t
                              .is_share = results::is_share_score(tasks_[i], metric),
                              .cells = {{metric.value()}}});
   }
-  results::add_value_rows(columns, {}, summary);
+  results::add_value_rows(columns, {}, {}, summary);
   ScreenText screen = ScreenText::for_stdout();
   if (const std::string line = more_answers_line(text_count_); lists_texts && !line.empty()) {
     screen.add_paragraph(line, Ink::kDim);

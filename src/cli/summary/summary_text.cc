@@ -17,6 +17,7 @@
 #include "results/summary/summary_notes.h"
 #include "results/summary/summary_words.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/partial_result.h"
 
@@ -92,7 +93,12 @@ ScreenRow row_of_one_model(const pb::TaskResult& task, const SummaryScore& score
   for (const pb::Metric& metric : task.metrics()) {
     const std::string value = with_unit(metric.value(), results::is_share_score(task, metric));
     if (printable(metric.name()) != score.metric) {
-      others.push_back(metric_in_words(metric.name()) + " " + value);
+      // Macro F1 and the share of valid JSON stay beside the score, however narrow the screen is.
+      if (wire::is_own_metric(metric.name()) && !metric.traits().is_mean()) {
+        row[4].text += ", " + metric_in_words(metric.name()) + " " + value;
+      } else {
+        others.push_back(metric_in_words(metric.name()) + " " + value);
+      }
       continue;
     }
     if (score.is_share && wire::traits_of(task.task(), metric).is_proportion())
@@ -113,7 +119,8 @@ ScreenRow cells_of_own_value(const SummaryScore::Value& value, bool is_share, bo
   return {{has_counts ? count_of_right(*cell.score, value.questions) : ""},
           {with_unit(*cell.score, is_share)},
           {cell.interval ? "(" + results::summary_range(*cell.interval, is_share) + ")" : "",
-           Ink::kDim, true}};
+           Ink::kDim, true},
+          {cell.remark, cell.score == 0 ? Ink::kBad : Ink::kDim, true}};
 }
 
 ScreenText::Cell score_cell(const ExperimentSummary& summary, const SummaryScore& row,
@@ -151,6 +158,7 @@ void add_two_models(const ExperimentSummary& summary, ScreenText& screen) {
         change && change->loss_ratio && summary.has_losses())
       cells.back() = {fmt::format("{:.2f}x", *change->loss_ratio),
                       change->has_far_higher_loss ? Ink::kBad : Ink::kDim};
+    if (!row.cells[1].remark.empty()) cells.back() = {row.cells[1].remark, Ink::kBad, true};
     return cells;
   };
   const auto add_row = [&](const SummaryScore& row, Ink ink) {

@@ -93,10 +93,12 @@ Result<host::SampledTask> task_of_response_table(ResponseFile file) {
     item.target = Json(problem.targets).dump(-1, ' ', false, Json::error_handler_t::replace);
     document.values["exact_match"] = eval::judge(scoring, item, {{.text = text}}).values.front();
     item.doc["target"] = problem.targets;
-    if (problem.targets.size() == 1) item.doc["target"] = item.target = problem.targets.front();
+    if (problem.targets.size() == 1 && !problem.is_array)
+      item.doc["target"] = item.target = problem.targets.front();
   }
   if (file.set.problems.front().targets.empty()) return task;
   task.metrics = {"exact_match"};
+  task.kind = static_cast<pb::TargetKind>(file.set.kind);
   task.scorer = to_string(eval::answers::fitting_scorer(file.set.problems));
   return task;
 }

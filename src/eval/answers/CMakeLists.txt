@@ -1,1 +1,1 @@
-muster_library(eval_answers DEPS muster_base LIBS utf8proc)
+muster_library(eval_answers DEPS muster_base muster_eval_values LIBS utf8proc)

@@ -18,7 +18,7 @@ struct CodeToken {
 
   [[nodiscard]] bool is_name() const { return is_alpha(text[0]) || text[0] == '_'; }
   [[nodiscard]] bool is_string() const {
-    return text.size() > 1 && is_any(text[0], "'\"") && text.back() == text[0];
+    return text.size() > 1 && is_any(text[0], "'\"`") && text.back() == text[0];
   }
   [[nodiscard]] bool is_operator() const { return is_any(text[0], "()[]{}<>=+*/%|&;"); }
   [[nodiscard]] bool is_among(Phrases list) const { return std::ranges::count(list, text) > 0; }
@@ -30,6 +30,10 @@ size_t string_size(Syntax syntax, std::string_view text) {
   const bool is_long = syntax == Syntax::kProgram && text.starts_with(std::string(3, text[0]));
   const std::string_view quote = text.substr(0, is_long ? 3 : 1);
   for (size_t at = quote.size(); at < text.size(); ++at) {
+    if (syntax == Syntax::kQuery && text[at] == quote[0] && char_at(text, at + 1) == quote[0]) {
+      ++at;  // A query doubles the quote within a string.
+      continue;
+    }
     if (text.substr(at).starts_with(quote)) return at + quote.size();
     if (text[at] == '\n' && syntax == Syntax::kProgram && !is_long) return at;
     if (text[at] == '\\' && syntax != Syntax::kQuery) ++at;
@@ -38,7 +42,7 @@ size_t string_size(Syntax syntax, std::string_view text) {
 }
 
 size_t token_size(Syntax syntax, std::string_view text) {
-  if (is_any(text[0], syntax == Syntax::kProgram ? "'\"`" : "'\""))
+  if (is_any(text[0], syntax == Syntax::kCommand ? "'\"" : "'\"`"))
     return string_size(syntax, text);
   // A space changes a shell's word, as in `/ tmp`.
   const auto is_in_word = [&](char c) {
@@ -140,6 +144,27 @@ bool is_program(std::string_view text) {
   return false;
 }
 
+// A string in the form that it has with any kind of quotes. A shell expands variables only between
+// double quotes, and a program only between backticks, so such strings stay as they are.
+std::string without_kind_of_quotes(Syntax syntax, std::string_view text) {
+  const bool expands = syntax == Syntax::kCommand ? text.find_first_of("$`") != text.npos
+                                                  : text[0] == '`' && has(text, "${");
+  if (expands) return std::string(text);
+  // In a query, backticks enclose a name.
+  if (syntax == Syntax::kQuery && text[0] == '`') return lower(text.substr(1, text.size() - 2));
+  const size_t quotes =
+      text.size() >= 6 && text.starts_with(std::string(3, text[0])) && syntax == Syntax::kProgram
+          ? 3
+          : 1;
+  std::string plain(1, '"');
+  for (size_t at = quotes; at + quotes < text.size(); ++at) {
+    const bool escapes = syntax == Syntax::kQuery ? text[at] == text[0] : text[at] == '\\';
+    if (escapes && !is_any(text[at + 1], "'\"`")) plain += text[at];
+    plain += text[escapes ? ++at : at];
+  }
+  return plain + '"';
+}
+
 // A program's name, followed by a flag.
 bool is_command(std::string_view text) {
   const std::string_view line = first_line(text), name = line.substr(0, line.find(' '));
@@ -192,6 +217,50 @@ Syntax code_syntax_of(std::string_view text) {
   return has_symbol && is_program(text) ? Syntax::kProgram : Syntax::kNone;
 }
 
+bool continues_query(std::string_view text) {
+  static const PhraseList keywords = phrase_list(
+      "from|where|group by|order "
+      "by|having|limit|offset|fetch|union|intersect|except|join|inner|left|right|"
+      "cross|full|on|and|or|set|values|returning|select|insert|update|delete|create|drop|alter|"
+      "truncate");
+  return opens_with(text, keywords) || opens_query(text);
+}
+
+std::string_view without_remark(std::string_view query) {
+  for (const CodeToken& token : code_tokens(Syntax::kQuery, query)) {
+    if (token.text == ";" && !continues_query(trimmed(after(query, token.text))))
+      return {query.begin(), token.text.end()};
+  }
+  return query;
+}
+
+std::optional<std::string_view> find_code(Syntax syntax, std::string_view code,
+                                          std::string_view text) {
+  constexpr size_t kMaxTries = 100;
+  CodeTokens wanted = code_tokens(syntax, code);
+  if (!wanted.empty() && wanted.back().text == ";") wanted.pop_back();
+  if (wanted.empty()) return std::nullopt;
+  const std::string key = code_key(syntax, code);
+  const bool ignores_case = syntax == Syntax::kQuery;
+  const std::string searched = ignores_case ? lower(text) : std::string(text),
+                    first = ignores_case ? lower(wanted[0].text) : std::string(wanted[0].text);
+  size_t tries = 0;
+  for (size_t at = searched.find(first); at != searched.npos && tries++ < kMaxTries;
+       at = searched.find(first, at + 1)) {
+    if (const char previous = char_at(text, at - 1); is_alnum(previous) || is_any(previous, "_.-"))
+      continue;
+    const CodeTokens tokens = code_tokens(syntax, text.substr(at, 2 * code.size() + 100));
+    if (tokens.size() < wanted.size()) continue;
+    std::string_view found(text.begin() + at, tokens[wanted.size() - 1].text.end());
+    // The last word or number has taken the sentence's punctuation.
+    while (code_key(syntax, found) != key && is_any(found.back(), ".,!?:)`") &&
+           !is_alnum(char_at(text, at + found.size())) && found.size() > 1)
+      found.remove_suffix(1);
+    if (code_key(syntax, found) == key) return found;
+  }
+  return std::nullopt;
+}
+
 std::string code_key(Syntax syntax, std::string_view text) {
   CodeTokens tokens = code_tokens(syntax, text);
   if (!tokens.empty() && tokens.back().text == ";") tokens.pop_back();
@@ -207,7 +276,7 @@ std::string code_key(Syntax syntax, std::string_view text) {
       key.append("\n").append(std::distance(widths.begin(), widths.find(*token.indent)), '\t');
     std::string own(token.text);
     if (syntax == Syntax::kQuery && !token.is_string()) own = lower(own);
-    if (syntax == Syntax::kProgram && token.is_string()) own.front() = own.back() = '"';
+    if (token.is_string()) own = without_kind_of_quotes(syntax, own);
     key.append(std::to_string(own.size())).append(":").append(own);
   }
   return key;

@@ -52,11 +52,23 @@ Conventions conventions_of(std::span<const Problem> problems) {
   return conventions;
 }
 
+bool is_running_text(std::string_view text) {
+  constexpr int kMinWords = 3, kUnclosedWords = 6, kMinCharacters = 4, kUnclosedCharacters = 10;
+  if (text.empty()) return false;
+  const bool is_closed =
+      closes_with(text, {".", "!", "?", "。", "！", "？", "।", "؟", ".\"", ".”"});
+  // Chinese, Japanese and Thai have no spaces. These bytes begin their characters.
+  const auto is_unspaced = [](unsigned char c) { return c == 0xE0 || (c >= 0xE3 && c <= 0xE9); };
+  const auto words = std::ranges::count(text, ' ') + 1;
+  return is_sentence(text) || words >= (is_closed ? kMinWords : kUnclosedWords) ||
+         (words == 1 && std::ranges::count_if(text, is_unspaced) >=
+                            (is_closed ? kMinCharacters : kUnclosedCharacters));
+}
+
 bool has_only_sentences(const Problem& problem) {
   const auto may_be_sentence = [](const std::string& target) {
     const std::string_view answer = final_answer_of(target);
-    return !answer.empty() && is_sentence(answer) &&
-           structured_target(target, false).syntax == Syntax::kNone;
+    return is_running_text(answer) && structured_target(target, false).syntax == Syntax::kNone;
   };
   if (problem.targets.empty() || !std::ranges::all_of(problem.targets, may_be_sentence))
     return false;
@@ -96,6 +108,25 @@ std::vector<std::string> notes_on(const Conventions& conventions,
   add(Doubt::kCode,
       "the code differs from the target, and an equivalent query or program counts as wrong too; "
       "to run it instead, pass --scorer FILE.py:NAME");
+  const auto is_array = [](const Reading& one) { return one.vote.starts_with("structure ["); };
+  if (std::ranges::any_of(readings, is_array))
+    add(Doubt::kElement,
+        "one element of the target's array is accepted, because the response is no array; "
+        "--target_format text accepts only the whole");
+  // A format may also be unknown, so that nothing shows a call in it.
+  const auto unread = std::ranges::count(readings, Doubt::kCallFormat, &Reading::doubt);
+  const auto has_call = [](const Reading& one) { return one.vote.starts_with("structure "); };
+  if (unread > 0 || (std::ranges::count(readings, Doubt::kNoCall, &Reading::doubt) > 0 &&
+                     std::ranges::none_of(readings, has_call))) {
+    notes.push_back(
+        (unread > 0 ? std::to_string(unread) + " of " + std::to_string(readings.size()) +
+                          " texts have a call that is no valid JSON"
+                    : "no text has a call in JSON") +
+        "; if a checkpoint writes another format, run: muster serve --local --llm_name MODEL -- "
+        "muster run --model openai-chat-completions --model_args model=MODEL --tasks FILE");
+  }
+  if (!conventions.classes.merged().empty())
+    notes.emplace_back("labels that differ only in letter case or spaces count as one label");
   if (const auto count = std::ranges::count_if(readings, &Reading::invents_turn); count > 0)
     notes.push_back("the model does not end its turn: " + std::to_string(count) + " of " +
                     std::to_string(readings.size()) +

@@ -1,10 +1,14 @@
 #pragma once
 
+#include <string_view>
 #include "eval/answers/reading.h"
 
 namespace muster::eval::answers {
 
 Conventions conventions_of(std::span<const Problem> problems);
+
+// Whether the text has the length and the punctuation of a sentence, in any language.
+bool is_running_text(std::string_view text);
 
 // Whether the problem has targets, and the rules can only look for each as a whole sentence.
 bool has_only_sentences(const Problem& problem);

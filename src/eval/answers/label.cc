@@ -1,33 +1,107 @@
 // A label has rivals: the file's other labels, or the question's alternatives. A reply chooses one.
+#include "eval/answers/label.h"
+
+#include <utf8proc.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <memory>
+#include <set>
+#include <tuple>
+
 #include "eval/answers/language.h"
 #include "eval/answers/phrase_match.h"
+#include "eval/answers/plain_text.h"
 #include "eval/answers/types.h"
 
 namespace muster::eval::answers {
 namespace {
 
+// A file with more labels than this searches a reply only for those whose words it has.
+constexpr size_t kFewLabels = 16;
+
 struct Mention {
   std::string_view where, label;
-  bool is_target = false;
+  size_t index = 0;  // Among the labels that were searched for.
+  bool is_literal = false;
 };
 
-// In the text's order. Of those that overlap, only the longest.
-std::vector<Mention> label_mentions(const Case& c, const PhraseMatcher& matcher,
-                                    const std::vector<std::string>& rivals) {
+// "pending_top_up" and "non-toxic" are other labels than "top_up" and "toxic".
+bool is_within_name(std::string_view text, std::string_view where) {
+  const size_t begin = before(text, where).size(), end = begin + where.size();
+  return (is_any(char_at(text, begin - 1), "_-") && is_alnum(char_at(text, begin - 2))) ||
+         (char_at(text, end) == '_' && is_alnum(char_at(text, end + 1)));
+}
+
+// As in "no spam" and {"spam": false}.
+bool is_ruled_out(std::string_view text, std::string_view where) {
+  std::string_view tail = skip_markup(after(text, where));
+  return (before(text, where).ends_with(' ') && closes_with(before(text, where), {"no"})) ||
+         (take(tail, {":"}) && take(tail, {" false", "false", " no"}) &&
+          count_words(clause_after(text, tail.substr(0, 0))) == 0);
+}
+
+// In the text's order. Of those that overlap, only the longest, and then the one that is spelled
+// like the text, as "C++" beside "C".
+std::vector<Mention> label_mentions(const PhraseMatcher& matcher, std::string_view text,
+                                    const std::vector<std::string_view>& labels) {
   std::vector<Mention> all, longest;
-  for (const auto* labels : {&c.targets, &rivals, &c.conventions.labels}) {
-    for (const std::string& label : *labels) {
-      for (const std::string_view where : matcher.find(label))
-        all.push_back({where, label, labels == &c.targets});
+  for (size_t index = 0; index < labels.size(); ++index) {
+    const std::string_view label = labels[index];
+    for (const std::string_view where : matcher.find(label)) {
+      if (is_within_name(text, where)) continue;
+      const std::string_view literal = text.substr(before(text, where).size(), label.size());
+      const bool is_literal = literal.size() >= where.size() && lower(literal) == lower(label);
+      all.push_back({is_literal ? literal : where, label, index, is_literal});
     }
+    if (const size_t at = text.find(label); at != text.npos && words_of(label, 1).empty())
+      all.push_back({text.substr(at, label.size()), label, index, true});
   }
   std::ranges::stable_sort(all, {}, [](const Mention& one) {
-    return std::pair(one.where.data(), -std::ssize(one.where));
+    return std::tuple(one.where.data(), -std::ssize(one.where), !one.is_literal);
   });
   for (const Mention& one : all) {
     if (longest.empty() || one.where.begin() >= longest.back().where.end()) longest.push_back(one);
   }
   return longest;
+}
+
+// Whether the mention opens its line, which has nothing else or goes on to describe it.
+bool is_entry(std::string_view text, std::string_view where) {
+  constexpr size_t kMaxBulletBytes = 12;
+  std::string_view head = before(text, where);
+  head = head.substr(head.size() - std::min(head.size(), kMaxBulletBytes));
+  if (head.size() == kMaxBulletBytes && !has(head, "\n")) return false;
+  head = trimmed(head.substr(head.rfind('\n') + 1));
+  const std::string_view tail = skip_markup(first_line(after(text, where).substr(0, 100)));
+  const bool is_numbered = head.size() > 1 && is_any(head[1], ".)");
+  return count_words(head) <= size_t{is_numbered || item_number_size(head) > 0} &&
+         (count_words(tail) == 0 || opens_with(tail, {":", "-", "(", "–"}));
+}
+
+// Whether two successive mentions are parts of one list.
+bool are_listed(std::string_view text, const Mention& first, const Mention& second) {
+  if (first.label == second.label) return false;
+  const std::string_view whole_gap = between(first.where, second.where);
+  if (const size_t end = whole_gap.find('\n'); end != whole_gap.npos) {
+    const std::string_view lines = whole_gap.substr(end, whole_gap.rfind('\n') - end);
+    if (trimmed(lines).empty() && is_entry(text, first.where) && is_entry(text, second.where))
+      return true;
+    // Both lines have only the same introduction and a label.
+    if (count_words(whole_gap.substr(0, end)) == 0 && trimmed(lines).empty() &&
+        trimmed(whole_gap).ends_with(':') &&
+        before(text, first.where).ends_with(whole_gap.substr(whole_gap.rfind('\n') + 1)))
+      return true;
+  }
+  std::string_view gap = skip_markup(trimmed(whole_gap));
+  take_last(gap, {"the"});
+  // In "Of A and B, A is larger", the comma ends the list.
+  const bool has_separator = (take(gap, {",", "/", "|", ";", "."}) || whole_gap == " ") &&
+                             count_words(clause_after(text, second.where)) == 0;
+  gap = skip_markup(gap);
+  return (take(gap, kAnd) || has_separator ||
+          opens_with(after(text, second.where), {" or", " and"})) &&
+         skip_markup(gap).empty();
 }
 
 // How clearly the text chooses a mention. Of equal weights, the first wins.
@@ -44,7 +118,176 @@ int mention_weight(const Stance& stance, std::string_view text, std::string_view
          std::min(stance.count_asked(tail), 3) - 2 * (stance.count_asked(where) > 0);
 }
 
+// The label that the text chooses. It does not know which is right. `count` is the number of all.
+std::optional<Mention> chosen_label(std::string_view question, std::string_view text,
+                                    const std::vector<std::string_view>& labels, size_t count) {
+  const Stance stance(question, text);
+  const auto all = label_mentions(PhraseMatcher(stance.asked(), text, true), text, labels);
+  const auto is_listed = [&](size_t i) {  // With the mention before it.
+    return i > 0 && i < all.size() && are_listed(text, all[i - 1], all[i]);
+  };
+  std::optional<Mention> best;
+  int best_weight = 0;
+  for (size_t i = 0; i < std::min(all.size(), kMaxMentions); ++i) {
+    if (is_listed(i) || is_listed(i + 1) || !stance.asserts(all[i].where) ||
+        is_ruled_out(text, all[i].where))
+      continue;
+    const int weight = mention_weight(stance, text, all[i].where);
+    if (best && weight <= best_weight) continue;
+    best = all[i];
+    best_weight = weight;
+  }
+  // A text that names every label must clearly choose one.
+  std::set<std::string_view> named;
+  for (const Mention& one : all) named.insert(one.label);
+  if (best && count > 2 && named.size() == count &&
+      mention_weight(Stance("", text), text, best->where) <= 0)
+    return std::nullopt;
+  return best;
+}
+
+// The letters and digits of a key.
+std::string letters_of(std::string key) {
+  std::erase_if(key, [](char c) { return is_ascii(c) && !is_alnum(c); });
+  for (const std::string_view mark : {"。", "“", "”"}) {
+    if (const size_t at = key.find(mark); at != key.npos) key.erase(at, mark.size());
+  }
+  return std::ranges::all_of(key, is_digit) ? "" : key;
+}
+
+// An inflection or a compound keeps the start of a word.
+std::string stem_of(const Word& word) {
+  constexpr size_t kStemBytes = 3;
+  return has_digit(word.plain) ? word.plain : word.plain.substr(0, kStemBytes);
+}
+
+// Its answer is the label's name. `c.targets` are not read.
+Finding find_given_label(const Case& c) {
+  const LabelSet& set = c.conventions.classes;
+  const auto as_target = [&](Type type, const LabelSet::Label& label) {
+    return type({c.question, c.reply, {label.plain}, c.options, c.conventions});
+  };
+  Finding verdict;
+  if (set.are_numbers()) {
+    Finding number = as_target(judge_number, set.labels().front()).found;
+    const auto* label = number.outcome == Outcome::kAnswer ? set.find(number.answer) : nullptr;
+    if (label != nullptr) return {Outcome::kAnswer, label->name, number.where, number.is_marked};
+    if (number) return number.outcome == Outcome::kHedge ? number : Finding();
+  }
+  for (const size_t index : set.verdicts()) {
+    const Judgement judgement = as_target(judge_yes_no, set.labels()[index]);
+    if (!judgement.is_right) continue;
+    verdict = judgement.found;
+    verdict.answer = set.labels()[index].name;
+    break;
+  }
+  const Finding statement = find_statement(c);
+  if (set.are_numbers() || !statement) return verdict;
+  std::vector<const LabelSet::Label*> candidates = set.candidates(statement.where);
+  // Reasoning has "no" and "true" as ordinary words.
+  std::erase_if(candidates, [&](const auto* label) {
+    return is_yes_no(label->plain) && (verdict || is_ascii(label->plain[0]));
+  });
+  std::vector<std::string_view> labels;
+  for (const auto* label : candidates) labels.emplace_back(label->plain);
+  const auto chosen = chosen_label(c.question, statement.where, labels, set.labels().size());
+  if (!chosen || (verdict && verdict.where.data() < chosen->where.data())) return verdict;
+  return {Outcome::kAnswer, candidates[chosen->index]->name, chosen->where, statement.is_marked};
+}
+
 }  // namespace
+
+std::string label_key(std::string_view label) {
+  std::string key = lower(label);
+  if (!std::ranges::all_of(label, is_ascii)) {
+    utf8proc_uint8_t* folded = nullptr;
+    const auto size = utf8proc_map(
+        reinterpret_cast<const utf8proc_uint8_t*>(label.data()), std::ssize(label), &folded,
+        static_cast<utf8proc_option_t>(UTF8PROC_CASEFOLD | UTF8PROC_COMPAT | UTF8PROC_COMPOSE));
+    const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(folded, std::free);
+    if (size >= 0) key.assign(folded, folded + size);
+  }
+  std::erase_if(key, is_space);
+  const size_t point = key.find_first_not_of("-0123456789");
+  if (point > 0 && char_at(key, point) == '.' && point + 1 < key.size() &&
+      key.find_first_not_of('0', point + 1) == key.npos)
+    key.resize(point);
+  return key;
+}
+
+LabelSet::LabelSet(const std::vector<std::string>& spellings) {
+  std::map<std::string_view, size_t> counts;
+  for (const std::string& spelling : spellings) ++counts[trimmed(spelling)];
+  std::map<std::string, std::string_view> names;  // By key.
+  for (const auto& [spelling, count] : counts) {
+    const auto [entry, is_new] = names.emplace(label_key(spelling), spelling);
+    if (is_new) continue;
+    merged_ = {std::string(entry->second), std::string(spelling)};
+    if (count > counts[entry->second]) entry->second = spelling;
+  }
+  are_numbers_ = !names.empty() && std::ranges::all_of(names, [](const auto& entry) {
+    return has_digit(entry.first) &&
+           entry.first.find_first_not_of("-.0123456789") == entry.first.npos;
+  });
+  for (const auto& [key, name] : names)
+    labels_.push_back({std::string(name), PlainText(name).text});
+  if (are_numbers_)
+    std::ranges::stable_sort(
+        labels_, {}, [](const Label& one) { return std::strtod(one.plain.c_str(), nullptr); });
+  const bool are_bits = labels_.size() == 2 && names.contains("0") && names.contains("1");
+  std::vector<Words> words;
+  std::map<std::string, size_t> stems;
+  for (size_t i = 0; i < labels_.size(); ++i) {
+    const std::string key = label_key(labels_[i].name);
+    by_key_.emplace(key, i);
+    if (are_bits) labels_[i].plain = key;
+    if (const auto [entry, is_new] = by_letters_.emplace(letters_of(key), i); !is_new)
+      entry->second = kAmbiguous;
+    if (are_bits || is_yes_no(labels_[i].plain)) verdicts_.push_back(i);
+    for (const Word& word : words.emplace_back(words_of(labels_[i].plain))) ++stems[stem_of(word)];
+  }
+  by_letters_.erase("");
+  for (size_t i = 0; i < labels_.size(); ++i) {
+    const auto rarest = std::ranges::min_element(
+        words[i], {}, [&](const Word& word) { return stems[stem_of(word)]; });
+    by_stem_.emplace(rarest == words[i].end() ? "" : stem_of(*rarest), i);
+  }
+}
+
+const LabelSet::Label* LabelSet::find(std::string_view text) const {
+  const auto found = by_key_.find(label_key(text));
+  return found == by_key_.end() ? nullptr : &labels_[found->second];
+}
+
+const LabelSet::Label* LabelSet::find_alone(std::string_view text) const {
+  constexpr size_t kMaxAloneBytes = 300;
+  if (text.size() > kMaxAloneBytes) return nullptr;
+  if (const Label* label = find(text)) return label;
+  const auto found = by_letters_.find(letters_of(label_key(text)));
+  return found == by_letters_.end() || found->second == kAmbiguous ? nullptr
+                                                                   : &labels_[found->second];
+}
+
+std::vector<const LabelSet::Label*> LabelSet::candidates(std::string_view text) const {
+  std::vector<const Label*> found;
+  if (labels_.size() <= kFewLabels) {
+    for (const Label& label : labels_) found.push_back(&label);
+    return found;
+  }
+  std::set<std::string> stems{""};
+  for (const Word& word : words_of(text)) stems.insert(stem_of(word));
+  for (const std::string& stem : stems) {
+    for (auto [at, end] = by_stem_.equal_range(stem); at != end; ++at)
+      found.push_back(&labels_[at->second]);
+  }
+  std::ranges::sort(found);
+  return found;
+}
+
+std::string_view choice_or_label(const std::vector<std::string>& choices, std::string_view answer) {
+  const auto index = static_cast<size_t>(char_at(answer, 0) - 'A');
+  return answer.size() == 1 && index < choices.size() ? choices[index] : answer;
+}
 
 std::vector<std::string> rivals_in(std::string_view question,
                                    std::span<const std::string> targets) {
@@ -85,33 +328,21 @@ std::vector<std::string> rivals_in(std::string_view question,
 
 Judgement judge_label(const Case& c) {
   Finding found = find_statement(c);
-  const std::string_view text = found.where;
-  const Stance stance(c.question, text);
   const std::vector<std::string> rivals = rivals_in(c.question, c.targets);
-  const auto all = label_mentions(c, PhraseMatcher(stance.asked(), text, true), rivals);
-  const auto is_listed = [&](size_t i) {  // With the mention before it.
-    if (i == 0 || i >= all.size() || all[i - 1].label == all[i].label) return false;
-    std::string_view gap = trimmed(between(all[i - 1].where, all[i].where));
-    take_last(gap, {"the"});
-    // In "Of A and B, A is larger", the comma ends the list.
-    const bool has_comma =
-        take(gap, {",", "/"}) && count_words(clause_after(text, all[i].where)) == 0;
-    gap = skip_markup(gap);
-    return (take(gap, kAnd) || has_comma ||
-            opens_with(after(text, all[i].where), {" or", " and"})) &&
-           skip_markup(gap).empty();
-  };
-  const Mention* best = nullptr;
-  int best_weight = 0;
-  for (size_t i = 0; i < std::min(all.size(), kMaxMentions); ++i) {
-    if (is_listed(i) || is_listed(i + 1) || !stance.asserts(all[i].where)) continue;
-    const int weight = mention_weight(stance, text, all[i].where);
-    if (best != nullptr && weight <= best_weight) continue;
-    best = &all[i];
-    best_weight = weight;
-  }
-  if (best == nullptr) return judge_places(std::move(found), {});
-  return {{Outcome::kAnswer, lower(best->label), best->where, found.is_marked}, best->is_target};
+  std::vector<std::string_view> labels;
+  for (const auto* some : {&c.targets, &rivals, &c.conventions.labels})
+    labels.insert(labels.end(), some->begin(), some->end());
+  const auto best = chosen_label(c.question, found.where, labels, c.conventions.labels.size());
+  if (!best) return judge_places(std::move(found), {});
+  return {{Outcome::kAnswer, lower(best->label), best->where, found.is_marked},
+          best->index < c.targets.size()};
+}
+
+Judgement judge_class(const Case& c) {
+  Judgement judgement{find_given_label(c)};
+  judgement.is_right = judgement.found.outcome == Outcome::kAnswer &&
+                       label_key(judgement.found.answer) == label_key(c.targets[0]);
+  return judgement;
 }
 
 }  // namespace muster::eval::answers

@@ -24,8 +24,8 @@ bool extends_list(std::string_view text, const Word& word, const Word& element,
   const std::string_view gap =
       is_after ? between(element.text, word.text) : between(word.text, element.text);
   const bool is_item = has(link, "\n") && has(gap, "\n") && gap.size() == link.size();
-  const bool is_joined =
-      is_item || gap == link || (!has(gap, ".") && !has(gap, "\n") && mentions(gap, {",", "and"}));
+  const bool is_joined = is_item || gap == link ||
+                         (!has(gap, ".") && !has(gap, "\n") && mentions(gap, {",", "|", "and"}));
   if (!is_joined || is_numeric(word) != is_numeric(element)) return false;
   if (is_after) {
     const std::string_view tail = clause_after(text, word.text);
@@ -40,7 +40,7 @@ bool extends_list(std::string_view text, const Word& word, const Word& element,
 
 constexpr size_t kMaxElementWords = 5;
 constexpr const char* kFurtherElement = "the list has a further element";
-const PhraseList kListSeparators = phrase_list(",|;|、|，|；");
+const PhraseList kListSeparators = phrase_list(", ; | 、 ， ； \n", ' ');
 
 std::vector<std::string_view> list_elements(std::string_view text) {
   std::vector<std::string_view> elements;
@@ -130,8 +130,8 @@ bool are_lists(std::span<const Problem> problems) {
     if (problem.targets.empty()) continue;
     const std::string_view target = trimmed(problem.targets[0]);
     const bool is_number = target.find_first_not_of("0123456789,.-$%") == std::string_view::npos;
-    if (target.size() > kMaxListBytes ||
-        target.find_first_of("\\([{=\n") != std::string_view::npos || ends_like_sentence(target) ||
+    if (target.size() > kMaxListBytes || target.find_first_of("\\([{=") != std::string_view::npos ||
+        ends_like_sentence(target) ||
         (has(target, ",") &&
          (is_number || target_quantity(PlainText(target, '.').text) || is_date("", target))))
       continue;
@@ -179,7 +179,7 @@ void check_whole_list(Type type, const Case& c, Judgement& judgement) {
 }
 
 bool is_list(std::string_view question, std::string_view target) {
-  const auto commas = std::ranges::count_if(target, [](char c) { return is_any(c, ",;"); });
+  const auto commas = std::ranges::count_if(target, [](char c) { return is_any(c, ",;|\n"); });
   if (commas == 0 && (is_upper(target[0]) || std::ranges::count(target, ' ') < 2)) return false;
   const Words words = words_of(target);
   if (words.size() < 2 || std::ranges::all_of(words, is_numeric)) return words.size() >= 2;

@@ -46,6 +46,19 @@ std::optional<std::string_view> find_symbols(std::string_view question, std::str
   return trimmed(text.substr(text.rfind('\n') + 1));
 }
 
+// The operators between the text's words. "Romeo + Juliet" and "M*A*S*H" have none.
+std::string comparison_signs(std::string_view text) {
+  std::string found;
+  for (size_t at = 1; at + 1 < text.size(); ++at) {
+    const char c = text[at], previous = text[at - 1], next = text[at + 1];
+    if (is_any(c, "=<>") || (c == '!' && next == '=') || (c == '[' && previous != ' ') ||
+        (c == '+' && previous == ' ' && next != ' ') ||
+        (c == '*' && is_any(previous, " *") && is_any(next, " *")))
+      found += c;
+  }
+  return found;
+}
+
 std::string vote_of(std::string_view question, const Finding& statement) {
   const Words said = words_of(statement.where, kMaxVoteWords);
   if (said.empty()) {
@@ -90,6 +103,13 @@ Judgement judge_places(Finding statement, const std::vector<std::string_view>& p
 Judgement judge_phrase(const Case& c) {
   Finding statement = find_statement(c);
   auto places = asserted_places(c.question, statement.where, c.targets);
+  if (c.targets.size() == 1 && !places.empty() &&
+      c.targets[0].find_first_of("=<>[+*") != std::string::npos) {
+    const Words words = words_of(c.targets[0]);
+    const std::string wanted = words.empty() ? "" : comparison_signs(extent(words));
+    std::erase_if(places,
+                  [&](auto where) { return !wanted.empty() && comparison_signs(where) != wanted; });
+  }
   for (const std::string& target : c.targets) {
     if (!places.empty() || !words_of(target, 1).empty()) continue;
     if (const auto where = find_symbols(c.question, statement.where, target)) places = {*where};

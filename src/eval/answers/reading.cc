@@ -9,17 +9,17 @@
 #include "eval/answers/language.h"
 #include "eval/answers/number.h"
 #include "eval/answers/option_labels.h"
+#include "eval/answers/own_answer.h"
 #include "eval/answers/plain_text.h"
 #include "eval/answers/reply.h"
 #include "eval/answers/structured.h"
-#include "eval/answers/turns.h"
 #include "eval/answers/types.h"
 
 namespace muster::eval::answers {
 namespace {
 
-constexpr std::array<std::string_view, 5> kScorerNames = {"number", "letter", "math", "contains",
-                                                          "rounded"};
+constexpr std::array<std::string_view, 6> kScorerNames = {"number",   "letter",  "math",
+                                                          "contains", "rounded", "chrf"};
 constexpr size_t kMaxAnswerBytes = 397;  // printable() may add an ellipsis.
 
 // A long text keeps its start and a hash, so that different ones stay different.
@@ -104,11 +104,7 @@ struct ResponseReader {
         type == judge_number ? PlainText(problem.question, separator).text : problem.question;
     const std::string_view text = without_echo(question, plain.text);
     Case c{question, without_run_on(question, text), targets.texts, options, conventions};
-    if (c.reply.empty()) {
-      const bool is_echo = !without_echo("", plain.text).empty();
-      return {.reason = is_echo ? "the response only repeats the question"
-                                : "the response gives no answer"};
-    }
+    if (c.reply.empty()) return {.reason = "the response only repeats the question"};
     if (seems_to_be_question(type, problem, c.reply))
       return {.reason = "the response only asks a question"};
     // Algebra can show that a formula equals a number.
@@ -124,7 +120,9 @@ struct ResponseReader {
     }
     check_whole_list(type, c, judgement);
     const Finding& found = judgement.found;
-    if (!found) return {.reason = "no answer was found"};
+    if (!found)
+      return {.reason =
+                  type == judge_class ? "the response gives no label" : "no answer was found"};
     if (!found.is_marked && is_unfinished_step(c.reply, found.where))
       return {.reason = "the reasoning ends before an answer"};
     const size_t at = before(plain.text, found.where).size();
@@ -208,27 +206,86 @@ Reading read_prose(Scorer scorer, const Problem& problem, std::string_view respo
   return reading;
 }
 
-Reading read_turn(Scorer scorer, const Problem& problem, std::string_view response,
-                  const Conventions& conventions) {
+// A row of a file of calls whose target is a text, and whose response has no call either. No rule
+// fits a polite refusal, so only a short answer must also be the target's.
+bool takes_any_text(const Problem& problem) {
+  return std::ranges::any_of(problem.targets, [](const std::string& target) {
+    return !target.empty() &&
+           (is_sentence(target) || closes_with(target, {".", "!", "?", "。", "！", "？"}));
+  });
+}
+
+Reading right_as_a_whole(std::string_view response, const char* reason) {
+  const std::string_view text = trimmed(response);
+  const size_t begin = before(response, text).size();
+  return {.score = 1,
+          .answer = std::string(text),
+          .begin = begin,
+          .end = begin + text.size(),
+          .vote = std::string(text),
+          .reason = reason};
+}
+
+// Nothing unless the target or the response is a call, JSON or code. `others` gets the targets that
+// are none of these.
+std::optional<Reading> read_as_value(const Problem& problem, std::string_view response,
+                                     const Conventions& conventions,
+                                     std::vector<std::string>& others) {
   std::optional<Reading> first;
-  std::vector<std::string_view> others;
   for (const std::string& text : problem.targets) {
-    const StructuredTarget target = structured_target(text, conventions.has_code);
-    if (target.syntax == Syntax::kNone || Options(problem).letter_of(text) != 0) {
-      others.push_back(text);
-      continue;
+    std::optional<Reading> reading;
+    if (const values::Calls calls = values::calls_of_target(text);
+        !calls.empty() || conventions.kind == TargetKind::kCalls) {
+      reading = read_calls(calls, response, conventions.tools);
+      if (!reading && takes_any_text(problem)) {
+        reading = right_as_a_whole(response, "the response has no call, like the target");
+        reading->vote = "no call";
+      }
     }
-    Reading reading = read_structured(target, problem.question, response);
-    std::ranges::replace_if(reading.answer, is_space, ' ');
-    reading.answer = printable(reading.answer, kMaxAnswerBytes);
-    reading.vote = bounded_vote(reading.vote);
-    if (reading.score == 1) return reading;
-    if (!first) first = std::move(reading);
+    if (const StructuredTarget target =
+            reading ? StructuredTarget() : structured_target(text, conventions.has_code);
+        target.syntax != Syntax::kNone && Options(problem).letter_of(text) == 0)
+      reading = read_structured(target, problem.question, response, conventions.has_code);
+    if (!reading) others.push_back(text);
+    if (reading && (!first || reading->score > first->score)) first = std::move(reading);
   }
-  if (!first) return read_prose(scorer, problem, response, conventions);
-  if (others.empty()) return *first;
-  return read_prose(scorer, {problem.question, problem.choices, {others.begin(), others.end()}},
-                    response, conventions);
+  return first ? first : read_array(problem, response);
+}
+
+// `response` is the model's own answer, and is not blank.
+Reading read_own_answer(Scorer scorer, const Problem& problem, std::string_view response,
+                        const Conventions& conventions) {
+  if (has_class(problem, conventions)) {
+    const LabelSet::Label* label = conventions.classes.find_alone(trimmed(response));
+    if (label == nullptr) return read_prose(scorer, problem, response, conventions);
+    Reading reading = right_as_a_whole(response, "the answer equals the target");
+    reading.answer = reading.vote = printable(label->name, kMaxAnswerBytes);
+    if (label == conventions.classes.find(problem.targets[0])) return reading;
+    reading.score = 0;
+    reading.reason = "the answer differs from the target";
+    return reading;
+  }
+  std::vector<std::string> others;
+  std::optional<Reading> reading = read_as_value(problem, response, conventions, others);
+  const bool is_mixed = !others.empty() && others.size() < problem.targets.size();
+  const bool is_prose = !reading || (reading->score == 0 && is_mixed);
+  if (is_prose) {
+    reading =
+        read_prose(scorer, is_mixed ? Problem{problem.question, problem.choices, others} : problem,
+                   response, conventions);
+  }
+  const auto is_response = [&](const auto& target) { return trimmed(target) == trimmed(response); };
+  if (reading->score == 0 && std::ranges::any_of(problem.targets, is_response)) {
+    reading = right_as_a_whole(response, "the answer equals the target");
+  } else if (is_prose) {
+    if (reading->score == 1 && problem.is_array && problem.targets.size() > 1)
+      reading->doubt = Doubt::kElement;
+    return *std::move(reading);
+  }
+  std::ranges::replace_if(reading->answer, is_space, ' ');
+  reading->answer = printable(reading->answer, kMaxAnswerBytes);
+  reading->vote = bounded_vote(reading->vote);
+  return *std::move(reading);
 }
 
 }  // namespace
@@ -243,15 +300,20 @@ std::optional<Scorer> to_scorer(std::string_view name) {
 
 Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response,
                     const Conventions& conventions) {
-  // A target may itself be a dialogue.
-  const auto has_turns = [](const std::string& target) {
-    return own_turn("", target).size() < target.size();
-  };
-  std::string_view turn = own_turn(problem.question, response);
-  if (turn.size() < response.size() && std::ranges::any_of(problem.targets, has_turns))
-    turn = response;
-  Reading reading = read_turn(scorer, problem, turn, conventions);
-  reading.invents_turn = turn.size() < response.size();
+  const OwnAnswer own = own_answer(problem, response);
+  Reading reading;
+  if (trimmed(own.text).empty()) {
+    reading.reason = own.follows_copy ? "the response only repeats the question"
+                                      : "the response gives no answer";
+  } else {
+    reading = read_own_answer(scorer == Scorer::kChrf ? Scorer::kContains : scorer, problem,
+                              own.text, conventions);
+  }
+  if (reading.begin < reading.end) {
+    reading.begin += before(response, own.text).size();
+    reading.end += before(response, own.text).size();
+  }
+  reading.invents_turn = own.invents_turn;
   return reading;
 }
 

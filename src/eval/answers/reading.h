@@ -6,15 +6,19 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 // muster's scorers, which find the answer in a response of any form (docs/reference/answers.md).
+#include "eval/answers/label.h"
+
 namespace muster::eval::answers {
 
-// kRounded is like kContains, but also accepts a number that rounds to its target.
-enum class Scorer : uint8_t { kNumber, kLetter, kMath, kContains, kRounded };
+// kRounded is like kContains, but also accepts a number that rounds to its target. kChrf is
+// like kContains, and adds chrF whatever the targets are.
+enum class Scorer : uint8_t { kNumber, kLetter, kMath, kContains, kRounded, kChrf };
 
-// "number", "letter", "math", "contains" or "rounded".
+// "number", "letter", "math", "contains", "rounded" or "chrf".
 std::string_view to_string(Scorer scorer);
 std::optional<Scorer> to_scorer(std::string_view name);
 
@@ -24,7 +28,11 @@ struct Problem {
   std::vector<std::string> choices;  // The first is A. May be empty.
   // Any of them is right. One may be a worked solution that ends with "#### 70" or "\boxed{70}".
   std::vector<std::string> targets;
+  bool is_array = false;  // The file has the targets as an array, even if there is only one.
 };
+
+// What a user's file asks for (target_kind.h). The values are those of pb::TargetKind.
+enum class TargetKind : uint8_t { kOther = 1, kLabels, kJson, kCalls, kSentences };
 
 // What one row cannot tell about its file or task. See conventions.h.
 struct Conventions {
@@ -33,10 +41,25 @@ struct Conventions {
   std::optional<bool> is_day_first{};  // In 04/03/2021. Absent if the targets do not show it.
   bool has_lists = false;              // A target with one element is a list too.
   bool has_code = false;               // Most targets are queries, commands or programs.
+  // The rest is only for a user's own file.
+  TargetKind kind = TargetKind::kOther;
+  LabelSet classes{};                // With kLabels.
+  std::vector<std::string> tools{};  // With kCalls: those that the targets call, sorted.
 };
 
 // Why the rules may have misjudged a response.
-enum class Doubt : uint8_t { kNone, kSeparator, kSentence, kFormula, kRounding, kDateOrder, kCode };
+enum class Doubt : uint8_t {
+  kNone,
+  kSeparator,
+  kSentence,
+  kFormula,
+  kRounding,
+  kDateOrder,
+  kCode,
+  kCallFormat,
+  kNoCall,
+  kElement
+};
 
 // What a scorer found in one response.
 struct Reading {
@@ -49,6 +72,7 @@ struct Reading {
   std::string reason;  // A short phrase that quotes nothing but a key of JSON.
   Doubt doubt = Doubt::kNone;
   bool invents_turn = false;  // It goes on with a further turn of the chat, which was not read.
+  std::vector<std::pair<std::string, double>> named_scores{};  // Only from a user's function.
 };
 
 // The scorer that names the score of these targets. Each target is compared by its own type.

@@ -65,12 +65,7 @@ bool is_further_question(std::string_view question, std::string_view head, std::
 }  // namespace
 
 std::string_view without_echo(std::string_view question, std::string_view response) {
-  constexpr std::string_view kEndOfThinking = "</think>";
-  if (const size_t at = response.rfind(kEndOfThinking); at != std::string_view::npos) {
-    response.remove_prefix(at + kEndOfThinking.size());
-  }
   response = trimmed(response);
-  if (response.starts_with("<think>")) return response.substr(0, 0);
   // Most responses differ at once, so the question need not be split further.
   const Words opening = words_of(question, kMinEchoWords + 1);
   const size_t label = !opening.empty() && opens_with(opening[0].plain, {"q", "question"}) ? 1 : 0;
@@ -110,11 +105,6 @@ bool is_unfinished_step(std::string_view reply, std::string_view where) {
 std::string_view without_run_on(std::string_view question, std::string_view text) {
   int labels = 0;
   for (size_t at = 1; at < text.size(); ++at) {
-    if (text[at] == '<' &&
-        opens_with(text.substr(at), {"</s>", "<|im_end|>", "<|im_start|>", "<|eot_id|>",
-                                     "<|endoftext|>", "<|end_of_text|>", "<end_of_turn>"})) {
-      return trimmed(text.substr(0, at));
-    }
     const bool starts_line = text[at - 1] == '\n';
     if (!starts_line && !(text[at] == 'Q' && text[at - 1] == ' ')) continue;
     const std::string_view rest = labelled_question(text.substr(at));

@@ -2,14 +2,15 @@
 
 #include <string_view>
 
-// Separates the reply to a question from whatever else a response has.
+// Finds questions in the model's own answer (own_answer.h): the real one in other words, or an
+// invented one.
 namespace muster::eval::answers {
 
-// The response without its thinking, and without the question if it starts by repeating that.
+// The response without the question if it starts by repeating that.
 // Empty if nothing else is there.
 std::string_view without_echo(std::string_view question, std::string_view response);
 
-// The text up to the end of the model's turn, or to a further question that the model invents.
+// The text up to a further question that the model invents.
 std::string_view without_run_on(std::string_view question, std::string_view text);
 
 // Whether the reply reads like a question and not like its answer. For use without the question.

@@ -44,6 +44,76 @@ TEST(StructuredTargets, AreNeitherPhrasesNorFormulas) {
     EXPECT_EQ(structured_target(target).syntax, Syntax::kNone) << target;
 }
 
+TEST(StructuredTargets, CodeMayStandInASentenceAmongOrdinaryQuestions) {
+  expect_verdicts(
+      "ls -a", {"You can run ls -a to list them.", "Just type ls -a."},
+      {"You can run ls -al to list them.", "Run ls -a -l for that.", "Run ls -a | wc for that.",
+       "Do not use ls -a.", "Run `ls -a src` for that.", "ls -a src", "Run ls -a /tmp for that."});
+  expect_verdicts("age >= 18", {"Anyone with age >= 18 may.", "The condition is age>=18."},
+                  {"Anyone with age <= 18 may.", "Anyone with age >= 18.5 may.",
+                   "Anyone with page >= 18 may.", "Anyone with age >= 18 or age < 5 may."});
+  expect_verdicts("SELECT name FROM pets", {"Use SELECT name FROM pets to list them."},
+                  {"Use SELECT name FROM pets ORDER BY age to list them.",
+                   "Use select name from pets limit 3."});
+  expect_verdicts("x != 0", {"Use x != 0 here."}, {"Use x == 0 here."});
+  expect_verdicts("chmod +x", {"Run chmod +x on it."}, {"Run chmod -x on it."});
+  expect_verdicts("Romeo + Juliet", {"It is Romeo and Juliet."}, {});
+  expect_verdicts(
+      "padding",
+      {"The <pad> token is for padding.", "`<eos>` is no token for text, but for padding."},
+      {"Text<eos> padding"});
+  expect_verdicts("age >= 18", {}, {"Anyone with age >= 18 may."}, {.has_code = true});
+}
+
+TEST(StructuredTargets, AnEndTokenOrARemarkIsNoPartOfCode) {
+  expect_verdicts(
+      "SELECT name FROM pets",
+      {"SELECT name FROM pets<eos>", "SELECT name FROM pets;\nExplanation: it lists the names",
+       "SELECT name FROM pets; it lists the names",
+       "SELECT name FROM pets\n\nThis lists the names"},
+      {"SELECT name FROM pets; DROP TABLE pets", "SELECT name FROM pets;\nDelete from pets;",
+       "SELECT name FROM pets\n\nGroup by name", "SELECT name FROM pets\n\nLimit 3"},
+      {.has_code = true});
+}
+
+TEST(StructuredTargets, SpellingsOfOneValueAreEqual) {
+  expect_verdicts(R"(SELECT id FROM pets WHERE name = "O'Rex")",
+                  {"SELECT id FROM pets WHERE name = 'O''Rex'"},
+                  {"SELECT id FROM pets WHERE name = 'o''rex'"});
+  expect_verdicts(R"(grep -r "a b" .)", {"grep -r 'a b' ."}, {"grep -r a b ."});
+  expect_verdicts(R"(echo -n "$HOME")", {}, {"echo -n '$HOME'"});
+  expect_verdicts("{'city': 'Lima', 'paid': True, 'tip': None, 'sum': 2.50}",
+                  {R"({"sum": 2.5, "city": "Lima", "paid": true, "tip": null})",
+                   "It is <json>{'city': 'Lima', 'paid': True, 'tip': None, 'sum': 2.5}</json>"},
+                  {R"({"sum": "2.5", "city": "Lima", "paid": true, "tip": null})",
+                   R"({"sum": 2.5, "city": "Lima", "paid": true, "tip": null,})"});
+  expect_verdicts("<tool_call>\n{\"name\": \"ping\"}\n</tool_call>",
+                  {R"(<tool_call>{"name": "ping"}</tool_call>)"},
+                  {R"(<tool_call>{"name": "pong"}</tool_call>)"});
+  expect_verdicts("<out>\n{\"a\": \"}\"}\n</out>", {"{'a': '}'}"}, {"{'a': ''}"});
+}
+
+TEST(StructuredTargets, AnArrayIsComparedWholeIfTheResponseIsOne) {
+  const auto score = [](std::vector<std::string> targets, std::string_view response) {
+    return read_answer(Scorer::kContains, {"Which?", {}, std::move(targets), true}, response).score;
+  };
+  for (const char* right : {R"(["red", "blue"])", "Tags: ['red', 'blue']", "It is blue [1]."})
+    EXPECT_EQ(score({"red", "blue"}, right), 1) << right;
+  for (const char* wrong :
+       {R"(["red", "green"])", R"(["red"])", "```json\n[\"red\", \"blue\", \"tan\"]\n```", "[]"})
+    EXPECT_EQ(score({"red", "blue"}, wrong), 0) << wrong;
+  for (const char* damaged : {R"(["red", "green", "pink)", R"(["red", "green",])", "[red, green]",
+                              R"({"tags": ["red", "green"]})"})
+    EXPECT_EQ(score({"red", "blue"}, damaged), 0) << damaged;
+  for (const char* prose : {"A list, such as [1, 2].", "A list, written [].",
+                            "A [list](https://example.org).", "A list.\nSources: [\"wiki\"]"})
+    EXPECT_EQ(score({"list", "array"}, prose), 1) << prose;
+  EXPECT_EQ(score({"red"}, R"(["dark red"])"), 0);
+  EXPECT_EQ(score({"1", "2.50"}, "[1, 2.5]"), 1);
+  EXPECT_EQ(score({"1", "2.50"}, "[3, 1]"), 0);
+  EXPECT_EQ(score({"70", "seventy"}, "It lies in [60, 80], and the answer is 70."), 1);
+}
+
 TEST(StructuredTargets, QueriesCompareByTokens) {
   expect_verdicts(
       "SELECT name FROM pets WHERE age > 3",
@@ -143,6 +213,16 @@ TEST(ListTargets, AllowNoFurtherElement) {
   expect_verdicts("3", {"In short, 3."}, {"2, 3"}, file);
   EXPECT_FALSE(conventions_of_targets("Paris, France|Lyon, France|Lima, Peru|Rome").has_lists);
   EXPECT_FALSE(conventions_of_targets("2,5|1,250|July 20, 1969|(1, 2)").has_lists);
+}
+
+TEST(ListTargets, BarsAndLineBreaksSeparateTags) {
+  for (const std::string gap : {"|", " | ", "\n"}) {
+    const std::string two = "art" + gap + "tax law";
+    const std::vector<Problem> problems{
+        {"", {}, {two}}, {"", {}, {"music" + gap + "art"}}, {"", {}, {"art"}}};
+    expect_verdicts(two, {}, {two + gap + "music", "music" + gap + two}, conventions_of(problems));
+    expect_verdicts("art", {"Art"}, {two}, conventions_of(problems));
+  }
 }
 
 TEST(InventedTurns, EndTheResponse) {

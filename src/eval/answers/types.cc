@@ -51,8 +51,14 @@ bool is_sentence(std::string_view target) {
   return words >= 8 || (words >= 4 && (closes_with(target, {".", "。"}) || has(target, " is ")));
 }
 
+bool has_class(const Problem& problem, const Conventions& conventions) {
+  return conventions.kind == TargetKind::kLabels && problem.choices.empty() &&
+         problem.targets.size() == 1;
+}
+
 std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
                                         const Options& options, const Conventions& conventions) {
+  if (has_class(problem, conventions)) return {{judge_class, problem.targets}};
   std::vector<TypedTargets> all;
   const auto add = [&](Type type, const std::string& text, bool is_fallback = false) {
     auto same = std::ranges::find(all, type, &TypedTargets::type);
@@ -131,7 +137,7 @@ Scorer fitting_scorer(std::span<const Problem> problems) {
 bool can_judge(Scorer scorer, const Problem& problem) {
   if (scorer == Scorer::kLetter && !option_labels_of(problem, "").empty()) return true;
   return std::ranges::any_of(problem.targets, [&](const std::string& target) {
-    if (scorer == Scorer::kContains || scorer == Scorer::kRounded) return !trimmed(target).empty();
+    if (scorer >= Scorer::kContains) return !trimmed(target).empty();
     if (scorer == Scorer::kMath) return may_be_formula(target);
     const std::string text = PlainText(final_answer_of(target), '.').text;
     if (scorer == Scorer::kNumber) return target_quantity(text) || is_bare_number(text);

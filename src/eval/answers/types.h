@@ -32,6 +32,7 @@ Judgement judge_option(const Case& c);
 Judgement judge_option_set(const Case& c);
 Judgement judge_yes_no(const Case& c);
 Judgement judge_label(const Case& c);
+Judgement judge_class(const Case& c);  // In a file of labels. Its answer is a label's name.
 Judgement judge_list(const Case& c);
 Judgement judge_formula(const Case& c);
 Judgement judge_phrase(const Case& c);
@@ -45,6 +46,9 @@ struct TypedTargets {
 // The problem's targets by type, the likeliest first. "1" is a number, and otherwise a yes.
 std::vector<TypedTargets> typed_targets(Scorer scorer, const Problem& problem,
                                         const Options& options, const Conventions& conventions);
+
+// Whether the problem's target is one of Conventions::classes.
+bool has_class(const Problem& problem, const Conventions& conventions);
 
 // A date, a time or both. A year alone is one only if the question asks for it.
 bool is_date(std::string_view question, std::string_view target);

@@ -68,7 +68,8 @@ Result<Table> table_of_text(const DecodedText& file, Extension extension,
   const bool is_json_lines = extension == Extension::kJsonLines;
   if (is_json_lines || extension == Extension::kJson ||
       (settings.columns.empty() && looks_like_json(file.text))) {
-    return read_json_rows(file.text, score, is_json_lines, settings.max_values());
+    return read_json_rows(file.text, score, is_json_lines, settings.max_values(),
+                          settings.target_format == TargetFormat::kText);
   }
   MUSTER_TRY(const Header header, find_header(file.text, score, settings));
   if (header.names.empty() && is_blank(file.text)) return Table("line");
@@ -148,13 +149,15 @@ Result<Task> as_task(const std::string& name, Output type, size_t examples, bool
 // Also notes the prompts that have their own question among the examples of a fewshot_file. The
 // sampler of such a file reads only the examples that it has chosen, right after their document.
 Status add_file_items(const Documents& documents, const std::vector<Document>& pool,
-                      bool has_example_file, const Prompting& prompting, TaskData& data) {
+                      const QuestionForm& form, bool has_example_file, const Prompting& prompting,
+                      TaskData& data) {
   std::optional<Document> asked;  // Until an example reveals it.
   size_t revealed = 0;
   const auto read_document = [&](size_t index) {
     Result<Document> document = documents.at(index);
     if (document && has_example_file) asked = *document;
-    return document;
+    if (!document) return document;
+    return Result<Document>(form.applied_to(*std::move(document)));
   };
   const auto read_example = [&](size_t index) -> Result<Document> {
     const Document& example = pool[index];
@@ -163,7 +166,7 @@ Status add_file_items(const Documents& documents, const std::vector<Document>& p
       ++revealed;
       asked.reset();
     }
-    return example;
+    return form.applied_to(example);
   };
   MUSTER_TRY(data.items, assemble_items({documents.size, read_document},
                                         {pool.size(), read_example}, prompting));
@@ -192,11 +195,37 @@ Result<Prompting> prompting_for(const Task& task, const TaskOptions& options) {
 Status check_conversations(const FileDocuments& file, const Prompting& prompting) {
   if (!file.has_conversations) return {};
   if (!prompting.chat.apply_chat_template) {
-    return bad_file("its prompts are conversations; pass --apply_chat_template");
+    return bad_file(
+        "its prompts are conversations; pass --apply_chat_template, or --apply_chat_template auto "
+        "if a model has no chat template");
   }
   if (prompting.num_fewshot == 0 || prompting.chat.fewshot_as_multiturn) return {};
   return bad_file(
       "conversations need their examples as turns; remove --fewshot_as_multiturn false");
+}
+
+// Two examples show a base model the form of an answer. A tiny file has fewer.
+int64_t examples_of_plain_form(const FileDocuments& file, const FileDocuments* examples) {
+  constexpr int64_t kExamples = 2;
+  if (examples != nullptr) return std::min(kExamples, std::ssize(examples->documents));
+  std::vector<const Json*> different;
+  for (const Document& document : file.documents) {
+    const auto is_same = [&](const Json* other) { return *other == document.doc; };
+    if (std::ssize(different) <= kExamples && std::ranges::none_of(different, is_same))
+      different.push_back(&document.doc);
+  }
+  return file.lacks_targets ? 0 : std::ssize(different) - 1;
+}
+
+// The next example ends an answer, and so does an empty line unless some target has one.
+Json stops_of_plain_form(const FileDocuments& file) {
+  const bool has_paragraphs = std::ranges::any_of(file.documents, [](const Document& one) {
+    return one.target.find("\n\n") != std::string::npos;
+  });
+  Json stops = Json::array();
+  if (!has_paragraphs || file.form.before.empty()) stops.push_back("\n\n");
+  if (!file.form.before.empty()) stops.push_back("\n" + strip(file.form.before));
+  return stops;
 }
 
 // Estimates the requests' size before they are built. Each choice repeats its item's context.
@@ -209,10 +238,10 @@ Status check_request_bytes(std::span<const Document> documents, std::span<const 
     example_bytes += document_bytes(example);
     shown_bytes += example.context.size() + example.target.size();
   }
-  shown_bytes =
-      prompting.description.size() + shots * shown_bytes / std::max<size_t>(examples.size(), 1);
-  const size_t prefix_bytes =
-      prompting.description.size() + shots * example_bytes / std::max<size_t>(examples.size(), 1);
+  shown_bytes = prompting.description.size() + prompting.instruction.size() +
+                shots * shown_bytes / std::max<size_t>(examples.size(), 1);
+  const size_t prefix_bytes = prompting.description.size() + prompting.instruction.size() +
+                              shots * example_bytes / std::max<size_t>(examples.size(), 1);
   for (const Document& document : documents) {
     const size_t requests = std::max<size_t>(document.choices.size(), 1);
     total += requests * (prefix_bytes + document.context.size()) + document_bytes(document);
@@ -269,7 +298,11 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                     ", but that of the fewshot_file is " + task_type_name(examples->type));
   }
   TaskOptions options = given;
-  options.num_fewshot = given.num_fewshot.value_or(settings.num_fewshot);
+  const bool is_plain = file.form.plain != FileFacts::Form::kAsTyped;
+  const bool adds_examples = is_plain && file.type == Output::kGenerate &&
+                             std::ranges::count(settings.given, "num_fewshot") == 0;
+  options.num_fewshot = given.num_fewshot.value_or(
+      adds_examples ? examples_of_plain_form(file, examples) : settings.num_fewshot);
   const std::vector<Document>& pool = (examples != nullptr ? *examples : file).documents;
   const size_t available = pool.size() - (examples != nullptr ? 0 : 1);
   if (examples != nullptr && examples->lacks_targets)
@@ -281,10 +314,14 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
   }
   MUSTER_TRY(Task task,
              as_task(name, file.type, available, examples != nullptr, settings, options));
-  if (file.lacks_targets) task.scoring = {.output = Output::kGenerate};
-  MUSTER_TRY(const Prompting prompting, prompting_for(task, options));
-  MUSTER_TRY_STATUS(check_conversations(file, prompting));
-  if (examples != nullptr) MUSTER_TRY_STATUS(check_conversations(*examples, prompting));
+  if (file.lacks_targets) task.scoring = {.output = file.type};
+  if (is_plain && file.type == Output::kGenerate && !settings.generation_kwargs.contains("until"))
+    task.config["generation_kwargs"]["until"] = stops_of_plain_form(file);
+  MUSTER_TRY(Prompting prompting, prompting_for(task, options));
+  prompting.instruction = file.form.instruction;
+  if (!is_plain) MUSTER_TRY_STATUS(check_conversations(file, prompting));
+  if (!is_plain && examples != nullptr)
+    MUSTER_TRY_STATUS(check_conversations(*examples, prompting));
   Documents documents = view_of(file.documents);
   documents.size = static_cast<size_t>(limited(std::ssize(file.documents), options.limit));
   MUSTER_TRY_STATUS(
@@ -295,11 +332,20 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                 .documents = std::ssize(file.documents),
                 .note = file.dropped,
                 .scoring = task.scoring};
-  MUSTER_TRY_STATUS(add_file_items(documents, pool, examples != nullptr, prompting, data));
+  MUSTER_TRY_STATUS(
+      add_file_items(documents, pool, file.form, examples != nullptr, prompting, data));
   if (file.type == Output::kGenerate && !file.lacks_targets) set_accepted_answers(data);
   for (size_t i = 0; i < std::min(file.columns.size(), documents.size); ++i)
     data.items.edit()[i].columns = file.columns[i];
   MUSTER_TRY(data.config, task_config(task, options));
+  if (file.lacks_targets && file.type == Output::kMultipleChoice) {
+    data.scoring.output = Output::kUnscored;
+    data.config.erase("doc_to_target");
+    for (Item& item : data.items.edit()) item.target.clear();
+  }
+  data.file = FileFacts{file.kind, file.form.plain};
+  if (!file.form.labels.empty()) data.config[kLabelsKey] = file.form.labels;
+  if (file.has_calls) data.config[kCallsKey] = true;
   if (!settings.scorer.empty() && !file.lacks_targets) data.config[kScorerKey] = settings.scorer;
   return data;
 }

@@ -4,9 +4,9 @@
 
 #include "eval/files/json_rows.h"
 #include "eval/files/limits.h"
-#include "eval/files/list_literal.h"
 #include "eval/files/messages.h"
 #include "eval/text.h"
+#include "eval/values/list_literal.h"
 
 namespace muster::eval::files {
 namespace {
@@ -83,14 +83,14 @@ bool has_bar_in_brackets(std::string_view text) {
 }
 
 Result<Question> choices_in_text(const std::string& text, const std::string& separator) {
-  if (const auto value = separator.empty() ? parse_list_literal(text) : std::nullopt) {
+  if (const auto value = separator.empty() ? values::parse_list_literal(text) : std::nullopt) {
     if (value->is_array()) return choices_in_list(*value);
     // JSON's true is a typed value, which cell_text() spells as Python does.
     const auto object = parse_json_as_written(text);
     return choices_in_object(object ? *object : *value);
   }
   const bool is_bracketed = text.starts_with('[') || text.starts_with('{');
-  if ((separator.empty() ? is_bracketed : separator == ",") && has_split_numbers(text)) {
+  if ((separator.empty() ? is_bracketed : separator == ",") && values::has_split_numbers(text)) {
     return bad_file(quote(text) +
                     R"( may have separators inside its numbers; write it as ["1,000", "100"])");
   }

@@ -18,6 +18,7 @@ inline constexpr std::string_view kContextNames[] = {
     "query",   "input",    "problem",   "passage",      "instruction"};
 inline constexpr std::string_view kMessagesNames[] = {"messages", "conversation", "conversations"};
 inline constexpr std::string_view kTextNames[] = {"text", "sentence", "document", "content"};
+inline constexpr std::string_view kToolsNames[] = {"tools", "availabletools", "functions"};
 inline constexpr std::string_view kListNames[] = {"choices", "options", "endings", "answerchoices",
                                                   "answeroptions"};
 inline constexpr std::string_view kAnswerNames[] = {

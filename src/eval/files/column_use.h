@@ -16,6 +16,7 @@ struct ColumnUse {
   bool has_rubric = false;
   bool has_judge = false;
   bool asks_with_letters = false;  // See lettered_choices.h.
+  bool asks_plainly = false;       // See plain_form() in question_form.h.
 };
 
 }  // namespace muster::eval::files

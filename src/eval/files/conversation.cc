@@ -4,10 +4,12 @@
 #include <string_view>
 #include <utility>
 
-#include "eval/files/list_literal.h"
 #include "eval/files/messages.h"
 #include "eval/files/table.h"
 #include "eval/text.h"
+#include "eval/values/json_value.h"
+#include "eval/values/list_literal.h"
+#include "eval/values/tool_calls.h"
 
 namespace muster::eval::files {
 namespace {
@@ -24,7 +26,14 @@ constexpr std::pair<std::string_view, std::string_view> kMessageRoles[] = {
     {"model", "assistant"},
     {"bot", "assistant"},
     {"example_user", "user"},
-    {"example_assistant", "assistant"}};
+    {"example_assistant", "assistant"},
+    {"function_call", "assistant"},
+    {"tool_call", "assistant"},
+    {"tool", "tool"},
+    {"function", "tool"},
+    {"observation", "tool"},
+    {"function_response", "tool"},
+    {"ipython", "tool"}};
 
 bool is_share_gpt(const Json& message) {
   return !message.contains("role") && message.contains("from");
@@ -54,20 +63,96 @@ Result<std::string> message_text(const Json& message) {
   return text;
 }
 
+// Parquet gives an object every key that some row has, as null.
+void erase_nulls(Json& value, bool is_deep) {
+  if (value.is_object()) {
+    Json kept = Json::object();
+    for (auto& [key, member] : value.get_ref<Json::object_t&>()) {
+      if (!member.is_null()) kept.get_ref<Json::object_t&>().emplace_back(key, std::move(member));
+    }
+    value = std::move(kept);
+  }
+  if (!is_deep || !value.is_structured()) return;
+  for (Json& part : value) erase_nulls(part, is_deep);
+}
+
+// Appends calls in OpenAI's format. `number` is that of their message.
+Status add_tool_calls(const Json& cell, size_t number, Json& calls) {
+  Json list = typed_structure_in(cell);
+  if (!list.is_structured()) return bad_file("its tool calls are no JSON");
+  if (list.is_object()) list = Json::array({list});
+  for (const Json& entry : list) {
+    const Json call = typed_structure_in(entry);
+    const Json& function = get_or_null(call, "function").is_object() ? call["function"] : call;
+    const auto name = get_string(function, "name");
+    if (!name) return bad_file("a tool call has no 'name'");
+    const Json& given =
+        get_or_null(function, function.contains("arguments") ? "arguments" : "parameters");
+    Json arguments = given.is_null() || given == "" ? Json::object() : typed_structure_in(given);
+    if (!arguments.is_object()) return bad_file("the arguments of a tool call are no JSON object");
+    erase_nulls(arguments, /*is_deep=*/false);
+    // Mistral's templates need an id of nine letters or digits.
+    std::string id = std::to_string(100'000'000 + number % 100'000 * 1000 + calls.size() % 1000);
+    calls.push_back({{"id", get_string(call, "id").value_or(std::move(id))},
+                     {"type", "function"},
+                     {"function", {{"name", *name}, {"arguments", std::move(arguments)}}}});
+  }
+  return {};
+}
+
+// ShareGPT has the assistant's text and each call in a message of its own.
+Status add_calling_message(const Json& message, const Json& calls, bool has_text, Json& messages) {
+  if (messages.empty() || messages.back()["role"] != "assistant")
+    messages.push_back({{"role", "assistant"}, {"content", ""}});
+  if (has_text) {
+    MUSTER_TRY(const std::string text, message_text(message));
+    messages.back()["content"].get_ref<std::string&>() += text;
+  }
+  return add_tool_calls(calls, messages.size(), messages.back()["tool_calls"]);
+}
+
+// A result without an id answers the next call of the assistant's last message.
+Status add_tool_result(const Json& message, Json& messages) {
+  const Json& content = get_or_null(message, is_share_gpt(message) ? "value" : "content");
+  auto text = message_text(message);
+  if (!text && !content.is_structured()) return fail(text.error());
+  Json result{{"role", "tool"}, {"content", text ? *text : values::written_value(content)}};
+  size_t earlier = 0;
+  while (earlier < messages.size() && messages[messages.size() - 1 - earlier]["role"] == "tool")
+    ++earlier;
+  const Json& calls = earlier < messages.size()
+                          ? get_or_null(messages[messages.size() - 1 - earlier], "tool_calls")
+                          : content;
+  const Json& id = get_or_null(message, "tool_call_id");
+  for (size_t i = 0; earlier < messages.size() && i < calls.size(); ++i) {
+    if (id.is_string() ? calls[i]["id"] != id : i != std::min(earlier, calls.size() - 1)) continue;
+    result.update({{"tool_call_id", calls[i]["id"]}, {"name", calls[i]["function"]["name"]}});
+  }
+  if (id.is_string()) result["tool_call_id"] = id;
+  messages.push_back(std::move(result));
+  return {};
+}
+
 // A template may skip a role that it does not know, which would change the prompt unnoticed.
 Status add_chat_message(const Json& message, Json& messages) {
   const std::string written = role_as_written(message);
   const auto* known =
       std::ranges::find_if(kMessageRoles, [&](const auto& role) { return role.first == written; });
   if (known == std::end(kMessageRoles)) {
-    return bad_file((is_share_gpt(message)
-                         ? "its 'from' must be system, human or gpt, but is "
-                         : "its 'role' must be system, developer, user or assistant, but is ") +
-                    quote(written));
+    return bad_file(
+        (is_share_gpt(message)
+             ? "its 'from' must be system, human, gpt, function_call or observation, but is "
+             : "its 'role' must be system, developer, user, assistant or tool, but is ") +
+        quote(written));
   }
-  if (!get_or_null(message, "tool_calls").empty() ||
-      !get_or_null(message, "function_call").empty()) {
-    return bad_file("tool calls are not supported");
+  const Json& body = get_or_null(message, is_share_gpt(message) ? "value" : "content");
+  if (known->second == "tool") return add_tool_result(message, messages);
+  if (written.ends_with("_call")) return add_calling_message(message, body, false, messages);
+  for (const char* key : {"tool_calls", "function_call"}) {
+    const Json& calls = get_or_null(message, key);
+    if (calls.empty() || calls == "" || calls == "[]") continue;
+    if (known->second != "assistant") return bad_file("only the assistant can have tool calls");
+    return add_calling_message(message, calls, !body.is_null(), messages);
   }
   MUSTER_TRY(const std::string content, message_text(message));
   // Many templates allow only one system message.
@@ -109,6 +194,12 @@ std::string_view from_first_key(std::string_view text) {
 
 }  // namespace
 
+std::string calls_or_text(const Json& message) {
+  Json calls;
+  for (const Json& call : get_or_null(message, "tool_calls")) calls.push_back(call["function"]);
+  return calls.is_null() ? message["content"].get<std::string>() : values::written_calls(calls);
+}
+
 Conversation Conversation::of_prompt(const std::string& prompt) {
   Conversation conversation;
   conversation.messages.push_back({{"role", "user"}, {"content", prompt}});
@@ -119,7 +210,7 @@ std::string Conversation::transcript() const {
   std::string text;
   for (const Json& message : messages) {
     text.append(text.empty() ? "" : "\n\n").append(message["role"].get<std::string>());
-    text.append(": ").append(message["content"].get<std::string>());
+    text.append(": ").append(calls_or_text(message));
   }
   return text;
 }
@@ -136,12 +227,17 @@ void Conversation::add_system(const std::string& text) {
 
 Json structure_in(const Json& cell) {
   // NumPy's array() adds a level at each list.
-  constexpr LiteralLimits kNestedLimits = {.levels = 16, .values = 100'000};
+  constexpr values::LiteralLimits kNestedLimits = {.levels = 16, .values = 100'000};
   if (!cell.is_string()) return cell;
   const auto& text = cell.get_ref<const std::string&>();
   auto json = parse_json(text, text.size());
   if (json && json->is_structured()) return *std::move(json);
-  return parse_list_literal(text, kNestedLimits).value_or(Json());
+  return values::parse_list_literal(text, kNestedLimits).value_or(Json());
+}
+
+Json typed_structure_in(const Json& cell) {
+  if (!cell.is_string()) return cell;
+  return values::read_in_order(strip(cell.get_ref<const std::string&>()));
 }
 
 bool holds_messages(const Json& cell) {
@@ -155,10 +251,11 @@ bool holds_messages(const Json& cell) {
   }
   if (list.empty()) return false;
   const Json& first = list.front();
-  if (!is_share_gpt(first)) return first.contains("role") && first.contains("content");
+  if (!is_share_gpt(first))
+    return first.contains("role") && (first.contains("content") || first.contains("tool_calls"));
   // Ledgers and graphs have these two keys as well.
   return first.contains("value") && std::ranges::any_of(kMessageRoles, [&](const auto& role) {
-           return role.first == role_as_written(first);
+           return role.first == role_as_written(first) && role.second != "tool";
          });
 }
 
@@ -166,18 +263,48 @@ Result<Conversation> read_conversation(const Json& cell) {
   Conversation conversation;
   MUSTER_TRY(conversation.messages, read_chat_messages(cell));
   Json& messages = conversation.messages;
+  conversation.has_calls = std::ranges::any_of(messages, [](const Json& one) {
+    return one.contains("tool_calls") || one["role"] == "tool";
+  });
   if (messages.back()["role"] == "assistant") {
-    conversation.reply = messages.back()["content"];
+    conversation.reply = calls_or_text(messages.back());
     messages.erase(messages.size() - 1);
   }
-  if (!messages.empty() && messages.back()["role"] == "user") return conversation;
+  if (!messages.empty() && (messages.back()["role"] == "user" || messages.back()["role"] == "tool"))
+    return conversation;
   return bad_file("the conversation must end with a user's message, or with one reply to it");
+}
+
+Result<Conversation> read_conversation(const Row& row, size_t column) {
+  auto conversation = read_conversation(row.at(column));
+  if (!conversation || !conversation->has_calls) return conversation;
+  const Json typed = typed_structure_in(row.value_at(column));
+  return typed.is_null() ? conversation : read_conversation(typed);
+}
+
+Result<Json> read_tools(const Json& cell) {
+  Json list = typed_structure_in(cell), tools = Json::array();
+  if (cell.is_null() || cell == "null" || cell == "None") return tools;
+  if (!list.is_structured())
+    return bad_file("the tools are no JSON; check their quotes, commas and brackets");
+  if (list.is_object()) list = Json::array({list});
+  for (const Json& entry : list) {
+    Json tool = typed_structure_in(entry);
+    Json function = get_or_null(tool, "function").is_object() ? tool["function"] : tool;
+    if (!get_string(function, "name")) return bad_file("a tool has no 'name'");
+    if (get_or_null(function, "type") == "function") function.erase("type");
+    if (get_or_null(function, "parameters").is_string())
+      function["parameters"] = typed_structure_in(function["parameters"]);
+    erase_nulls(function, /*is_deep=*/true);
+    tools.push_back({{"type", "function"}, {"function", std::move(function)}});
+  }
+  return tools;
 }
 
 Result<std::string> read_reply(const Json& cell) {
   MUSTER_TRY(const Json messages, read_chat_messages(cell));
   if (messages.size() == 1 && messages.front()["role"] == "assistant") {
-    return get_string(messages.front(), "content");
+    return calls_or_text(messages.front());
   }
   return bad_file("an answer that is a list of messages must have only the assistant's message");
 }

@@ -4,12 +4,16 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/files/table.h"
 
 namespace muster::eval::files {
 
 struct Conversation {
-  Json messages;  // [{role, content}], ending with a message that is not the assistant's.
-  Json reply;     // The text of the assistant's last message that followed them, or null.
+  // [{role, content}], ending with a message that is not the assistant's. As in OpenAI's format,
+  // the assistant's may have `tool_calls`, but their arguments are objects.
+  Json messages;
+  Json reply;  // The text or the calls of the assistant's last message that followed them, or null.
+  bool has_calls = false;  // In the messages or the reply.
 
   static Conversation of_prompt(const std::string& prompt);
 
@@ -19,19 +23,31 @@ struct Conversation {
   void add_system(const std::string& text);
 };
 
+// The calls of one of Conversation::messages as a target, or else its text.
+std::string calls_or_text(const Json& message);
+
 // The cell itself, or the list or object that was written into it as JSON or as Python. Null for
 // other text.
 Json structure_in(const Json& cell);
+
+// The same with numbers and truth values as such.
+Json typed_structure_in(const Json& cell);
 
 // Whether the cell is meant as a list of messages. That includes text that only begins like one,
 // so that a damaged conversation is refused instead of being sent as text.
 bool holds_messages(const Json& cell);
 
 // Reads a list of messages in OpenAI's or ShareGPT's format.
-// kDataLoss names the message that has no role, or anything but text.
+// kDataLoss names the message that has no role, or anything but text and tool calls.
 Result<Conversation> read_conversation(const Json& cell);
 
-// The text of a list that has only the assistant's message, such as TRL's completion.
+// The same for a cell of a row, whose calls then have the types of their arguments.
+Result<Conversation> read_conversation(const Row& row, size_t column);
+
+// A list of tools in OpenAI's format. The cell may have bare functions, and may be empty.
+Result<Json> read_tools(const Json& cell);
+
+// The text or the calls of a list that has only the assistant's message, such as TRL's completion.
 Result<std::string> read_reply(const Json& cell);
 
 }  // namespace muster::eval::files

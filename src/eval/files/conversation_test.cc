@@ -44,7 +44,7 @@ TEST(Conversations, ThatCouldGiveAWrongPromptAreRefused) {
   EXPECT_THAT(first_item(start + "]}", {}), HasSubstr("pass --apply_chat_template"));
   const std::pair<const char*, const char*> cases[] = {
       {R"({"role": "assistant", "content": "4"})", "could be the answer"},
-      {R"({"role": "tool", "content": "q"})", "message 2: its 'role' must be"},
+      {R"({"role": "narrator", "content": "q"})", "message 2: its 'role' must be"},
       {R"({"role": "user"})", "no 'content'"},
       {R"({"role": "system", "content": "q"})", "must end with"},
       {R"({"role": "user", "content": [{"type": "image"}]})", "not text"}};

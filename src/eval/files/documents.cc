@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eval/answers/target_kind.h"
 #include "eval/files/choices.h"
 #include "eval/files/column_names.h"
 #include "eval/files/conversation.h"
@@ -9,6 +10,7 @@
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
 #include "eval/files/own_columns.h"
+#include "eval/files/responses.h"
 #include "eval/files/side_columns.h"
 #include "eval/files/targets.h"
 #include "eval/text.h"
@@ -85,7 +87,7 @@ Result<Conversation> conversation_at(const Table& table, const Layout& layout,
       is_plain_prompt(cell) && !is_among(kMessagesNames, table.meaning(*layout.messages));
   auto conversation = is_plain
                           ? Result<Conversation>(Conversation::of_prompt(cell.get<std::string>()))
-                          : read_conversation(cell);
+                          : read_conversation(row, *layout.messages);
   if (!conversation) return fail(conversation.error().in(place));
   const bool needs_reply = layout.has_answer && layout.answer == layout.messages;
   const bool is_column_chosen = !settings.gold_column.empty() || layout.replaced_prompt;
@@ -121,6 +123,7 @@ Result<Json> read_prompt(const Table& table, const Layout& layout, const Setting
 struct RowFindings {
   std::vector<Question> questions;
   RowCount with_thinking, with_empty_turn;
+  bool has_arrays = false;
 };
 
 // For multiple choice, the answer goes to `findings`, because its format depends on all rows.
@@ -138,8 +141,16 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
   if (layout.messages && is_blank(get_string(document.messages.back(), "content").value_or(""))) {
     findings.with_empty_turn.add(row.number);
   }
+  if (layout.tools) {
+    auto tools = read_tools(row.value_at(*layout.tools));
+    if (!tools) return fail(tools.error().in(table.place(row, *layout.tools)));
+    if (!tools->empty()) document.doc[kToolsKey] = *std::move(tools);
+  }
   if (!layout.has_answer) {
     document.doc["context"] = document.context;
+    if (layout.type == Output::kGenerate) return document;
+    MUSTER_TRY(Question question, read_choices(table, row, layout.choices, settings));
+    document.doc["choices"] = document.choices = std::move(question.choices);
     return document;
   }
   const auto in_answer = [&](const Error& error) {
@@ -157,6 +168,7 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
     auto target = read_target(*cell, settings);
     if (!target) return in_answer(target.error());
     if (target->had_thinking) findings.with_thinking.add(row.number);
+    findings.has_arrays |= target->is_array && target->accepted.size() > 1;
     document.target = std::move(target->example);
     const std::vector<std::string>& accepted = target->accepted;
     document.doc["context"] = document.context;
@@ -243,8 +255,69 @@ void report_lost_backslashes(const Table& table, const std::vector<const Row*>& 
 // SQuAD has an object with an empty list under `text`.
 bool is_empty_answer(const Json& cell) {
   if (cell.is_array()) return std::ranges::all_of(cell, is_empty_answer);
-  if (cell.is_object()) return cell.contains("text") && is_empty_answer(cell["text"]);
+  if (cell.is_object())
+    return get_or_null(cell, "text").is_array() && is_empty_answer(cell["text"]);
   return cell.is_null() || (cell.is_string() && is_blank(cell.get_ref<const std::string&>()));
+}
+
+// Sets the file's kind and form. Returns the words that describe its targets, or nothing.
+std::string find_kind(const Table& table, const Layout& layout, const Settings& settings,
+                      FileDocuments& file) {
+  using answers::TargetKind;
+  std::vector<answers::Problem> problems;
+  for (size_t i = 0; layout.has_answer && i < file.documents.size(); ++i) {
+    const Document& document = file.documents[i];
+    answers::Problem& problem =
+        problems.emplace_back(answers::Problem{document.context, document.choices, {}});
+    const Json& target = get_or_null(document.doc, "target");
+    if (target.is_array()) problem.targets = target.get<std::vector<std::string>>();
+    if (target.is_string()) problem.targets = {target.get<std::string>()};
+    if (target.is_null()) problem.targets = {document.choices[static_cast<size_t>(document.gold)]};
+  }
+  file.kind = answers::target_kind_of(
+      problems, layout.needs_label_prompt ||
+                    (layout.has_answer && is_label_column(table.meaning(layout.answer))));
+  if (layout.type != Output::kGenerate && file.kind != TargetKind::kLabels)
+    file.kind = TargetKind::kOther;
+  answers::Conventions all;
+  answers::apply_target_kind(layout.has_calls ? TargetKind::kCalls : file.kind, problems, {}, all);
+  if (!all.tools.empty()) file.kind = TargetKind::kCalls;
+  std::vector<std::string> labels;
+  for (const auto& label : all.classes.labels()) labels.push_back(label.name);
+  const auto counted = [](size_t count, const std::string& noun) {
+    return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+  };
+  std::string words = file.kind == TargetKind::kLabels ? " with " + counted(labels.size(), "label")
+                      : file.kind == TargetKind::kCalls
+                          ? " with calls of " + counted(all.tools.size(), "tool")
+                      : file.kind == TargetKind::kJson      ? " with JSON targets"
+                      : file.kind == TargetKind::kSentences ? " with sentences as targets"
+                                                            : "";
+  if (!all.classes.merged().empty())
+    file.notes.push_back(quote_all(all.classes.merged()) +
+                         " differ only in letter case or spaces, and are one label");
+  if (layout.needs_label_prompt && file.kind == TargetKind::kLabels) {
+    file.form = label_form(std::move(labels));
+    words += file.form.labels.empty() ? ", which are too many for the prompt to list"
+                                      : ", which the prompt lists";
+  }
+  if (settings.use.asks_plainly &&
+      (layout.type == Output::kGenerate || layout.messages || layout.system))
+    file.form =
+        plain_form(std::move(file.form), file.documents,
+                   layout.messages || (layout.type == Output::kGenerate && !settings.prompt));
+  return words;
+}
+
+bool prompt_shows_choices(const Layout& layout, const Settings& settings) {
+  const auto is_placeholder = [&](size_t column) {
+    return std::ranges::count(layout.prompt, column, &Layout::Part::column) > 0;
+  };
+  const auto is_written = [&](const std::string& choice) {
+    return settings.prompt && settings.prompt->find(strip(choice)) != std::string::npos;
+  };
+  return layout.choices.empty() ? std::ranges::all_of(settings.choices, is_written)
+                                : std::ranges::all_of(layout.choices, is_placeholder);
 }
 
 }  // namespace
@@ -252,7 +325,9 @@ bool is_empty_answer(const Json& cell) {
 std::string drop_rows_without_target(const Table& table, const Layout& layout,
                                      std::vector<const Row*>& rows) {
   if (!layout.has_answer || layout.type == Output::kRolling) return "";
+  const bool has_hidden = hides_targets(table, layout.answer);
   const auto lacks_target = [&](const Row* row) {
+    if (has_hidden && is_hidden_target(row->at(layout.answer))) return true;
     if (layout.answer != layout.messages) return is_empty_answer(row->at(layout.answer));
     const auto chat = read_conversation(row->at(layout.answer));
     return chat && is_empty_answer(chat->reply);
@@ -261,7 +336,8 @@ std::string drop_rows_without_target(const Table& table, const Layout& layout,
   if (first == rows.end() || std::ranges::all_of(rows, lacks_target)) return "";
   const std::string place = table.place((*first)->number), all = std::to_string(rows.size());
   return "the score leaves out " + std::to_string(std::erase_if(rows, lacks_target)) + " of " +
-         all + " rows without a target, first " + place;
+         all + " rows without a target" + (has_hidden ? " (the label -1)" : "") + ", first " +
+         place;
 }
 
 Result<FileDocuments> read_documents(const Table& table, const Settings& settings,
@@ -279,35 +355,47 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
       .has_conversations = layout.messages.has_value(),
       .dropped = note_on_dropped_columns(table, layout, settings, is_local),
       .warning = note_on_dropped_columns(table, layout, settings, /*shows_names=*/true),
-      .lacks_targets = layout.type == Output::kGenerate && !layout.has_answer};
+      .lacks_targets = layout.type != Output::kRolling && !layout.has_answer,
+      .has_calls = layout.has_calls,
+      .shows_choices = prompt_shows_choices(layout, settings)};
   table.report(skipped,
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",
                file.notes);
-  if (const std::string note = drop_rows_without_target(table, layout, rows); !note.empty()) {
+  if (const std::string note = layout.hidden_answer
+                                   ? "all " + std::to_string(rows.size()) +
+                                         " rows have the label -1, so they have no target"
+                                   : drop_rows_without_target(table, layout, rows);
+      !note.empty()) {
     for (std::string* text : {&file.dropped, &file.warning})
       text->insert(0, text->empty() ? note : note + "; ");
   }
+  Settings of_rows = settings;
+  const auto answer = [&](const Row& row) {
+    return answer_in(layout, settings, row).value_or(Json());
+  };
+  if (layout.type == Output::kGenerate && layout.has_answer && !settings.target_format &&
+      layout.answer != layout.messages && has_lists_in_text(table, rows, answer, file.notes))
+    of_rows.target_format = TargetFormat::kList;
   RowFindings findings;
-  MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, findings));
+  MUSTER_TRY_STATUS(read_rows(table, rows, layout, of_rows, file.documents, findings));
+  if (findings.has_arrays && of_rows.target_format != settings.target_format) {
+    file.notes.emplace_back(
+        "the answers are lists, of which any element is right unless the response is a list too; "
+        "--target_format text accepts only the whole list");
+  }
   const std::vector<Question>& questions = findings.questions;
   table.report(findings.with_empty_turn, "warning: the user's last message is empty", file.notes);
   table.report(findings.with_thinking,
                "removed the thinking from the answer; --target_format text keeps it", file.notes);
-  if (layout.type == Output::kGenerate && layout.has_answer && !settings.target_format &&
-      layout.answer != layout.messages) {
-    const auto answer = [&](const Row& row) {
-      return answer_in(layout, settings, row).value_or(Json());
-    };
-    MUSTER_TRY_STATUS(check_lists_in_text(table, rows, layout.answer, answer, file.notes));
-  }
   report_lost_backslashes(table, rows, file);
   MUSTER_TRY(file.columns,
              read_own_columns(table, rows, layout, settings.use.keeps_all, file.notes));
   std::string summary = std::to_string(file.documents.size()) +
                         (file.documents.size() == 1 ? " item, " : " items, ") +
                         (file.lacks_targets ? "no targets" : task_type_name(layout.type));
-  if (layout.type == Output::kMultipleChoice) {
+  std::string gold_words;
+  if (layout.type == Output::kMultipleChoice && layout.has_answer) {
     const auto place = [&](size_t row) { return table.place(*rows[row], layout.answer); };
     MUSTER_TRY(const Golds golds,
                resolve_golds(questions, {settings.gold_format, preferred, place}));
@@ -318,8 +406,9 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
           {"context", document.context}, {"choices", document.choices}, {"gold", document.gold}};
     }
     file.gold_format = golds.format;
-    summary += "; the answers are " + describe(golds.format);
+    gold_words = "; the answers are " + describe(golds.format);
   }
+  summary += find_kind(table, layout, settings, file) + gold_words;
   file.notes.push_back(summary + "; " + describe(layout, table));
   for (const Row* row : rows) file.places.push_back(table.place(row->number));
   return file;
@@ -328,9 +417,24 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
 Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row) {
   const Json& cell = row.at(layout.answer);
   const bool is_literal = cell.is_string() && settings.target_format == TargetFormat::kText;
-  if (is_literal || !holds_messages(cell)) return cell;
-  MUSTER_TRY(std::string reply, read_reply(cell));
+  if (is_literal || !holds_messages(cell)) {
+    // The elements of a list of answers keep their spelling.
+    const Json& list = cell.is_object() ? get_or_null(cell, "text") : cell;
+    const bool has_answers =
+        list.is_array() && texts_of(list) && settings.target_format != TargetFormat::kText;
+    return has_answers ? cell : row.value_at(layout.answer);
+  }
+  const Json typed = typed_structure_in(row.value_at(layout.answer));
+  const bool has_calls = typed.is_array() && !get_or_null(typed.back(), "tool_calls").empty();
+  MUSTER_TRY(std::string reply, read_reply(has_calls ? typed : cell));
   return Json(std::move(reply));
+}
+
+bool is_file_row(const Json& doc) {
+  size_t known = 0;
+  for (const char* key : {"context", "choices", "gold", "target", kToolsKey, kInputKey, kSystemKey})
+    known += doc.count(key);
+  return known == doc.size() && get_or_null(doc, "context").is_string();
 }
 
 size_t document_bytes(const Document& document) {

@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "base/result.h"
+#include "eval/answers/reading.h"
 #include "eval/few_shot.h"
 #include "eval/files/gold.h"
 #include "eval/files/layout.h"
+#include "eval/files/question_form.h"
 #include "eval/files/settings.h"
 #include "eval/files/table.h"
 
@@ -15,7 +17,7 @@ namespace muster::eval::files {
 
 // The rows of a benchmark file as documents. Document::doc has only `context`, `choices` and
 // `gold`, or `context` and `target`, or `text`, so it does not depend on how the file was saved.
-// Its `target` is a list if several answers are accepted.
+// Its `target` is a list if several answers are accepted. A file of calls adds the row's `tools`.
 struct FileDocuments {
   Output type = Output::kMultipleChoice;
   std::vector<Document> documents;  // At least one.
@@ -27,6 +29,10 @@ struct FileDocuments {
   std::string warning;         // The same for the user alone.
   bool lacks_targets = false;  // Document::doc then has only `context`.
   std::vector<Json> columns;   // As read_own_columns() gives them.
+  answers::TargetKind kind = answers::TargetKind::kOther;
+  QuestionForm form{};
+  bool has_calls = false;      // As in Layout.
+  bool shows_choices = false;  // The user's prompt lists them.
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.
@@ -38,8 +44,11 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
 std::string drop_rows_without_target(const Table& table, const Layout& layout,
                                      std::vector<const Row*>& rows);
 
-// The answer's cell, or the text of the assistant's message in it.
+// The answer's cell, or the text or the calls of the assistant's message in it.
 Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row);
+
+// Whether Item::doc is a row of a user's file, or of a table of responses.
+bool is_file_row(const Json& doc);
 
 // The bytes of the document's system message, context, choices and target.
 size_t document_bytes(const Document& document);

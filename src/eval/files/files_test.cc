@@ -7,9 +7,9 @@
 
 #include "eval/files/benchmark.h"
 #include "eval/files/limits.h"
-#include "eval/files/list_literal.h"
 #include "eval/tasks/evaluate.h"
 #include "eval/text.h"
+#include "eval/values/list_literal.h"
 
 namespace muster::eval::files {
 namespace {
@@ -222,6 +222,12 @@ TEST(BenchmarkFile, ChoicesKeepTheirNumberPositionAndCharacters) {
   }
 }
 
+TEST(BenchmarkFile, AListInACellIsAListUnlessItsFormatIsText) {
+  EXPECT_EQ(read("question,answer\nq,\"['70']\""), R"({"context":"q","target":"70"})");
+  EXPECT_EQ(read("question,answer\nq,[70]", R"({"target_format": "text"})"),
+            R"({"context":"q","target":"[70]"})");
+}
+
 TEST(BenchmarkFile, ARefusalNamesTheSettingThatSettlesIt) {
   struct Case {
     const char *bytes, *message, *task_file, *docs;
@@ -237,11 +243,7 @@ TEST(BenchmarkFile, ARefusalNamesTheSettingThatSettlesIt) {
       {"q,x,y,B\nr,text,y,A\n", "--columns", R"({"columns": ["question", "A", "B", "answer"]})",
        R"({"context":"q","choices":["x","y"],"gold":1}{"context":"r","choices":["text","y"],"gold":0})"},
       {"question\tanswer\n\"a\tb", "--keep_quotes", R"({"keep_quotes": true})",
-       R"({"context":"\"a","target":"b"})"},
-      {"question,answer\nq,\"['70']\"", "--target_format list", R"({"target_format": "list"})",
-       R"({"context":"q","target":"70"})"},
-      {"question,answer\nq,[70]", "--target_format text", R"({"target_format": "text"})",
-       R"({"context":"q","target":"[70]"})"}};
+       R"({"context":"\"a","target":"b"})"}};
   for (const Case& c : cases) {
     EXPECT_THAT(read(c.bytes), HasSubstr(c.message));
     EXPECT_EQ(read(c.bytes, c.task_file), c.docs);
@@ -322,7 +324,7 @@ TEST(BenchmarkFile, AnExampleKeepsItsWorkedSolution) {
 
 TEST(BenchmarkFile, ListLiterals) {
   const auto list = [](std::string_view text) {
-    return parse_list_literal(text).value_or(Json::array({"invalid"})).get<Strings>();
+    return values::parse_list_literal(text).value_or(Json::array({"invalid"})).get<Strings>();
   };
   EXPECT_THAT(list(R"(['\xe9\n', "\ud83d\ude00", '\U0001F600', '\d'])"),
               ElementsAre("é\n", "😀", "😀", "\\d"));
@@ -370,7 +372,7 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
       {"text\n\xCF\xF0\xE8\xE2\xE5\xF2", "--encoding"},
       {std::string("text\na\0", 7), "line 2, column 2: a zero byte"},
       {"Frage;Antwort\na, b, c;d", "the file has 'Frage' and 'Antwort'"},
-      {"context,choices\nq,a|b", "no column is called 'answer'"},
+      {"context,choices,key\nq,a|b,a", "no column is called 'answer'"},
       {"context,choises,answer\nq,a|b,a", "--choice_columns"},
       {"question,x1,x2,answer\nq,Rome,Oslo,Oslo", "--task_type exact_match"},
       {"text,label\ngood,1", "--task_type perplexity"},
@@ -395,7 +397,7 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
       {"{\"text\": \"a\"}\n{\"text\": b}", "line 2, column 10: invalid JSON"},
       {"{\"text\": \"a\"}\n[1]", "line 2: a row must be a JSON object"},
       {"[{\"text\": \"a\"},\n{\"text\": \"b\"}", "this array is not closed"},
-      {R"({"context": "a", "target": [["b"]]})", "column 'target': expected one value"},
+      {R"({"context": [["a"]], "target": "b"})", "column 'context': expected one value"},
       {"text\n" + repeated("a", kMaxItemBytes + 1), "8388609 bytes, but at most 8388608"},
       {"text" + repeated(",x", kMaxColumns), "more than 1,000 columns"},
       {lists + "q," + repeated("a|", kMaxChoices) + "a,0", "at most 256 choices"}};

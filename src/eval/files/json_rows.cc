@@ -77,7 +77,7 @@ Result<std::vector<JsonSpan>> split_json_values(std::string_view text, size_t at
 // Whether the word is a number that parsing and printing may spell differently.
 bool may_be_respelled(std::string_view word) {
   constexpr size_t kMaxExactDigits = 18;
-  if (word == "Infinity" || word == "-Infinity" || word == "-0") return true;
+  if (word == "-0") return true;
   if (word.find_first_not_of("0123456789+-.eE") != word.npos) return false;
   if (word.size() <= kMaxExactDigits && word.find_first_of(".eE") == word.npos) return false;
   double value = 0;
@@ -85,9 +85,12 @@ bool may_be_respelled(std::string_view word) {
          word.data() + word.size();
 }
 
-// Puts such numbers in quotes. Python's json module writes a missing value of pandas as NaN, which
-// becomes null. Empty if nothing changes.
-std::string with_numbers_as_written(std::string_view json) {
+// How a row's numbers are read.
+enum class Numbers : uint8_t { kAsWritten, kAsValues };
+
+// With kAsWritten, it puts such numbers in quotes. Python's json module writes a missing value of
+// pandas as NaN, which becomes null. Empty if nothing changes.
+std::string with_readable_numbers(std::string_view json, Numbers numbers) {
   std::string result;
   size_t copied = 0;
   for (size_t at = 0; (at = skip_any(json, at, " \t\n,:[]{}")) < json.size();) {
@@ -96,7 +99,8 @@ std::string with_numbers_as_written(std::string_view json) {
       continue;
     }
     const std::string_view word = json.substr(at, json.find_first_of(" \t\n,]}\"", at) - at);
-    if (word == "NaN" || may_be_respelled(word)) {
+    if (word == "NaN" || word == "Infinity" || word == "-Infinity" ||
+        (numbers == Numbers::kAsWritten && may_be_respelled(word))) {
       result.append(json.substr(copied, at - copied));
       result.append(word == "NaN" ? "null" : std::string("\"").append(word).append("\""));
       copied = at + word.size();
@@ -107,9 +111,9 @@ std::string with_numbers_as_written(std::string_view json) {
   return result;
 }
 
-Result<Json> parse_row(std::string_view text, const JsonSpan& span) {
+Result<Json> parse_row(std::string_view text, const JsonSpan& span, Numbers numbers) {
   const std::string changed =
-      with_numbers_as_written(text.substr(span.begin, span.end - span.begin));
+      with_readable_numbers(text.substr(span.begin, span.end - span.begin), numbers);
   if (!changed.empty()) {
     if (auto value = parse_json(changed, SIZE_MAX)) return value;
   }
@@ -184,6 +188,15 @@ Result<Table> table_of_document(Json document, size_t line, const HeaderScore& s
   return table;
 }
 
+// Whether a part of the value may be a number that was put in quotes. A flat list is read as texts.
+bool may_have_quoted_number(const Json& value, bool counts) {
+  if (const auto* text = value.get_ptr<const std::string*>())
+    return counts && !text->empty() && may_be_respelled(*text);
+  return value.is_structured() && std::any_of(value.begin(), value.end(), [&](const Json& part) {
+           return may_have_quoted_number(part, counts || value.is_object() || part.is_structured());
+         });
+}
+
 }  // namespace
 
 bool looks_like_json(std::string_view text) {
@@ -202,11 +215,11 @@ Result<Json> parse_json_part(std::string_view text, size_t begin, size_t end) {
 }
 
 Result<Json> parse_json_as_written(std::string_view text) {
-  return parse_row(text, {0, text.size(), 1});
+  return parse_row(text, {0, text.size(), 1}, Numbers::kAsWritten);
 }
 
 Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bool is_json_lines,
-                             size_t max_values) {
+                             size_t max_values, bool types_lists) {
   size_t at = skip_any(text, 0, kJsonSpace);
   const bool is_array = text.substr(at).starts_with('[');
   if (is_array) {
@@ -218,14 +231,25 @@ Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bo
     text = text.substr(0, last);
     ++at;
   }
-  Table table("line", max_values);
   MUSTER_TRY(const std::vector<JsonSpan> spans, split_json_values(text, at));
-  for (const JsonSpan& span : spans) {
-    MUSTER_TRY(Json value, parse_row(text, span));
-    if (spans.size() == 1 && !is_array)
-      return table_of_document(std::move(value), span.line, score, is_json_lines);
-    MUSTER_TRY_STATUS(table.add_object(span.line, std::move(value)));
-  }
+  const auto read = [&](Numbers numbers) -> Result<Table> {
+    Table table("line", max_values);
+    for (const JsonSpan& span : spans) {
+      MUSTER_TRY(Json value, parse_row(text, span, numbers));
+      if (spans.size() == 1 && !is_array)
+        return table_of_document(std::move(value), span.line, score, is_json_lines);
+      MUSTER_TRY_STATUS(table.add_object(span.line, std::move(value)));
+    }
+    return table;
+  };
+  MUSTER_TRY(Table table, read(Numbers::kAsWritten));
+  const auto needs_types = [&](const Row& row) {
+    return std::ranges::any_of(row.cells, [&](const auto& cell) {
+      return may_have_quoted_number(cell.second, types_lists && cell.second.is_array());
+    });
+  };
+  if (std::ranges::none_of(table.rows(), needs_types)) return table;
+  if (auto typed = read(Numbers::kAsValues)) table.take_types_from(*std::move(typed));
   return table;
 }
 

@@ -27,7 +27,8 @@ Result<Json> parse_json_as_written(std::string_view text);
 //
 // `score` tells a single row from an object that contains the rows. `is_json_lines` favours the
 // row. Numbers keep their spelling.
+// With `types_lists`, Row::typed also has flat lists.
 Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bool is_json_lines,
-                             size_t max_values);
+                             size_t max_values, bool types_lists = false);
 
 }  // namespace muster::eval::files

@@ -239,7 +239,11 @@ class ColumnFinder {
     const auto response = column_meaning("response");
     if (!response || !settings_.has_responses || !first_structure(response).contains("status_code"))
       return {};
-    const ColumnPath path{*response, {"body", "choices", "0", "message", "content"}};
+    ColumnPath path{*response, {"body", "choices", "0", "message", "tool_calls"}};
+    // With calls, the whole message is the response.
+    const bool has_calls = count_rows_with(path.column, path.keys) > 0;
+    path.keys.pop_back();
+    if (!has_calls) path.keys.emplace_back("content");
     if (count_rows_with(path.column, path.keys) == 0) return {};
     table_.set_meaning(*response, "");
     return add_known_part(path, "response");

@@ -13,7 +13,9 @@
 #include "eval/files/messages.h"
 #include "eval/files/prompt.h"
 #include "eval/files/side_columns.h"
+#include "eval/files/targets.h"
 #include "eval/text.h"
+#include "eval/values/tool_calls.h"
 
 namespace muster::eval::files {
 namespace {
@@ -148,8 +150,13 @@ class LayoutFinder {
     if (layout.type == Output::kMultipleChoice && !has_choices) {
       return missing("choices", "--choice_columns");
     }
-    if (!lacks_targets(layout)) MUSTER_TRY_STATUS(find_answer(layout));
+    layout.hidden_answer = hidden_answer_column();
+    if (!layout.hidden_answer && !lacks_targets(layout)) MUSTER_TRY_STATUS(find_answer(layout));
     MUSTER_TRY(layout.system, system_column(layout));
+    layout.has_calls = has_calls(layout);
+    if (const Columns tools = columns_among(kToolsNames);
+        layout.has_calls && settings_.has_chat_template && !tools.empty())
+      layout.tools = tools.front();
     if (!layout.has_answer) {
       MUSTER_TRY_STATUS(check_no_targets_is_meant(layout));
     } else if (layout.type == Output::kGenerate && !settings_.task_type) {
@@ -237,8 +244,38 @@ class LayoutFinder {
         ". Rename a column or pass --response_column, or give a samples file of muster or lm-eval");
   }
 
+  [[nodiscard]] std::optional<size_t> hidden_answer_column() const {
+    const Columns answers = columns_among(kAnswerNames);
+    const std::optional<size_t> column = !settings_.gold_column.empty()
+                                             ? table_.find_column(settings_.gold_column)
+                                         : answers.size() == 1 ? std::optional(answers.front())
+                                                               : std::nullopt;
+    const auto is_hidden = [&](const Row& row) {
+      return row.at(*column).is_null() || is_hidden_target(row.at(*column));
+    };
+    return column && std::ranges::all_of(table_.rows(), is_hidden) && hides_targets(table_, *column)
+               ? column
+               : std::nullopt;
+  }
+
+  [[nodiscard]] bool has_calls(const Layout& layout) const {
+    return layout.type == Output::kGenerate &&
+           std::ranges::any_of(table_.rows(), [&](const Row& row) {
+             const auto chat = layout.messages ? read_conversation(row.at(*layout.messages))
+                                               : Result<Conversation>(Conversation());
+             if (chat && chat->has_calls) return true;
+             const Json& cell = row.at(layout.answer);
+             if (!layout.has_answer || layout.answer == layout.messages) return false;
+             if (!holds_messages(cell))
+               return cell.is_structured() &&
+                      !values::calls_of_target(values::written_value(cell)).empty();
+             const Json messages = structure_in(cell);
+             return messages.is_array() && !get_or_null(messages.back(), "tool_calls").empty();
+           });
+  }
+
   [[nodiscard]] bool lacks_targets(const Layout& layout) const {
-    if (layout.type != Output::kGenerate || !settings_.gold_column.empty()) return false;
+    if (!settings_.gold_column.empty()) return false;
     Columns answers = columns_among(kAnswerNames);
     for (const size_t column : columns_among(kLastAnswerNames)) answers.push_back(column);
     const bool expects_targets = !answers.empty() || settings_.task_type ||
@@ -257,7 +294,8 @@ class LayoutFinder {
                                         : Result<Conversation>(Conversation());
       if (!chat || chat->reply.is_null()) ++unanswered;
     }
-    return unanswered == questions || (unanswered > 0 && settings_.use.needs_no_targets);
+    return unanswered == questions ||
+           (unanswered > 0 && settings_.use.needs_no_targets && layout.type == Output::kGenerate);
   }
 
   // Otherwise a misspelled header would silently turn a benchmark into a run without a score.
@@ -265,7 +303,7 @@ class LayoutFinder {
     Columns spare = unexplained_columns(layout, table_);
     std::erase(spare, layout.replaced_prompt);
     std::erase_if(spare, [&](size_t column) { return table_.parent(column).has_value(); });
-    if (spare.empty() || settings_.use.needs_no_targets) return {};
+    if (spare.empty() || layout.hidden_answer || settings_.use.needs_no_targets) return {};
     return bad_file("no column is called 'target'; " + found_columns() +
                     ". Rename a column or pass --gold_column, and for multiple choice "
                     "--choice_columns. If the questions have no targets, pass --predict_only");
@@ -513,9 +551,29 @@ class LayoutFinder {
     return {};
   }
 
+  // Choices are a list or several columns, and differ between the rows as a label's name does not.
+  [[nodiscard]] bool may_be_choices(const Columns& columns) const {
+    size_t count = 0;
+    for (const size_t column : columns) {
+      if (kind_of_column(table_, column, std::nullopt, true) == answers::TargetKind::kLabels)
+        continue;
+      const auto has_list = [&](const Row& row) {
+        return structure_in(row.at(column)).is_structured() ||
+               cell_text(row.at(column)).value_or("").find_first_of("|;") != std::string::npos;
+      };
+      const auto is_constant = [&](const Row& row) {
+        return row.at(column) == table_.rows().front().at(column);
+      };
+      count += std::ranges::all_of(table_.rows(), has_list)      ? 2
+               : std::ranges::all_of(table_.rows(), is_constant) ? 0
+                                                                 : 1;
+    }
+    return count > 1;
+  }
+
   // Exact match is inferred only if nothing suggests another type. Otherwise choices under an
   // unknown name would silently turn multiple choice into exact match.
-  Status check_exact_match_is_meant(const Layout& layout) const {
+  Status check_exact_match_is_meant(Layout& layout) const {
     const std::string& key = keys_[layout.answer];
     Columns unused = unexplained_columns(layout, table_);
     std::erase(unused, layout.replaced_prompt);
@@ -538,6 +596,16 @@ class LayoutFinder {
     const bool is_suspect = key == "gold" || key == "label" || has_similar_name ||
                             (key != "target" && (may_be_perplexity || may_name_choices));
     if (!is_suspect) return {};
+    // The targets or the user can show that it is meant after all.
+    const bool is_named = !settings_.gold_column.empty();
+    const answers::TargetKind kind = kind_of_column(
+        table_, layout.answer, layout.prompt.front().column, is_named || is_label_column(key));
+    const bool has_labels = kind == answers::TargetKind::kLabels;
+    if (!has_similar_name && (may_name_choices ? has_labels && !may_be_choices(unused)
+                                               : is_named || kind != answers::TargetKind::kOther)) {
+      layout.needs_label_prompt = has_labels && !settings_.prompt && !layout.messages;
+      return {};
+    }
     return bad_file("no column is called 'choices'; " + found_columns() +
                     ". For multiple choice, rename the column or pass --choice_columns; otherwise "
                     "pass --task_type exact_match or --task_type perplexity");
@@ -585,6 +653,7 @@ std::vector<size_t> used_columns(const Layout& layout) {
   used.insert(used.end(), layout.choices.begin(), layout.choices.end());
   if (layout.has_answer) used.push_back(layout.answer);
   if (layout.system) used.push_back(*layout.system);
+  if (layout.tools) used.push_back(*layout.tools);
   if (layout.response) used.push_back(*layout.response);
   return used;
 }
@@ -615,10 +684,19 @@ std::string describe(const Layout& layout, const Table& table) {
   };
   add(layout.type == Output::kRolling ? "text from " : "prompt from ", prompt_columns(layout));
   if (layout.system) add("system message from ", {*layout.system});
+  if (layout.tools) add("tools from ", {*layout.tools});
   add("choices from ", layout.choices);
   if (layout.has_answer) add("answer from ", {layout.answer});
   if (layout.response) add("response from ", {*layout.response});
-  add("not used: ", unexplained_columns(layout, table));
+  const Columns unused = unexplained_columns(layout, table);
+  add("not used: ", unused);
+  if (layout.type != Output::kRolling) return text;
+  for (const size_t column : unused) {
+    const auto kind = kind_of_column(table, column, layout.prompt.front().column, true);
+    if (kind != answers::TargetKind::kLabels && kind != answers::TargetKind::kJson) continue;
+    return text + "; --gold_column " + quote(table.columns()[column]) + " would score the " +
+           (kind == answers::TargetKind::kJson ? "JSON" : "labels") + " in that column instead";
+  }
   return text;
 }
 

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "eval/answers/target_kind.h"
 #include "eval/files/choices.h"
 #include "eval/files/conversation.h"
 #include "eval/files/documents.h"
@@ -16,14 +17,19 @@
 #include "eval/files/shown_input.h"
 #include "eval/files/targets.h"
 #include "eval/text.h"
+#include "eval/values/json_value.h"
 
 namespace muster::eval::files {
 namespace {
 
-Result<std::string> response_in_cell(const Json& cell) {
-  if (!cell.is_array()) return cell_text(cell);
+// With `takes_arrays`, a list is the response itself.
+Result<std::string> response_in_cell(const Json& cell, bool takes_arrays) {
+  if (cell.contains("role") && (cell.contains("content") || cell.contains("tool_calls")))
+    return read_reply(Json::array({cell}));
+  if (!cell.is_structured() || cell.contains("unsupported_type")) return cell_text(cell);
   if (holds_messages(cell)) return read_reply(cell);
-  if (cell.size() == 1) return response_in_cell(cell.front());
+  if (cell.is_object() || takes_arrays) return values::written_value(cell);
+  if (cell.size() == 1) return response_in_cell(cell.front(), takes_arrays);
   return bad_file("expected one response, but found a list of " + std::to_string(cell.size()) +
                   "; give each its own row");
 }
@@ -83,8 +89,14 @@ class ResponseTableReader {
     rows_ = item_rows(layout_, table_, skipped);
     out_.left_out = drop_rows_without_target(table_, layout_, rows_);
     if (!out_.left_out.empty()) out_.notes.push_back("warning: " + out_.left_out);
+    if (layout_.has_answer && hides_targets(table_, layout_.answer) && out_.left_out.empty())
+      return bad_file("all " + std::to_string(rows_.size()) +
+                      " rows have the label -1, so they have no target");
+    has_array_responses_ = has_array_responses();
     for (const Row* row : rows_) MUSTER_TRY_STATUS(add_row(*row));
     MUSTER_TRY_STATUS(add_choices());
+    const bool is_described = !is_self_evident();
+    find_kind();
     table_.report(skipped, "skipped a row that has only an index", out_.notes);
     table_.report(unanswered_,
                   "warning: the response is empty; remove the row if it is no question",
@@ -94,13 +106,39 @@ class ResponseTableReader {
     table_.report(literal_lists_, warning + "; it counts as one answer here", out_.notes);
     Layout described = layout_;
     if (has_judge) shown_->describe(described, out_.notes);
-    if (!is_self_evident()) out_.notes.push_back(gold_note_ + describe(described, table_));
+    if (is_described) out_.notes.push_back(gold_note_ + describe(described, table_));
     MUSTER_TRY(out_.columns,
                read_own_columns(table_, rows_, layout_, settings_.use.keeps_all, out_.notes));
     return std::move(out_);
   }
 
  private:
+  // A column such as `responses` has samples, and lm-eval writes one response as a list of one.
+  [[nodiscard]] bool has_array_responses() const {
+    const size_t column = *layout_.response;
+    if (!layout_.has_answer || table_.meaning(column).ends_with('s')) return false;
+    return std::ranges::any_of(rows_, [&](const Row* row) {
+      const Json &response = row->at(column), &target = row->at(layout_.answer);
+      if (!response.is_array() || response.empty() || !structure_in(target).is_structured())
+        return false;
+      return response.size() > 1 || (response.front().is_object() && !holds_messages(response));
+    });
+  }
+
+  void find_kind() {
+    std::vector<answers::Problem> problems;
+    for (ResponseRow& row : out_.rows) problems.push_back(std::move(row.problem));
+    if (layout_.has_answer)
+      out_.kind =
+          answers::target_kind_of(problems, is_label_column(table_.meaning(layout_.answer)));
+    for (size_t i = 0; i < problems.size(); ++i) out_.rows[i].problem = std::move(problems[i]);
+    if (out_.kind != answers::TargetKind::kOther)
+      gold_note_ +=
+          "the targets are " +
+          (out_.kind == answers::TargetKind::kJson ? "JSON" : std::string(to_string(out_.kind))) +
+          "; ";
+  }
+
   [[nodiscard]] bool is_self_evident() const {
     // Beside a target, `correct` and `label` are verdicts, on which the command reports itself.
     const bool has_target =
@@ -115,7 +153,7 @@ class ResponseTableReader {
 
   Status add_row(const Row& row) {
     ResponseRow& added = out_.rows.emplace_back(ResponseRow{.number = row.number});
-    auto response = response_in_cell(row.at(*layout_.response));
+    auto response = response_in_cell(row.value_at(*layout_.response), has_array_responses_);
     if (!response) return fail(response.error().in(table_.place(row, *layout_.response)));
     added.response = *std::move(response);
     if (added.response.empty()) unanswered_.add(row.number);
@@ -129,23 +167,27 @@ class ResponseTableReader {
     auto target = target_of(row, added.response);
     if (!target) return fail(target.error().in(table_.place(row, layout_.answer)));
     added.problem.targets = std::move(target->accepted);
+    added.problem.is_array = target->is_array;
     return {};
   }
 
-  // lm-eval and pandas write alternatives as "['a', 'b']". The same text is the answer itself where
-  // the model writes a list too, and "[1, 2]" is more often an interval than two answers.
+  // lm-eval and pandas write alternatives as "['a', 'b']", which is read like a list of JSON.
+  // "[1, 2]" is more often an interval than two answers.
   Result<Target> target_of(const Row& row, const std::string& response) {
     MUSTER_TRY(Json cell, answer_in(layout_, settings_, row));
     if (cell.is_string()) cell = strip(cell.get<std::string>());
     if (Json list = settings_.target_format ? Json() : list_in_text(cell); list.is_array()) {
-      const bool has_alternatives = has_quoted_list(cell.get<std::string>()) &&
-                                    !has_quoted_list(response) && texts_of(list).has_value();
-      (has_alternatives ? alternatives_ : literal_lists_).add(row.number);
+      const bool has_alternatives = has_quoted_list(cell.get<std::string>());
+      if (!has_quoted_list(response) && !list.empty())
+        (has_alternatives ? alternatives_ : literal_lists_).add(row.number);
       if (has_alternatives) cell = std::move(list);
     }
     const auto is_empty = [](const Json& one) {
       return cell_text(one).map(is_blank).value_or(false);
     };
+    const bool is_whole = cell.is_structured() &&
+                          (settings_.target_format == TargetFormat::kText || cell.is_object());
+    if (is_whole) return read_target(cell, settings_);
     if (cell.is_array()) std::erase_if(cell.get_ref<Json::array_t&>(), is_empty);
     if (cell.empty() || is_empty(cell)) return bad_file("the target is empty");
     return read_target(cell, settings_);
@@ -223,6 +265,7 @@ class ResponseTableReader {
   std::vector<const Row*> rows_;
   RowCount unanswered_, alternatives_, literal_lists_;
   std::string gold_note_;
+  bool has_array_responses_ = false;
   ResponseTable out_;
 };
 

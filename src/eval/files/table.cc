@@ -36,6 +36,21 @@ const Json& Row::at(size_t column) const {
   return found != cells.end() && found->first == column ? found->second : kEmpty;
 }
 
+const Json& Row::value_at(size_t column) const {
+  const auto found = typed.find(column);
+  return found != typed.end() ? found->second : at(column);
+}
+
+void Table::take_types_from(Table typed) {
+  if (typed.columns_ != columns_ || typed.rows_.size() != rows_.size()) return;
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    for (auto& [column, cell] : typed.rows_[i].cells) {
+      if (cell.is_structured() && cell != rows_[i].at(column))
+        rows_[i].typed[column] = std::move(cell);
+    }
+  }
+}
+
 Status Table::add_column(std::string name, std::optional<size_t> parent) {
   if (columns_.size() == kMaxColumns) return bad_file("more than 1,000 columns; remove some");
   column_by_name_.emplace(name, columns_.size());
@@ -63,6 +78,13 @@ Status Table::check_values() const {
 Status Table::fill_column(size_t column, const std::function<Json(const Row&)>& cell_of) {
   for (Row& row : rows_) {
     Json cell = cell_of(row);
+    if (!row.typed.empty()) {
+      Row typed{row.number, row.cells};
+      for (auto& [index, value] : typed.cells) value = row.value_at(index);
+      Json value = cell_of(typed);
+      row.typed.erase(column);
+      if (value.is_structured() && value != cell) row.typed[column] = std::move(value);
+    }
     auto at = std::ranges::lower_bound(row.cells, column, {}, &std::pair<size_t, Json>::first);
     if (at != row.cells.end() && at->first == column) {
       values_ -= std::min(values_, count_values(at->second));

@@ -19,8 +19,14 @@ struct Row {
   size_t number = 0;  // Its first line, or its position in a file without lines. From 1.
   std::vector<std::pair<size_t, Json>> cells;  // By column index. Empty cells are left out.
 
+  // A JSON file's numbers keep their spelling, so `cells` has 2.50 as a string. These are the lists
+  // and objects that have such numbers, with those as numbers.
+  std::map<size_t, Json> typed{};
+
   // Null for an empty cell.
   [[nodiscard]] const Json& at(size_t column) const;
+  // The same for a cell that is read as one value.
+  [[nodiscard]] const Json& value_at(size_t column) const;
 };
 
 // The rows that one message is about.
@@ -54,6 +60,9 @@ class Table {
   Status add_object(size_t number, Json object);
   // Sets the column's cell in every row.
   Status fill_column(size_t column, const std::function<Json(const Row&)>& cell_of);
+
+  // Fills Row::typed from the same file, read without regard to spelling.
+  void take_types_from(Table typed);
 
   // The name by which a column is recognized: at first its column_key(). A column with an empty
   // one is used only if the user names it.

@@ -1,26 +1,40 @@
 #include "eval/files/targets.h"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 
+#include "eval/answers/target_kind.h"
 #include "eval/exact_match.h"
-#include "eval/files/list_literal.h"
+#include "eval/files/column_names.h"
 #include "eval/files/messages.h"
 #include "eval/text.h"
 #include "eval/thinking.h"
+#include "eval/values/json_value.h"
+#include "eval/values/list_literal.h"
 
 namespace muster::eval::files {
 namespace {
 
-// Null unless the value is a list, or has one under "text".
+// Null unless the value is a flat list, or has one under "text".
 Json answer_list_in(const Json& value) {
   const Json& list = value.is_object() ? get_or_null(value, "text") : value;
-  return list.is_array() ? list : Json();
+  return list.is_array() && std::ranges::none_of(list, &Json::is_structured) ? list : Json();
 }
 
-Result<std::vector<std::string>> answers_in_cell(const Json& cell, bool parses_text) {
-  if (const Json list = answer_list_in(cell); list.is_array()) return texts_of(list);
+// Python's API and a workbook have marks for cells without a value.
+bool is_plain_value(const Json& value) {
+  if (value.is_binary() || value.contains("unsupported_type")) return false;
+  return !value.is_structured() || std::all_of(value.begin(), value.end(), is_plain_value);
+}
+
+Result<std::vector<std::string>> answers_in_cell(const Json& cell,
+                                                 std::optional<TargetFormat> format) {
+  const bool parses_text = format == TargetFormat::kList;
+  if (const Json list = answer_list_in(cell); list.is_array() && format != TargetFormat::kText)
+    return texts_of(list);
+  if (cell.is_structured() && is_plain_value(cell)) return std::vector{values::written_value(cell)};
   MUSTER_TRY(const std::string text, cell_text(cell));
   if (parses_text) {
     if (const Json list = list_in_text(cell); list.is_array()) return texts_of(list);
@@ -75,16 +89,19 @@ Result<std::string> extracted_answer(const std::string& solution, const Settings
 Json list_in_text(const Json& cell) {
   const auto* text = cell.get_ptr<const std::string*>();
   if (text == nullptr || (text->starts_with('(') && !text->starts_with("('"))) return nullptr;
-  const auto value = parse_list_literal(*text);
+  const auto value = values::parse_list_literal(*text);
   return value ? answer_list_in(*value) : Json();
 }
 
 Result<Target> read_target(const Json& cell, const Settings& settings) {
   const auto format = settings.target_format;
-  MUSTER_TRY(auto answers, answers_in_cell(cell, format == TargetFormat::kList));
+  MUSTER_TRY(auto answers, answers_in_cell(cell, format));
   if (answers.empty() || std::ranges::any_of(answers, is_blank))
     return bad_file("the answer is empty");
   Target target;
+  target.is_array = format != TargetFormat::kText &&
+                    (answer_list_in(cell).is_array() ||
+                     (format == TargetFormat::kList && list_in_text(cell).is_array()));
   for (std::string& answer : answers) {
     const size_t bytes = answer.size();
     MUSTER_TRY(answer, without_thinking(answer, settings));
@@ -104,26 +121,69 @@ Result<Target> read_target(const Json& cell, const Settings& settings) {
   return bad_file("a question may have at most 1,000 accepted answers");
 }
 
-Status check_lists_in_text(const Table& table, const std::vector<const Row*>& rows, size_t column,
-                           const std::function<Json(const Row&)>& answer_in,
-                           std::vector<std::string>& notes) {
+bool has_lists_in_text(const Table& table, const std::vector<const Row*>& rows,
+                       const std::function<Json(const Row&)>& answer_in,
+                       std::vector<std::string>& notes) {
   RowCount lists;
-  bool has_number_sequence = false;  // Such as "[1, 2, 3]", which a model may well have to write.
+  bool has_whole_list =
+      false;  // Such as "[1, 2, 3]" or "[]", which a model may well have to write.
   for (const Row* row : rows) {
     const Json cell = answer_in(*row);
     const Json list = list_in_text(cell);
     if (!list.is_array()) continue;
     lists.add(row->number);
-    has_number_sequence |= list.size() > 1 && cell.get_ref<const std::string&>().find_first_of(
-                                                  "'\"") == std::string::npos;
+    has_whole_list |= list.size() != 1 &&
+                      cell.get_ref<const std::string&>().find_first_of("'\"") == std::string::npos;
   }
-  const std::string advice = kListInTextAdvice;
-  if (lists.count == rows.size() && !has_number_sequence) {
-    return bad_file(table.place(*rows.front(), column) + ": this answer, like every other," +
-                    advice);
+  if (lists.count == rows.size() && !has_whole_list) return true;
+  table.report(lists, std::string("warning: the answer") + kListInTextAdvice, notes);
+  return false;
+}
+
+bool is_label_column(std::string_view meaning) {
+  constexpr std::string_view kNames[] = {"class",  "classid",   "category",
+                                         "intent", "sentiment", "ytrue"};
+  return meaning.find("label") != std::string_view::npos || is_among(kNames, meaning);
+}
+
+answers::TargetKind kind_of_column(const Table& table, size_t column,
+                                   std::optional<size_t> question, bool in_label_column) {
+  const bool has_hidden = hides_targets(table, column);
+  std::vector<answers::Problem> problems;
+  for (const Row& row : table.rows()) {
+    if (row.at(column).is_null() || (has_hidden && is_hidden_target(row.at(column)))) continue;
+    auto target = read_target(row.at(column), Settings());
+    if (!target) continue;
+    problems.push_back({.question = question ? cell_text(row.at(*question)).value_or("") : "",
+                        .choices = {},
+                        .targets = std::move(target->accepted),
+                        .is_array = target->is_array});
   }
-  table.report(lists, "warning: the answer" + advice, notes);
-  return {};
+  return answers::target_kind_of(problems, in_label_column);
+}
+
+bool is_hidden_target(const Json& cell) {
+  return !cell.is_structured() && answers::label_key(cell_text(cell).value_or("")) == "-1";
+}
+
+bool hides_targets(const Table& table, size_t column) {
+  if (!is_label_column(table.meaning(column))) return false;
+  std::set<std::string> values;
+  size_t rows = 0;
+  for (const Row& row : table.rows()) {
+    if (row.at(column).is_null()) continue;
+    const std::string& value =
+        *values.insert(answers::label_key(cell_text(row.at(column)).value_or("?"))).first;
+    if (value == "-1") continue;
+    if (value.find_first_not_of("0123456789") != value.npos) return false;
+    ++rows;
+  }
+  if (values.erase("-1") == 0) return false;
+  // Classes are numbered without a gap, or else repeat. The results of sums do neither.
+  size_t classes = 0;
+  while (values.contains(std::to_string(classes))) ++classes;
+  return values.empty() ||
+         (classes >= 3 && (classes == values.size() || rows >= 3 * values.size()));
 }
 
 }  // namespace muster::eval::files

@@ -166,7 +166,7 @@ std::vector<Document> documents_named(const std::string& letters) {
 
 TEST(FewShot, ExamplesFollowTheDescription) {
   const auto documents = documents_named("x"), examples = documents_named("abc");
-  Prompting prompting{Output::kGenerate, "Shout.\n", 2, Sampler::kFirst};
+  Prompting prompting{Output::kGenerate, "Shout.\n", "", 2, Sampler::kFirst};
   const auto items = assemble_items(view_of(documents), view_of(examples), prompting);
   ASSERT_TRUE(items);
   EXPECT_EQ(items->front().requests[0].context, "Shout.\na !\n\nb !\n\nx");
@@ -179,7 +179,7 @@ TEST(FewShot, ExamplesFollowTheDescription) {
 TEST(FewShot, ADocumentIsNotItsOwnExampleEvenIfItIsRepeated) {
   const auto documents = documents_named("aaaaaaaa"), examples = documents_named("aaaaab");
   const auto items = assemble_items(view_of(documents), view_of(examples),
-                                    {Output::kGenerate, "", 1, Sampler::kRandomExceptOwn});
+                                    {Output::kGenerate, "", "", 1, Sampler::kRandomExceptOwn});
   ASSERT_TRUE(items);
   for (const Item& item : *items) EXPECT_EQ(item.requests[0].context, "b !\n\na");
 }

@@ -2,13 +2,17 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <set>
+#include <utility>
 
 #include "base/child_process.h"
 #include "base/printable.h"
 #include "host/grading/grader.h"
+#include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {
@@ -56,16 +60,26 @@ def load():
         raise Misuse("it must take (response, target), and may also take question and choices") from None
     return function, extras
 
+def share(value):
+    if getattr(value, "shape", None) == ():  # A scalar of NumPy or PyTorch.
+        value = value.item()
+    return float(value) if isinstance(value, numbers.Real) and 0 <= value <= 1 else None
+
 def verdict(result):
     fields = result if isinstance(result, dict) else {"correct": result}
-    score = fields.get("correct")
-    if getattr(score, "shape", None) == ():  # A scalar of NumPy or PyTorch.
-        score = score.item()
-    if not isinstance(score, numbers.Real) or not 0 <= score <= 1:
+    others = {key: value for key, value in fields.items() if key not in ("correct", "answer", "reason")}
+    if isinstance(others.get("scores"), dict):
+        others.update(others.pop("scores"))
+    named = [(str(key), share(value)) for key, value in others.items() if value is not None]
+    shares = [value for _, value in named]
+    score = share(fields.get("correct"))
+    if "correct" not in fields and shares and None not in shares:
+        score = sum(shares) / len(shares)
+    if score is None:
         raise Misuse("it returned " + reprlib.repr(result)
-                     + "; return a bool, a number from 0 to 1, or a dict with one of these under 'correct'")
+                     + "; return a bool, a number from 0 to 1, or a dict of these under 'correct' or other names")
     texts = {key: str(fields[key])[:1000] for key in ("answer", "reason") if fields.get(key) is not None}
-    return dict(texts, score=float(score))
+    return dict(texts, score=score, named=named)
 
 def describe(error):
     if isinstance(error, Misuse):
@@ -153,12 +167,25 @@ Result<Json> next_function_line(std::istream& lines, const ChildExit& exit) {
   return fields;
 }
 
-eval::answers::Reading function_reading(const Json& verdict, std::string_view response) {
+// `other_keys` gets the names whose values are no scores.
+eval::answers::Reading function_reading(const Json& verdict, std::string_view response,
+                                        std::set<std::string>& other_keys) {
   eval::answers::Reading reading;
   reading.score = get_number(verdict, "score").value_or(0);
   const std::string answer = get_string(verdict, "answer").value_or("");
   reading.vote = reading.answer = printable(answer, kMaxFunctionTextBytes);
   reading.reason = printable(get_string(verdict, "reason").value_or(""), kMaxFunctionTextBytes);
+  for (const Json& pair : get_or_null(verdict, "named")) {
+    if (pair.size() != 2 || !pair[0].is_string()) continue;
+    std::string name = printable(pair[0].get<std::string>(), wire::kMaxScoreNameBytes - 3);
+    if (!pair[1].is_number()) {
+      other_keys.insert(std::move(name));
+    } else if (std::ranges::count(reading.named_scores, name,
+                                  &std::pair<std::string, double>::first) == 0 &&
+               reading.named_scores.size() <= wire::kMaxNamedScores) {
+      reading.named_scores.emplace_back(std::move(name), pair[1].get<double>());
+    }
+  }
   if (const size_t at = response.rfind(answer); !answer.empty() && at != std::string_view::npos) {
     reading.begin = at;
     reading.end = at + answer.size();
@@ -180,12 +207,22 @@ Result<Readings> grade_with_function(const std::string& function, std::span<cons
     return fail(Code::kInvalidArgument, "cannot load " + subject + ": " + loaded.error().message);
   }
   Readings readings;
+  std::set<std::string> other_keys;
   for (const Sample& sample : samples) {
     const auto verdict = next_function_line(lines, *exit);
     if (!verdict)
       return fail(verdict.error().in(subject + " failed on " + name_of(readings.size())));
-    readings.push_back(function_reading(*verdict, sample.response));
+    readings.push_back(function_reading(*verdict, sample.response, other_keys));
+    if (readings.back().named_scores.size() > wire::kMaxNamedScores) {
+      return fail(Code::kFailed, subject + " returned more than " +
+                                     std::to_string(wire::kMaxNamedScores) + " named scores for " +
+                                     name_of(readings.size() - 1) + "; return fewer");
+    }
   }
+  // A length or a count is 0 or 1 in some rows too.
+  for (eval::answers::Reading& reading : readings)
+    std::erase_if(reading.named_scores,
+                  [&](const auto& one) { return other_keys.contains(one.first); });
   return readings;
 }
 

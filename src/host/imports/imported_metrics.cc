@@ -42,12 +42,15 @@ std::optional<bool> higher_is_better(const std::string& metric, const std::strin
 std::vector<pb::Metric> metrics_in_results(const Json& entry) {
   std::vector<pb::Metric> metrics;
   if (!entry.is_object()) return metrics;
+  const bool has_grades = std::ranges::any_of(
+      entry.get_ref<const Json::object_t&>(),
+      [](const auto& score) { return score.first.starts_with(wire::kScorerMetric); });
   for (const auto& score : entry.items()) {
     const std::string& key = score.key();
     const wire::MetricName name = wire::split_metric_name(key);
     const auto value = sampled_number(score.value());
     if (!value || key.find(',') == std::string::npos || name.metric.ends_with("_stderr") ||
-        name.metric == "bypass" || key.starts_with(wire::kScorerMetric))
+        name.metric == "bypass" || (has_grades && wire::is_own_metric(key)))
       continue;
     pb::Metric& metric = metrics.emplace_back();
     metric.set_name(name.filter == "none" ? name.metric : key);

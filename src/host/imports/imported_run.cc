@@ -128,7 +128,7 @@ void note_repeated_questions(const eval::TaskData& data, const pb::ItemScores& i
 }
 
 ResponseSet imported_responses(const SampledTask& samples, const eval::TaskData& data) {
-  AnsweredTask answered{.data = &data};
+  AnsweredTask answered{.data = &data, .kind = samples.kind};
   for (const SampledDocument& document : samples.documents) {
     for (const SampledAnswer& answer : document.answers) {
       const pb::Response& response = answer.responses.front();
@@ -194,6 +194,12 @@ GradedSet stored_verdicts(const ImportedTask& task) {
           sampled_number(get_or_null(answer.grade, "score")).value_or(correct == true ? 1 : 0);
       reading.answer = get_string(answer.grade, "answer").value_or("");
       reading.reason = get_string(answer.grade, "reason").value_or("");
+      for (const auto& named : get_or_null(answer.grade, "scores").items()) {
+        const auto score = sampled_number(named.value());
+        if (score && reading.named_scores.size() < wire::kMaxNamedScores)
+          reading.named_scores.emplace_back(wire::fit_text(named.key(), wire::kMaxScoreNameBytes),
+                                            *score);
+      }
       if (!has_rules_first) continue;
       const bool is_by_rules = get_or_null(answer.grade, "decided_by") == "rules";
       graded.deciders.push_back(is_by_rules ? pb::Grade::RULES : pb::Grade::JUDGE);
@@ -273,6 +279,9 @@ Status add_imported_task(ImportedTask& task, std::optional<eval::answers::Scorer
   pb::TaskResult result = imported_task_result(samples, data, scores);
   pb::ItemScores items = imported_item_scores(samples, result, scores);
   note_repeated_questions(data, items, result);
+  // The picks of a file's choices are not scored again.
+  if (wire::find_metric(result.metrics(), wire::kMacroF1Metric) != nullptr)
+    result.set_target_kind(pb::TARGET_KIND_LABELS);
   if (samples.output == eval::Output::kGenerate) {
     const ResponseSet set = imported_responses(samples, data);
     const auto named = eval::answers::to_scorer(samples.scorer);

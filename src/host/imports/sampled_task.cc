@@ -8,6 +8,7 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
+#include "eval/answers/target_kind.h"
 #include "eval/exact_match.h"
 #include "eval/files/json_rows.h"
 #include "eval/files/limits.h"
@@ -250,6 +251,9 @@ class SampleCollector {
     if (documents_.size() == 1) {
       task_.output = sampled_output(item);
       task_.scorer = get_string(get_or_null(line, "muster"), "scorer").value_or("");
+      if (const auto kind = eval::answers::to_target_kind(
+              get_string(get_or_null(line, "muster"), "target_kind").value_or("")))
+        task_.kind = static_cast<pb::TargetKind>(*kind);
       task_.judge_check = get_or_null(get_or_null(line, "muster"), "judge_check");
     }
     // A question may have a single choice, as in WebQuestions.

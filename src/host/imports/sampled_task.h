@@ -35,8 +35,9 @@ struct SampledTask {
   std::string scorer;                      // That of muster_acc. Empty: the file names none.
   std::vector<SampledDocument> documents;  // By doc_id. All have equally many answers.
   Json judge_check{};                      // Null unless the judge has failed its controls.
-  std::string lines_hash{};                // What lm-eval writes to `task_hashes` for these lines.
-  std::string note{};                      // What the reader has left out. May be empty.
+  pb::TargetKind kind = pb::TARGET_KIND_UNSPECIFIED;  // Of the user's file, if the lines name it.
+  std::string lines_hash{};  // What lm-eval writes to `task_hashes` for these lines.
+  std::string note{};        // What the reader has left out. May be empty.
 };
 
 // Whether the decoded text begins like a samples file, with JSON lines or one array.

@@ -104,6 +104,11 @@ std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem>
     }
     request["parts"].back()["conversations"] = ++in_part;
     request["conversations"].push_back(item->messages);
+    if (task->config.contains(eval::kCallsKey)) {
+      const Json& tools = get_or_null(item->doc, eval::kToolsKey);
+      request["tools"][request["conversations"].size() - 1] = tools;
+      bytes += to_cbor(tools).size();
+    }
     bytes += to_cbor(item->messages).size();
     messages += item->messages.size();
   }
@@ -130,6 +135,10 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
   const std::vector<eval::TaskData*> tasks = fill_render_request(items, request);
   const size_t count = request["conversations"].size();
   MUSTER_TRY(const Json reply, run_cached_step(settings, "render", request));
+  if (request.contains("tools") && get_or_null(reply, "takes_tools") != true)
+    return fail(
+        Code::kUnsupported,
+        std::string("muster's Python package is too old for tool calls; ") + kInstallLmEval);
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
@@ -231,9 +240,12 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
     task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
   }
   if (wire::route_of(job).sends_messages()) {
-    for (const auto& [task, item] : std::exchange(items, {}))
-      set_rendered_prompt(item->messages.dump(-1, ' ', false, Json::error_handler_t::replace),
-                          Json(), *item);
+    for (const auto& [task, item] : std::exchange(items, {})) {
+      const Json& tools = get_or_null(item->doc, eval::kToolsKey);
+      const Json chat =
+          tools.empty() ? item->messages : Json{{"messages", item->messages}, {"tools", tools}};
+      set_rendered_prompt(chat.dump(-1, ' ', false, Json::error_handler_t::replace), Json(), *item);
+    }
   }
   int64_t context_length = 0;
   for (std::span<const UnrenderedItem> rest(items); !rest.empty();) {

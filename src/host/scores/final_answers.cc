@@ -7,6 +7,7 @@
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 #include "wire/segments.h"
 
 namespace muster::host {
@@ -46,6 +47,7 @@ Result<AnsweredTask> final_answers(const AnsweredPart& part,
   const eval::TaskData& task = part.data();
   AnsweredTask answered{.data = &task,
                         .rounds = eval::samples_per_document(task, run.request().repeats())};
+  answered.kind = wire::file_facts(run.request(), task.task).target_kind();
   // On a pool, a result's notes have more readers than an upload's texts.
   const wire::Route route = wire::route_of(run);
   const bool are_stops_private = route.is_upload() && route.answered_by == wire::AnsweredBy::kPool;

@@ -10,10 +10,14 @@
 #include "base/file.h"
 #include "base/printable.h"
 #include "eval/answers/conventions.h"
+#include "eval/answers/own_answer.h"
+#include "eval/answers/target_kind.h"
 #include "eval/metric.h"
+#include "eval/statistics/chrf.h"
 #include "eval/text.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/cut_texts.h"
+#include "host/scores/kind_metrics.h"
 #include "host/scores/repeat_metrics.h"
 #include "host/scores/repeated_questions.h"
 #include "wire/bounds.h"
@@ -58,6 +62,11 @@ pb::Grade grade_of_reading(const eval::answers::Reading& reading, pb::Miss obsta
     grade.set_begin(static_cast<uint32_t>(offset + reading.begin));
     grade.set_end(static_cast<uint32_t>(offset + reading.end));
   }
+  for (const auto& [name, score] : reading.named_scores) {
+    pb::NamedScore& named = *grade.add_scores();
+    named.set_name(name);
+    named.set_score(score);
+  }
   if (reading.invents_turn && obstacle == pb::MISS_CUT_AT_LIMIT) obstacle = pb::MISS_NONE;
   if (reading.score < 1)
     grade.set_miss(cause_of_miss(obstacle, !reading.answer.empty(), reading.is_marked));
@@ -90,11 +99,22 @@ Result<GradedSet> grade_by_rules(const Grading& grading, const ResponseSet& set,
   GradedSet graded;
   graded.info.set_scorer(std::string(to_string(scorer)));
   if (!all || scorer != all->scorer) MUSTER_TRY_STATUS(check_targets(scorer, set));
-  const eval::answers::Conventions conventions =
-      all ? all->conventions : conventions_of(set.problems);
+  eval::answers::Conventions conventions = all ? all->conventions : conventions_of(set.problems);
+  apply_target_kind(set.kind, set.problems, set.labels, conventions);
+  const bool has_overlaps =
+      scorer == eval::answers::Scorer::kChrf || set.kind == eval::answers::TargetKind::kSentences;
   MUSTER_TRY(graded.readings,
              grade_with_scorer(scorer, samples, math_settings(scorer, grading), conventions));
+  for (size_t i = 0; has_overlaps && i < samples.size(); ++i) {
+    const auto& [problem, response] = samples[i];
+    graded.overlaps.push_back(eval::chrf(own_answer(*problem, response).text, problem->targets));
+    if (eval::answers::Doubt& doubt = graded.readings[i].doubt;
+        doubt == eval::answers::Doubt::kSentence)
+      doubt = eval::answers::Doubt::kNone;
+  }
+  graded.has_kind_metrics = true;
   graded.notes = notes_on(conventions, graded.readings);
+  if (has_overlaps) graded.notes.emplace_back(wire::kOverlapNote);
   return graded;
 }
 
@@ -121,7 +141,11 @@ Result<GradedSet> read_samples(const Grading& grading, const ResponseSet& set,
   if (grading.judge && !grading.has_rules_first) return grading.judge(set, samples, nullptr);
   MUSTER_TRY(GradedSet by_rules, grade_by_rules(grading, set, samples));
   if (!grading.judge) return by_rules;
-  return grading.judge(set, samples, &by_rules);
+  std::erase(by_rules.notes, wire::kOverlapNote);
+  MUSTER_TRY(GradedSet judged, grading.judge(set, samples, &by_rules));
+  judged.overlaps.clear();
+  judged.has_kind_metrics = false;
+  return judged;
 }
 
 // A text that clearly gives its answer was not ended too early, wherever it stops.
@@ -159,16 +183,17 @@ void add_note_on_stop_strings(const ResponseSet& set, GradedSet& graded) {
 }
 
 // `values` has one entry per verdict.
-void add_scorer_mean(const char* suffix, const pb::GradingInfo& info,
-                     const std::vector<double>& values, TaskScores& scores) {
+void add_scorer_mean(const std::string& name, const std::vector<double>& values,
+                     TaskScores& scores) {
   for (size_t i = 0; i < values.size(); ++i) scores.verdicts[i].values.push_back(values[i]);
   pb::Metric& mean = *scores.result.add_metrics();
-  mean.set_name(std::string(wire::kScorerMetric) + suffix + "," + info.scorer());
+  mean.set_name(name);
   mean.set_value(eval::mean(values));
   if (const auto error = eval::mean_stderr(values)) mean.set_stderr(*error);
   mean.mutable_traits()->set_is_mean(true);
   mean.mutable_traits()->set_value_index(static_cast<uint32_t>(scores.result.metrics_size() - 1));
   mean.mutable_traits()->set_is_proportion(
+      name != wire::kOverlapMetric &&
       std::ranges::all_of(values, [](double value) { return value == 0 || value == 1; }));
 }
 
@@ -234,6 +259,8 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
         !samples[i].response.empty())
       grade.set_miss(pb::MISS_WRONG_ANSWER);
   }
+  graded.info.set_has_named_scores(std::ranges::any_of(
+      graded.grades, [](const pb::Grade& grade) { return !grade.scores().empty(); }));
   for (const size_t text : graded.ungraded) graded.grades[text].set_miss(pb::MISS_NOT_GRADED);
   if (grading.is_by_rules()) add_note_on_cut_misses(set, graded);
   add_note_on_stop_strings(set, graded);
@@ -253,11 +280,19 @@ ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded) {
     eval::Verdict& verdict = scores.verdicts.emplace_back();
     if (graded.has_votes) verdict.metric_answers[0] = reading.vote;
   }
-  add_scorer_mean(graded.ungraded.empty() ? "" : "_at_least", graded.info, values, scores);
+  // The scorer chrf gives the verdicts of contains.
+  const std::string scorer = graded.info.scorer() == "chrf" ? "contains" : graded.info.scorer();
+  const auto key = [&](const char* suffix) {
+    return wire::kScorerMetric + (suffix + ("," + scorer));
+  };
+  add_scorer_mean(key(graded.ungraded.empty() ? "" : "_at_least"), values, scores);
   for (const size_t text : graded.ungraded) values[text] = 1;
-  if (!graded.ungraded.empty()) add_scorer_mean("_at_most", graded.info, values, scores);
+  if (!graded.ungraded.empty()) add_scorer_mean(key("_at_most"), values, scores);
+  if (!graded.overlaps.empty()) add_scorer_mean(wire::kOverlapMetric, graded.overlaps, scores);
   if (const uint32_t count = texts_per_problem(set); count > 1)
     derive_repeat_metrics(count, scores);
+  if (auto metric = graded.has_kind_metrics ? metric_of_kind(set, graded.readings) : std::nullopt)
+    *scores.result.add_metrics() = *std::move(metric);
   for (pb::Metric& metric : *scores.result.mutable_metrics())
     metric.mutable_traits()->set_is_of_scorer(true);
   if (set.questions.size() == set.problems.size()) {

@@ -55,6 +55,9 @@ struct ResponseSet {
     eval::answers::Conventions conventions;
   };
   std::optional<AllTargets> all_targets{};
+  eval::answers::TargetKind kind =
+      eval::answers::TargetKind::kOther;  // Only a user's file has another.
+  std::vector<std::string> labels{};      // Of the whole file, if they are known.
 
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;
@@ -71,6 +74,9 @@ struct GradedSet {
   std::vector<std::string> notes;  // They quote no text.
   std::optional<pb::JudgeCheck> judge_check{};
   std::vector<pb::Grade::Decider> deciders{};  // Of rules+judge: one per text.
+  // These two are only from the rules. The first has each text's chrF, and may be empty.
+  std::vector<double> overlaps{};
+  bool has_kind_metrics = false;  // Macro F1 or the share of valid JSON apply.
 };
 
 // There is one sample per text of the set, without its thinking. `by_rules` is null, or has the
@@ -107,7 +113,7 @@ pb::Miss cause_of_miss(pb::Miss obstacle, bool has_answer, bool is_clearly_given
 struct ScorerMetrics {
   // muster_acc. If every problem has K > 1 texts, its avg@K, pass@k and maj@K instead.
   // If some texts are not graded, muster_acc_at_least and muster_acc_at_most take its place, so
-  // that no reader takes the score for a complete one.
+  // that no reader takes the score for a complete one. The metrics of a file's kind follow.
   std::vector<pb::Metric> metrics;
   std::vector<std::vector<double>> values;  // By text. MetricTraits.value_index indexes into each.
 };

@@ -12,6 +12,7 @@
 #include "host/scores/final_answers.h"
 #include "host/scores/group_results.h"
 #include "host/scores/incomplete_scores.h"
+#include "host/scores/kind_metrics.h"
 #include "host/scores/repeat_metrics.h"
 #include "host/scores/repeated_questions.h"
 #include "host/scores/scorer_calls.h"
@@ -158,6 +159,11 @@ Status add_scored_task(const eval::TaskData& task, TaskScores scores, uint32_t r
     // Nothing is added to the items, so they are not written a second time.
     result.clear_filters();
     result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
+    // A file of choices without answers.
+    if (task.scoring.output == eval::Output::kUnscored &&
+        get_or_null(task.config, "doc_to_choice") == "choices" &&
+        !task.config.contains("doc_to_target"))
+      result.set_questions_digest(result.documents_digest());
   } else {
     MUSTER_TRY(pb::ItemScores items, score_items(task, rounds, scores));
     evaluation.items.push_back(std::move(items));
@@ -197,11 +203,13 @@ Status add_scored_part(const AnsweredPart& part, const std::string& cause, const
   JobEvaluation own;
   MUSTER_TRY_STATUS(add_scored_task(part.data(), std::move(scores), answered.rounds, own));
   pb::TaskResult& result = *own.result.mutable_tasks(0);
+  add_macro_f1_of_picks(answered, result);
   if (!own.items.empty())
     MUSTER_TRY_STATUS(add_grades(std::move(answered), grading, result, own.items.front()));
   MUSTER_TRY_STATUS(wire::check_scores(own.result));
   for (const pb::Metric& metric : result.metrics()) {
-    if (metric.traits().is_of_scorer()) accuracies.insert(metric.name());
+    if (metric.traits().is_of_scorer() && metric.traits().is_mean())
+      accuracies.insert(metric.name());
   }
   *evaluation.result.add_tasks() =
       part.has_failures() ? part.incomplete(result, cause, accuracies) : result;

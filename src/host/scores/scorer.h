@@ -21,6 +21,7 @@ struct AnsweredTask {
   // For each item that is one generated text: MISS_CUT_AT_LIMIT, MISS_UNFINISHED_THINKING or none.
   std::vector<pb::Miss> obstacles;
   std::vector<std::string> stops{};  // As ResponseSet::Text::stop: one per obstacle, or none.
+  pb::TargetKind kind = pb::TARGET_KIND_UNSPECIFIED;  // Of the whole file, if that is known.
 
   [[nodiscard]] bool has_only_texts() const {
     return !answers.empty() && obstacles.size() == answers.size();

@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "eval/answers/conventions.h"
+#include "eval/answers/target_kind.h"
+#include "eval/files/documents.h"
+#include "eval/files/table.h"
 #include "eval/question_key.h"
 #include "host/scores/problems.h"
 #include "wire/results/grades.h"
@@ -59,7 +62,9 @@ std::optional<ResponseSet::AllTargets> all_targets_of(const eval::TaskData& task
 
 void add_scorer_note(const std::string& text, pb::TaskResult& result, bool is_detail = false) {
   pb::Note note = wire::make_note(pb::Note::SCORER, text);
+  // A summary has the note on chrF in its caption.
   note.set_is_detail(is_detail);
+  if (text == wire::kOverlapNote) note.set_level(pb::Note::SETTING);
   wire::add_notes({note}, result);
 }
 
@@ -121,6 +126,8 @@ Result<TaskGrading> add_scorer_metrics(const ResponseSet& set, const Grading& gr
     return fail(Code::kUnsupported, "the task has too many other metrics");
   const bool can_disagree = std::ranges::all_of(items.items(), &pb::ItemScore::has_grade);
   result.clear_cut_in_further_turn();
+  if (set.kind != eval::answers::TargetKind::kOther)
+    result.set_target_kind(static_cast<pb::TargetKind>(set.kind));
   for (size_t i = 0; i < set.texts.size(); ++i) {
     if (graded.readings[i].invents_turn && set.texts[i].obstacle == pb::MISS_CUT_AT_LIMIT)
       result.set_cut_in_further_turn(result.cut_in_further_turn() + 1);
@@ -139,7 +146,8 @@ Result<TaskGrading> add_scorer_metrics(const ResponseSet& set, const Grading& gr
   }
   if (can_disagree) note_disagreements(set, items, graded.info.scorer(), result);
   for (pb::Metric& metric : own.metrics) {
-    metric.mutable_traits()->set_value_index(metric.traits().value_index() + first);
+    if (metric.traits().has_value_index())
+      metric.mutable_traits()->set_value_index(metric.traits().value_index() + first);
     *result.add_metrics() = std::move(metric);
   }
   if (!graded.judge_check) add_own_notes();
@@ -191,11 +199,13 @@ ResponseSet response_set_of(AnsweredTask answered) {
   if (const auto prompt = eval::thinking_in_prompt(first.context, "");
       prompt.is_open && !eval::separates_thinking(first.generation))
     set.open_thinking = prompt.format;
+  bool is_file = true;
   for (size_t i = 0; i < answered.answers.size(); ++i) {
     const int64_t doc_id = task.items.read(i, eval::Detail::kScoring).doc_id;
     if (set.numbers.empty() || set.numbers.back() != doc_id) {
       set.numbers.push_back(doc_id);
       const eval::Item item = task.items[i];
+      is_file &= eval::files::is_file_row(item.doc);
       set.problems.push_back(problem_of(item));
       set.questions.push_back(eval::question_key(item, task.num_fewshot > 0));
     }
@@ -204,6 +214,14 @@ ResponseSet response_set_of(AnsweredTask answered) {
                          .obstacle = answered.obstacles[i]});
     if (i < answered.stops.size()) set.texts.back().stop = std::move(answered.stops[i]);
   }
+  if (answered.kind != pb::TARGET_KIND_UNSPECIFIED && pb::TargetKind_IsValid(answered.kind)) {
+    set.kind = static_cast<eval::answers::TargetKind>(answered.kind);
+  } else if (is_file) {
+    set.kind = target_kind_of(set.problems);
+  }
+  const Json& listed = get_or_null(task.config, eval::kLabelsKey);
+  if (listed.is_array()) set.labels = eval::files::texts_of(listed).value_or(set.labels);
+  if (set.labels.empty() && set.all_targets) set.labels = set.all_targets->conventions.labels;
   return set;
 }
 
@@ -220,7 +238,8 @@ std::optional<Grading> grading_for(const eval::TaskData& task, const pb::TaskRes
     return std::nullopt;
   const auto& all = set.all_targets;
   grading.scorer = all ? all->scorer : fitting_scorer(set.problems);
-  if (!(all ? all->is_automatic : suits_targets(*grading.scorer, task, set.problems)))
+  if (set.kind == eval::answers::TargetKind::kOther &&
+      !(all ? all->is_automatic : suits_targets(*grading.scorer, task, set.problems)))
     return std::nullopt;
   return grading;
 }

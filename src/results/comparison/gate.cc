@@ -13,6 +13,7 @@
 #include "results/comparison/value_comparison.h"
 #include "wire/results/grades.h"
 #include "wire/results/judge_check.h"
+#include "wire/results/leading_metric.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/runs/unfinished_run.h"
@@ -115,7 +116,16 @@ void measure_drop(const TaskComparison& one, const GateRule& rule, TaskGate& gat
   if (gate.has_too_few_questions) gate.enough_questions = questions_for_limit(one, gate);
 }
 
-// `leading` is the baseline's muster_acc, or null.
+// A wrong name or number changes little of the overlap, so muster_acc must not drop either.
+void check_accuracy_too(const TaskComparison& one, const GateRule& rule, TaskGate& gate) {
+  const auto found = std::ranges::find(rule.accuracies, one.task, &TaskComparison::task);
+  if (!one.metric.starts_with(wire::kOverlapMetric) || found == rule.accuracies.end()) return;
+  TaskGate own{.task = gate.task, .metric = found->metric, .max_drop = gate.max_drop};
+  measure_drop(*found, rule, own);
+  gate.failures.insert(gate.failures.end(), own.failures.begin(), own.failures.end());
+}
+
+// `leading` is the baseline's wire::own_leading_metric(), or null.
 void check_task_gate(const TaskComparison& one, const pb::Metric* leading, const GateRule& rule,
                      TaskGate& gate) {
   gate.metric = one.metric;
@@ -131,7 +141,10 @@ void check_task_gate(const TaskComparison& one, const pb::Metric* leading, const
   }
   if (one.targets_differ) gate.failures.emplace_back("the target of a question has changed");
   // lm-eval's exact_match is often 0 in both runs, and would pass any model.
-  if (rule.follows_leading && leading != nullptr && !one.metric.starts_with(wire::kScorerMetric)) {
+  if (rule.follows_leading && leading != nullptr &&
+      !one.metric.starts_with(leading->name().starts_with(wire::kOverlapMetric)
+                                  ? wire::kOverlapMetric
+                                  : wire::kScorerMetric)) {
     gate.failures.push_back("the new run lacks the baseline's leading score, " + leading->name());
     return;
   }
@@ -206,7 +219,8 @@ void check_value_gates(const std::vector<LimitedValue>& limited,
       checked.failures.emplace_back("the runs have no score of it in common");
       continue;
     }
-    if (!by_column.contains(&column)) by_column[&column] = compare_by_value(*task, column);
+    if (!by_column.contains(&column))
+      by_column[&column] = compare_by_value(*task, column, rule.parts_of_new);
     check_task_gate(by_column[&column].at(one.value), nullptr, rule, checked);
   }
 }
@@ -302,7 +316,8 @@ Result<Gate> check_gate(std::span<const RunItems> base, std::span<const RunItems
     const auto own = result_in_parts(base, task.task);
     const auto found = std::ranges::find(comparisons, task.task, &TaskComparison::task);
     if (found != comparisons.end()) {
-      check_task_gate(*found, own ? wire::scorer_metric(own->metrics()) : nullptr, rule, task);
+      check_task_gate(*found, own ? wire::own_leading_metric(*own) : nullptr, rule, task);
+      check_accuracy_too(*found, rule, task);
       check_judge_passed("baseline", base, task);
       check_judge_passed("new run", changed, task);
     } else if (own && !result_in_parts(changed, task.task)) {

@@ -21,8 +21,10 @@ struct GateRule {
   bool follows_leading = true;            // False if the user has chosen the metric.
   SideNames names{};                      // Of the baseline and the candidate.
   bool speaks_in_points = false;          // Failures give the drop of a share in points.
-  std::span<const TaskColumn> columns{};  // The baseline's columns of --group_by.
+  std::span<const TaskColumn> columns{};  // The baseline's columns of --group_by, and its parts.
   UncheckedTasks unchecked{};             // What the models have run besides the compared jobs.
+  std::span<const TaskColumn> parts_of_new{};
+  std::span<const TaskComparison> accuracies{};  // By muster_acc, of the tasks that chrF leads.
 };
 
 struct TaskGate {

@@ -100,6 +100,7 @@ void add_group_part(const TaskComparison& part, TaskComparison& out) {
   out.same_items &= part.same_items;
   out.is_share &= part.is_share;
   out.prompts_differ |= part.prompts_differ;
+  out.has_own_forms |= part.has_own_forms;
   out.generation_differs |= part.generation_differs;
   out.targets_differ |= part.targets_differ;
   out.a_wrote_nothing |= part.a_wrote_nothing;

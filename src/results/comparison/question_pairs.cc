@@ -10,6 +10,7 @@
 
 #include "base/digest.h"
 #include "eval/answers/conventions.h"
+#include "eval/files/documents.h"
 #include "eval/files/prompt.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
@@ -20,7 +21,6 @@ namespace muster::results {
 namespace {
 
 using eval::files::kInputKey;
-using eval::files::kSystemKey;
 using eval::files::PromptPart;
 
 uint64_t key_of_text(std::string_view text) {
@@ -40,10 +40,7 @@ uint64_t key_of_json(const Json& value) {
 
 // Null unless the document is a row of a user's file.
 const std::string* prompt_of_row(const Json& doc) {
-  size_t known = 0;
-  for (const char* key : {"context", "choices", "gold", "target", kInputKey, kSystemKey})
-    known += doc.count(key);
-  return known == doc.size() ? get_or_null(doc, "context").get_ptr<const std::string*>() : nullptr;
+  return eval::files::is_file_row(doc) ? doc["context"].get_ptr<const std::string*>() : nullptr;
 }
 
 // The text in each placeholder. Empty if the template does not fit.

@@ -24,6 +24,7 @@
 #include "wire/results/subset_score.h"
 #include "wire/results/thinking_notes.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 
 namespace muster::results {
 namespace {
@@ -103,6 +104,11 @@ std::string choosing_difference(const pb::TaskResult& a, const pb::TaskResult& b
          " generated its choices, so their scores are not comparable";
 }
 
+bool have_own_forms(const ComparedTask& plain, const ComparedTask& chat) {
+  return chat.run.row.request().lm_eval().apply_chat_template() &&
+         wire::is_asked_plainly(plain.run.row, plain.result);
+}
+
 void note_repeated_rows(TaskComparison& out) {
   const int64_t rows_a = out.common + out.further_a, rows_b = out.common + out.further_b;
   const auto questions = static_cast<int64_t>(out.questions.count);
@@ -144,11 +150,19 @@ class RunComparer {
     out.reported = a.result.reported() || b.result.reported();
     out.task_of_b = b.result.task();
     out.names = sources_.names;
+    out.has_own_forms = have_own_forms(a, b) || have_own_forms(b, a);
+    const auto settings_of = [&](const ComparedTask& side) {
+      Json settings = score_settings(side.run.row, side.result);
+      for (const char* key : {"apply_chat_template", "fewshot_as_multiturn", "chat_template_args",
+                              "lm_eval_version"}) {
+        if (out.has_own_forms) settings.erase(key);
+      }
+      return settings;
+    };
     if (wire::route_of(a.run.row).records_settings() &&
         wire::route_of(b.run.row).records_settings())
       out.settings_difference =
-          describe_difference(score_settings(a.run.row, a.result),
-                              score_settings(b.run.row, b.result), out.names.a, out.names.b);
+          describe_difference(settings_of(a), settings_of(b), out.names.a, out.names.b);
     const std::string mode_a = wire::thinking_mode(a.result),
                       mode_b = wire::thinking_mode(b.result);
     if (!mode_a.empty() && !mode_b.empty() && mode_a != mode_b) {
@@ -319,6 +333,9 @@ class RunComparer {
     const bool in_a = wire::leading_metric(a, sources_.lead) != wire::main_metric(a),
                in_b = wire::leading_metric(b, sources_.lead) != wire::main_metric(b);
     if (!in_a && !in_b) return "";
+    if (wire::overlap_metric(a.metrics()) != nullptr &&
+        wire::overlap_metric(b.metrics()) != nullptr)
+      return wire::kOverlapMetric;
     if (in_a == in_b || out.lacks_targets) return wire::kScorerMetric;
     add_sentence("Only " + out.names.run(in_a) + " has muster_acc, so this is lm-eval's metric.",
                  out.settings_difference);
@@ -345,7 +362,7 @@ class RunComparer {
     out.metric = asked.empty() && main != nullptr ? main->name() : asked;
     const pb::Metric* of_a = named_metric(a.result.metrics(), out.metric);
     if (asked == kBitsMetric && of_a == nullptr) return read_bits_as_metric(a, b, out);
-    if (asked.starts_with(wire::kScorerMetric))
+    if (asked.starts_with(wire::kScorerMetric) || asked.starts_with(wire::kOverlapMetric))
       MUSTER_TRY_STATUS(check_same_scorer(a.result, b.result, out.metric, out.names));
     if (of_a != nullptr) out.metric = of_a->name();
     if (asked.empty()) out.metric_of_b = main_with_other_filter(b.result, out.metric);
@@ -429,6 +446,7 @@ bool can_compare_by(const pb::TaskResult& task, const std::string& metric) {
 const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& name) {
   if (const pb::Metric* same = wire::find_metric(metrics, name)) return same;
   if (name == wire::kScorerMetric) return wire::scorer_metric(metrics);
+  if (name == wire::kOverlapMetric) return wire::overlap_metric(metrics);
   for (const pb::Metric& metric : metrics) {
     if (metric.traits().is_of_scorer() && without_scorer(metric.name()) == name) return &metric;
   }

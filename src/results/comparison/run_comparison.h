@@ -127,6 +127,8 @@ struct TaskComparison {
   // Both runs have 0, and were scored by rules that cannot judge most of the targets. For a group,
   // that holds for one of its tasks.
   bool fits_no_rule = false;
+  // One model got its chat template, and the other has none. Their prompts differ as they should.
+  bool has_own_forms = false;
   std::optional<Trend> trend{};  // Set by adopt_trends(), if the summary has a row for it.
 
   [[nodiscard]] int64_t left_out_a() const { return items_a - common - further_a; }
@@ -202,7 +204,8 @@ inline std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItem
 double in_score_units(double difference, const TaskComparison& comparison, double score_a);
 
 // The metric with this name, or null. One of muster's may be named without its scorer, as in
-// "muster_acc_maj@8", and "muster_acc" also names its average over several samples.
+// "muster_acc_maj@8", and "muster_acc" or "muster_chrf" also names its average over several
+// samples.
 const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& name);
 
 // The main metric's value for each of the task's documents. None unless the marks determine them.

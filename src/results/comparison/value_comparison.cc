@@ -1,5 +1,9 @@
 #include "results/comparison/value_comparison.h"
 
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -13,15 +17,16 @@ struct ValuePairs {
   TaskComparison out;
   std::map<size_t, size_t> numbers{};  // Its questions' numbers, by those in the whole task.
 
-  void add(const TaskComparison& task, size_t index) {
+  void add(const TaskComparison& task, size_t index,
+           std::optional<std::pair<double, double>> own = {}) {
     const DocumentPair pair = task.pair(index);
     out.pairs.push_back(pair);
     out.common += pair.counts == DocumentPair::Counts::kBoth ? 1 : 0;
     out.further_a += pair.counts == DocumentPair::Counts::kOnlyA ? 1 : 0;
     out.further_b += pair.counts == DocumentPair::Counts::kOnlyB ? 1 : 0;
     if (!task.result) return;
-    out.values_a.push_back(task.values_a[index]);
-    out.values_b.push_back(task.values_b[index]);
+    out.values_a.push_back(own ? own->first : task.values_a[index]);
+    out.values_b.push_back(own ? own->second : task.values_b[index]);
     if (task.questions.count == 0) return;
     const size_t next = numbers.size();
     out.questions.of_row.push_back(
@@ -43,16 +48,43 @@ TaskComparison without_pairs(const TaskComparison& task) {
   return out;
 }
 
+// Adds the pairs in which both documents have a score for the group.
+void add_own_scores(const TaskComparison& task, const ColumnCells& a, const ColumnCells& b,
+                    std::vector<ValuePairs>& values) {
+  std::map<std::string_view, size_t> in_b;
+  for (size_t i = 0; i < b.groups.size(); ++i) in_b[b.groups[i]] = i;
+  std::vector<size_t> partners;
+  for (const std::string& group : a.groups)
+    partners.push_back(in_b.contains(group) ? in_b[group] : SIZE_MAX);
+  for (size_t i = 0; i < task.pair_count(); ++i) {
+    const DocumentPair pair = task.pair(i);
+    if (pair.a >= a.own_scores.size() || pair.b >= b.own_scores.size()) continue;
+    const std::vector<size_t>& others = b.values[pair.b];  // They are sorted.
+    for (size_t j = 0; j < a.values[pair.a].size(); ++j) {
+      const size_t group = a.values[pair.a][j];
+      const auto other = std::ranges::lower_bound(others, partners[group]);
+      if (other == others.end() || *other != partners[group]) continue;
+      values[group].add(
+          task, i,
+          std::pair(a.own_scores[pair.a][j], b.own_scores[pair.b][other - others.begin()]));
+    }
+  }
+}
+
 }  // namespace
 
 std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& task,
-                                                       const TaskColumn& column) {
+                                                       const TaskColumn& column,
+                                                       std::span<const TaskColumn> of_b) {
   const ColumnCells& cells = column.cells;
   std::vector<ValuePairs> values(cells.groups.size(), {without_pairs(task)});
   for (const std::vector<size_t>& of_document : cells.values) {
     for (const size_t value : of_document) ++values[value].out.items_a;
   }
-  for (size_t i = 0; i < task.pair_count(); ++i) {
+  if (const TaskColumn* other = find_parts(of_b, task.task_of_b, column.part);
+      other != nullptr && !cells.own_scores.empty())
+    add_own_scores(task, cells, other->cells, values);
+  for (size_t i = 0; i < task.pair_count() && cells.own_scores.empty(); ++i) {
     if (task.pair(i).a >= cells.values.size()) continue;
     for (const size_t value : cells.values[task.pair(i).a]) values[value].add(task, i);
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <string>
 
 #include "results/comparison/run_comparison.h"
@@ -11,7 +12,10 @@ namespace muster::results {
 // The comparison of a task on the rows with each value of one of A's columns. `column` is of that
 // task in A. There is an entry for each of its values. One has no `result` if the task has none, or
 // if B lacks all those rows. It takes linear time.
+//
+// If the groups have scores of their own, `of_b` must have the same parts of B.
 std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& task,
-                                                       const TaskColumn& column);
+                                                       const TaskColumn& column,
+                                                       std::span<const TaskColumn> of_b);
 
 }  // namespace muster::results

@@ -14,6 +14,7 @@
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
+#include "wire/results/leading_metric.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
@@ -111,9 +112,16 @@ void add_incomplete_notes(const SummaryRow& row, std::vector<std::string>& lines
                   " incomplete tasks and groups; its own table and results file list them");
 }
 
+// The key in JSON of one of muster's own metrics.
+const char* own_metric_key(const pb::Metric& metric) {
+  return metric.name().starts_with(wire::kOverlapMetric) ? wire::kOverlapMetric
+                                                         : wire::kScorerMetric;
+}
+
 std::string column_name(const MainScore& score) {
-  return score.task.task() +
-         (score.metric.traits().is_of_scorer() ? std::string(" ") + wire::kScorerMetric : "");
+  return score.task.task() + (score.metric.traits().is_of_scorer()
+                                  ? std::string(" ") + own_metric_key(score.metric)
+                                  : "");
 }
 
 std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::string>> cells) {
@@ -206,12 +214,12 @@ std::vector<std::string> Summary::legend() const {
 std::string Summary::metric_warning() const {
   for (const SummaryRow& row : rows_) {
     for (const MainScore& main : main_scores(row.run)) {
-      const pb::Metric* leading = wire::scorer_metric(main.task.metrics());
+      const pb::Metric* leading = wire::own_leading_metric(main.task);
       if (leading == nullptr || leading->value() == main.metric.value()) continue;
       const std::string& task = main.task.task();
       return "the summary's column '" + task + "' and its key 'scores' follow " +
-             main.metric.name() + "; the leading score is in the column '" + task +
-             " muster_acc' and under the key 'muster_acc'";
+             main.metric.name() + "; the leading score is in the column '" + task + " " +
+             own_metric_key(*leading) + "' and under the key '" + own_metric_key(*leading) + "'";
     }
   }
   return "";
@@ -230,7 +238,7 @@ Json Summary::json() const {
     const MainScore& score = column.first();
     // A program may expect one entry of `columns` and `scores` for each task and its settings.
     const bool is_main = !score.metric.traits().is_of_scorer();
-    out[is_main ? "columns" : wire::kScorerMetric].push_back(
+    out[is_main ? "columns" : own_metric_key(score.metric)].push_back(
         {{"name", column.name},
          {"task", score.task.task()},
          {"settings", score.settings},
@@ -243,7 +251,8 @@ Json Summary::json() const {
     for (const Column& column : columns_) {
       const MainScore* score = column.find(i);
       if (score == nullptr) continue;
-      const char* key = score->metric.traits().is_of_scorer() ? wire::kScorerMetric : "scores";
+      const char* key =
+          score->metric.traits().is_of_scorer() ? own_metric_key(score->metric) : "scores";
       Json& entry = row[key][column.name] = summary_score_json(*score);
       entry["note"] = wire::join_notes(wire::notes_of(score->task));
       entry["cut_texts"] = score->task.cut_texts();

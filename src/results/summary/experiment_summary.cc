@@ -93,6 +93,8 @@ class Summarizer {
         if (row.metric != score.metric.name()) continue;
         row.cells[model].score = score.metric.value();
         row.is_share = row.is_share && is_share_score(score.task, score.metric);
+        if (const auto own = interval_of(score.task, score.metric); own && models_.size() == 1)
+          row.cells[model].interval = own->wide;
       }
     }
   }

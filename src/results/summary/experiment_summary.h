@@ -29,9 +29,11 @@ struct SummaryScore {
     std::optional<double> score{};  // None if the model has no final score by this metric.
     std::optional<ScoreChange> change{};
     std::optional<eval::Interval> interval{};  // 95%. Only of a value, if there is one model.
+    std::string remark{};                      // Only of a label or a tool, as in PartRemark.
   };
 
-  // The task's rows that have one value in a column of --group_by. Users call that a group.
+  // The task's rows that have one value in a column of --group_by, or one label, field or tool.
+  // Users call that a group.
   struct Value {
     std::string value;  // Not yet printable().
     int64_t questions = 0;
@@ -59,6 +61,8 @@ struct ExperimentSummary {
     std::optional<Trend> trend{};
     Json variant{};                            // As in ModelResult.
     std::vector<std::string> wrote_nothing{};  // The tasks with only white space.
+    // The labels, fields and tools that have clearly fallen, although their task has not.
+    std::vector<std::string> lost_parts{};
   };
   std::vector<Model> models;
   std::vector<SummaryScore> tasks;

@@ -203,7 +203,7 @@ ExperimentSummary grouped_summary(const Answers& before, const Answers& after, s
   const std::vector models{model_with("a", {before}), model_with("b", {after})};
   const auto pairs = pairs_of(models);
   ExperimentSummary summary = summarize(models, pairs, wire::Lead::kScorer);
-  add_value_rows(std::vector{column_of(before, count)}, pairs, summary);
+  add_value_rows(std::vector{column_of(before, count)}, pairs, {}, summary);
   return summary;
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/printable.h"
 #include "results/summary/value_rows.h"
@@ -36,7 +37,7 @@ Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> mod
 }
 
 ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const AnswerReader& reader,
-                                     wire::Lead lead, std::span<const TaskColumn> columns) {
+                                     wire::Lead lead, TaskColumns columns) {
   const auto aligned = align_rules_editions(models, reader);
   std::vector<PairedTasks> pairs;
   const std::vector<std::string> names = short_names(models);
@@ -46,7 +47,17 @@ ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const Answer
     }));
   }
   ExperimentSummary summary = summarize(models, pairs, lead);
-  add_value_rows(columns, pairs, summary);
+  const auto parts_of = [&](const ModelResult& model) {
+    return reader.read_parts ? reader.read_parts(model).value_or(TaskColumns()) : TaskColumns();
+  };
+  const auto is_part = [](const TaskColumn& column) { return column.part != Part::kNone; };
+  // An earlier edition knew no parts.
+  if (aligned && !aligned->empty() && std::ranges::none_of(columns, is_part))
+    join_parts(parts_of(models.front()), columns);
+  std::vector<TaskColumns> later;
+  if (std::ranges::any_of(columns, is_part))
+    std::ranges::transform(models.subspan(1), std::back_inserter(later), parts_of);
+  add_value_rows(columns, pairs, later, summary);
   if (aligned) summary.warnings.insert(summary.warnings.end(), aligned->begin(), aligned->end());
   return summary;
 }

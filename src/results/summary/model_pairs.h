@@ -20,6 +20,8 @@ struct AnswerReader {
   // As compare_runs(), with the groups and Insight::kBits. `a` is always the first model.
   std::function<PairedTasks(const ModelResult& a, const ModelResult& b, const SideNames& names)>
       compare{};
+  // As read_model_columns() without names.
+  std::function<Result<TaskColumns>(const ModelResult& model)> read_parts{};
 };
 
 // If different editions of the rules have scored the models, it scores them by the current one, in
@@ -30,6 +32,6 @@ Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> mod
 // Aligns the editions, and pairs each model with the first. Errors become warnings.
 // `columns` are the first model's, as for add_value_rows().
 ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const AnswerReader& reader,
-                                     wire::Lead lead, std::span<const TaskColumn> columns = {});
+                                     wire::Lead lead, TaskColumns columns = {});
 
 }  // namespace muster::results

@@ -48,10 +48,11 @@ Json score_change_json(const ScoreChange& change, bool is_share) {
 
 Json summary_cells_json(const std::vector<SummaryScore::Cell>& cells, bool is_share) {
   Json all = Json::array();
-  for (const auto& [score, change, interval] : cells) {
+  for (const auto& [score, change, interval, remark] : cells) {
     Json cell{{"score", score ? Json(*score) : Json()},
               {"text", score ? summary_number(*score, is_share) : ""}};
     if (change) cell["change"] = score_change_json(*change, is_share);
+    if (!remark.empty()) cell["remark"] = remark;
     if (interval)
       cell["interval"] = summary_interval_json(*interval, summary_range(*interval, is_share));
     all.push_back(std::move(cell));
@@ -98,13 +99,14 @@ Json summary_json(std::span<const ModelResult> models, const ExperimentSummary& 
             {"verdicts", Json::array()}};
   std::vector<RunsByTask> runs;
   for (size_t i = 0; i < models.size(); ++i) {
-    const auto& [name, state, trend, variant, wrote_nothing] = summary.models[i];
+    const auto& [name, state, trend, variant, wrote_nothing, lost_parts] = summary.models[i];
     json["models"].push_back({{"name", name},
                               {"model", models[i].name},
                               {"variant", variant.is_object() ? variant : Json::object()},
                               {"state", state.empty() ? "done" : state}});
     if (trend) json["models"].back()["trend"] = trend_key(*trend);
     if (!wrote_nothing.empty()) json["models"].back()["wrote_nothing"] = wrote_nothing;
+    if (!lost_parts.empty()) json["models"].back()["lost"] = lost_parts;
     runs.push_back(runs_by_task(models[i]));
   }
   for (const SummaryScore& row : summary.tasks)

@@ -15,9 +15,11 @@
 #include "results/score_notes.h"
 #include "results/summary/summary_words.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
+#include "wire/runs/file_facts.h"
 
 namespace muster::results {
 namespace {
@@ -46,7 +48,7 @@ std::vector<std::string> pairing_warnings(const TaskComparison& one, bool are_va
   if (are_variants) return lines;  // Their user has asked for different settings.
   if (!one.settings_difference.empty()) {
     lines.push_back(one.settings_difference);
-  } else if (one.prompts_differ) {
+  } else if (one.prompts_differ && !one.has_own_forms) {
     lines.emplace_back(one.generation_differs ? "the generation settings differ"
                                               : "the prompts differ");
   }
@@ -127,9 +129,65 @@ std::vector<std::string> summary_settings(std::span<const ModelResult> models,
     std::erase_if(phrases,
                   [&](const std::string& phrase) { return std::ranges::count(own, phrase) == 0; });
   }
+  const auto has_template = [](const ModelResult& model) {
+    return std::ranges::any_of(model.parts, [](const RunItems& part) {
+      return part.row.request().lm_eval().apply_chat_template();
+    });
+  };
   if (has_setting(models, wire::NoteKind::kUnusedTemplate))
-    phrases.emplace_back("no chat template");
+    phrases.emplace_back(std::ranges::any_of(models, has_template)
+                             ? "no chat template for log-likelihoods"
+                             : "no chat template");
   return phrases;
+}
+
+// How a model without a template was asked for texts, or nothing.
+std::string plain_form_words(const ModelResult& model) {
+  std::string words;
+  for (const RunItems& part : model.parts) {
+    for (const pb::TaskResult& task : wire::scores_of(part.row).tasks()) {
+      if (!wire::is_asked_plainly(part.row, task)) continue;
+      const pb::FileFacts::Form form = wire::file_facts(part.row.request(), task.task()).form();
+      if (form == pb::FileFacts::AS_TYPED) {
+        words = "plain prompts";
+        continue;
+      }
+      const int shots = task.num_fewshot();
+      return (form == pb::FileFacts::PLAIN ? "plain prompts" : R"("Q: ... A:")") +
+             (shots == 0 ? "" : fmt::format(" with {} example{}", shots, shots == 1 ? "" : "s"));
+    }
+  }
+  return words;
+}
+
+// States each model's form, if --apply_chat_template auto has chosen it.
+std::string form_sentences(std::span<const ModelResult> models, const ExperimentSummary& summary) {
+  constexpr const char* kTemplate = "its chat template";
+  std::vector<std::pair<std::string, std::vector<std::string>>> forms;
+  bool has_template = false, has_plain = false, is_chosen = false;
+  for (size_t i = 0; i < models.size(); ++i) {
+    std::string form = plain_form_words(models[i]);
+    has_plain |= !form.empty();
+    for (const RunItems& part : models[i].parts) {
+      const auto& files = part.row.request().files();
+      is_chosen |= std::any_of(files.begin(), files.end(), [](const auto& one) {
+        return one.form() == pb::FileFacts::QUESTION_AND_ANSWER;
+      });
+      if (form.empty() && part.row.request().lm_eval().apply_chat_template()) form = kTemplate;
+    }
+    has_template |= form == kTemplate;
+    if (form.empty()) continue;
+    auto same = std::ranges::find(forms, form, [](const auto& entry) { return entry.first; });
+    if (same == forms.end()) same = forms.insert(same, {form, {}});
+    same->second.push_back(summary.models[i].name);
+  }
+  if (!has_plain || !(has_template || is_chosen)) return "";
+  std::string text;
+  for (const auto& [form, names] : forms) {
+    text += fmt::format(" {}: {}.", forms.size() == 1 ? "Prompts" : names_in_words(names),
+                        form == kTemplate && names.size() > 1 ? "their chat templates" : form);
+  }
+  return text;
 }
 
 std::string cross_check_words(std::span<const ModelResult> models) {
@@ -218,6 +276,11 @@ std::string summary_caption(std::span<const ModelResult> models, const Experimen
   std::erase(phrases, "");
   if (phrases.empty()) return "";
   std::string text = fmt::format("{}.", fmt::join(phrases, "; "));
+  text += form_sentences(models, summary);
+  if (std::ranges::any_of(summary.tasks, [](const auto& row) {
+        return row.metric.starts_with(wire::kOverlapMetric);
+      }))
+    text += fmt::format(" {}.", wire::kOverlapNote);
   if (summary.has_losses()) text += " The loss is that on the right answers.";
   if (std::ranges::any_of(summary.tasks, &SummaryScore::is_at_chance))
     text += fmt::format(" *{} is not clearly above guessing.", summary.models[0].name);

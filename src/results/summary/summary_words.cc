@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -10,6 +11,7 @@
 
 #include "base/printable.h"
 #include "results/comparison/comparison_words.h"
+#include "wire/results/grades.h"
 
 namespace muster::results {
 namespace {
@@ -126,11 +128,15 @@ VerdictSentence sentence_on_model(const ExperimentSummary& summary, size_t model
   }
   const std::string loss = loss_in_words(summary, model);
   const std::string outcome = outcome_in_words(summary, model) + bounds_in_words(summary, model);
-  const std::string remark = silence + (silence.empty() || loss.empty() ? "" : " and ") + loss;
+  const std::vector<std::string>& lost = summary.models[model].lost_parts;
+  std::vector<std::string> remarks{
+      silence, lost.empty() ? "" : "is clearly worse on " + names_in_words(lost), loss};
+  std::erase(remarks, "");
+  const std::string remark = fmt::to_string(fmt::join(remarks, " and "));
   if (remark.empty()) return {fmt::format("{} {}.", name, outcome), *trend};
   if (trend == Trend::kUnclear) {
     return {fmt::format("{} {}, but its score {}.", name, remark, outcome),
-            loss.empty() ? Trend::kUnclear : Trend::kWorse};
+            loss.empty() && lost.empty() ? Trend::kUnclear : Trend::kWorse};
   }
   return {
       fmt::format("{} {}, {} {}.", name, outcome, trend == Trend::kBetter ? "but" : "and", remark),
@@ -139,13 +145,15 @@ VerdictSentence sentence_on_model(const ExperimentSummary& summary, size_t model
 
 std::vector<VerdictSentence> sentences_by_outcome(const ExperimentSummary& summary) {
   std::map<std::optional<Trend>, std::vector<std::string>> names;
-  std::vector<std::string> with_higher_loss, silent;
+  std::vector<std::string> with_higher_loss, silent, with_lost_parts;
   for (size_t i = 1; i < summary.models.size(); ++i) {
     const ExperimentSummary::Model& model = summary.models[i];
     names[model.trend].push_back(model.name);
     if (model.trend && !far_higher_losses(summary, i).empty())
       with_higher_loss.push_back(model.name);
     if (!model.wrote_nothing.empty()) silent.push_back(model.name);
+    if (model.trend && !model.lost_parts.empty())
+      with_lost_parts.push_back(model.name + " (" + names_in_words(model.lost_parts) + ")");
   }
   std::vector<VerdictSentence> sentences;
   const auto add = [&](const std::string& lead, const std::vector<std::string>& models,
@@ -160,6 +168,7 @@ std::vector<VerdictSentence> sentences_by_outcome(const ExperimentSummary& summa
   add("Mixed against " + first, names[Trend::kMixed], Trend::kMixed);
   add("Worse than " + first, names[Trend::kWorse], Trend::kWorse);
   add("Better than " + first, names[Trend::kBetter], Trend::kBetter);
+  add("Clearly worse on a part of a task", with_lost_parts, Trend::kWorse);
   add("On most tasks, at least 1.5 times the loss of " + first, with_higher_loss, Trend::kWorse);
   add(summary.tasks.size() == 1 ? "Wrote nothing" : "Wrote nothing on a task", silent,
       Trend::kUnclear);
@@ -169,6 +178,8 @@ std::vector<VerdictSentence> sentences_by_outcome(const ExperimentSummary& summa
 }  // namespace
 
 std::string metric_in_words(const std::string& metric) {
+  if (metric == wire::kMacroF1Metric) return "macro F1";
+  if (metric == wire::kValidJsonMetric) return "valid JSON";
   const wire::MetricName name = wire::split_metric_name(printable(metric));
   return name.filter == "none" ? name.metric : fmt::format("{} ({})", name.metric, name.filter);
 }

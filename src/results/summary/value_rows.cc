@@ -23,19 +23,36 @@ SummaryScore::Column own_value_rows(const TaskColumn& column, const SummaryScore
     if (row.cells.size() > 1 && printable(column.metric) != row.metric) continue;
     value.cells[0].score = own.score;
     if (row.cells.size() == 1) value.cells[0].interval = own.interval;
+    if (const auto remark = column.remarks.find(own.value);
+        remark != column.remarks.end() && row.cells.size() == 1)
+      value.cells[0].remark = remark->second.text();
   }
   return rows;
 }
 
-void add_paired_values(const TaskComparison& task, const TaskColumn& column, size_t model,
-                       double level, SummaryScore::Column& rows) {
-  const auto compared = compare_by_value(task, column);
+void add_paired_values(const TaskComparison& task, const TaskColumn& column,
+                       std::span<const TaskColumn> of_b, size_t model, double level,
+                       SummaryScore::Column& rows) {
+  const auto compared = compare_by_value(task, column, of_b);
+  const TaskColumn* parts = find_parts(of_b, task.task_of_b, column.part);
   for (SummaryScore::Value& value : rows.values) {
     const TaskComparison& one = compared.at(value.value);
     if (!one.score_a || !one.score_b) continue;
     // As for a task, two models show the scores of their common questions.
     if (value.cells.size() == 2 || one.left_out_a() == 0) value.cells[0].score = one.score_a;
     value.cells[model] = {one.score_b, score_change(one, task.a_wrote_nothing ? 0 : level)};
+    if (parts != nullptr && parts->remarks.contains(value.value))
+      value.cells[model].remark = parts->remarks.at(value.value).never;
+  }
+}
+
+void note_lost_parts(const SummaryScore& row, const SummaryScore::Column& rows, size_t model,
+                     ExperimentSummary& summary) {
+  if (row.cells[model].change->trend == Trend::kWorse) return;
+  for (const SummaryScore::Value& value : rows.values) {
+    if (const auto& change = value.cells[model].change; change && change->trend == Trend::kWorse)
+      summary.models[model].lost_parts.push_back((summary.tasks.size() > 1 ? row.task + ":" : "") +
+                                                 value_label(value.value));
   }
 }
 
@@ -64,21 +81,25 @@ Result<TaskColumns> read_model_columns(
   TaskColumnReader reader(names, lead);
   for (const RunItems& part : model.parts) {
     for (const pb::TaskResult& task : part.row.result().tasks()) {
-      if (names.empty() || !wire::route_of(part.row.request(), task).is_upload()) continue;
-      MUSTER_TRY(AnswerSource source, open(part, task.task()));
-      MUSTER_TRY_STATUS(reader.add(std::move(source)));
+      if (!reader.wants(task) || !wire::route_of(part.row.request(), task).is_upload()) continue;
+      const Status added = open(part, task.task()).and_then([&](AnswerSource&& source) {
+        return reader.add(std::move(source));
+      });
+      if (!added && !reader.can_do_without(added.error())) return fail(added.error());
     }
   }
   return std::move(reader).finish();
 }
 
 void add_value_rows(std::span<const TaskColumn> columns, std::span<const PairedTasks> pairs,
-                    ExperimentSummary& summary) {
+                    std::span<const TaskColumns> later, ExperimentSummary& summary) {
   size_t tests = 0;
   for (const TaskColumn& column : columns) tests += column.cells.groups.size() * pairs.size();
   for (const TaskColumn& column : columns) {
     const auto row = std::ranges::find(summary.tasks, printable(column.task), &SummaryScore::task);
-    if (row == summary.tasks.end()) continue;
+    if (row == summary.tasks.end() ||
+        (column.part != Part::kNone && printable(column.metric) != row->metric))
+      continue;
     SummaryScore::Column& rows = row->columns.emplace_back(own_value_rows(column, *row));
     bool lower_is_better = column.lower_is_better;
     for (size_t model = 1; model <= pairs.size(); ++model) {
@@ -86,7 +107,10 @@ void add_value_rows(std::span<const TaskColumn> columns, std::span<const PairedT
       const TaskComparison& task =
           *std::ranges::find(*pairs[model - 1], column.task, &TaskComparison::task);
       lower_is_better = task.lower_is_better;
-      add_paired_values(task, column, model, kSignificance / static_cast<double>(tests), rows);
+      add_paired_values(task, column,
+                        later.empty() ? std::span<const TaskColumn>() : later[model - 1], model,
+                        kSignificance / static_cast<double>(tests), rows);
+      if (column.part != Part::kNone) note_lost_parts(*row, rows, model, summary);
     }
     rows.shown = rows.values.size() <= kMaxWholeValues ? rows.values.size() : kWorstValues;
     if (rows.shown < rows.values.size()) put_worst_first(lower_is_better, rows.values);

@@ -175,6 +175,7 @@ pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   features.insert(request.features().begin(), request.features().end());
   features.erase(pb::FEATURE_MANIFEST_SECTIONS);  // Engines do not read pages.
   features.erase(pb::FEATURE_NO_TARGETS);
+  features.erase(pb::FEATURE_TARGET_KINDS);
   pin.mutable_features()->Assign(features.begin(), features.end());
   compat::mark_for_release_2(pin);
   return pin;

@@ -34,7 +34,7 @@ Status check_chat_options(const pb::JobRequest& request) {
   }
   if (!request.scorer().empty() && !eval::answers::to_scorer(request.scorer()))
     return fail(Code::kInvalidArgument,
-                "the scorer must be number, letter, math, contains or rounded");
+                "the scorer must be number, letter, math, contains, rounded or chrf");
   const pb::LmEvalOptions& options = request.lm_eval();
   if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {
     return fail(args.error().in("chat_template_args"));

@@ -31,7 +31,7 @@ bool can_correct_scores(const Situation& pool, const pb::JobRow& run) {
     return false;
   if (std::ranges::none_of(run.result().tasks(), wire::has_outdated_metrics)) return false;
   wire::Needs needs = wire::needs_of(run);
-  needs.features.set(pb::FEATURE_STRUCTURED_TARGETS);
+  needs.features.set(pb::FEATURE_TARGET_KINDS);
   const auto can_score = [&](const std::string& machine) {
     return wire::supports(pool.nodes.find(machine)->hello.capabilities(), needs);
   };

@@ -1,1 +1,1 @@
-muster_library(served_chat DEPS muster_base muster_eval muster_wire)
+muster_library(served_chat DEPS muster_base muster_eval muster_eval_values muster_wire)

@@ -10,6 +10,7 @@
 #include "base/lower_case.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task_sets.h"
+#include "eval/values/json_value.h"
 #include "served/chat/ollama_body.h"
 
 namespace muster::served {
@@ -162,8 +163,18 @@ Json chat_body(const Endpoint& endpoint, Dialect dialect, const eval::Request& r
   Json body{{"model", endpoint.model}};
   bool continues_message = false;
   if (endpoint.is_chat()) {
-    const Json& messages = body["messages"] =
-        parse_json(request.context, request.context.size()).value_or(Json::array());
+    Json chat = parse_json(request.context, request.context.size()).value_or(Json::array());
+    body.update(chat.is_object() ? std::move(chat) : Json{{"messages", std::move(chat)}});
+    Json& messages = body["messages"];
+    // Only Ollama takes the arguments of an earlier call as an object.
+    for (Json& message : messages) {
+      if (dialect == Dialect::kOllama || !message.contains("tool_calls")) continue;
+      for (Json& call : message["tool_calls"]) {
+        if (const Json& given = get_or_null(get_or_null(call, "function"), "arguments");
+            given.is_object())
+          call["function"]["arguments"] = eval::values::written_value(given);
+      }
+    }
     continues_message = !messages.empty() && get_or_null(messages.back(), "role") == "assistant";
   } else {
     body["prompt"] = request.context;

@@ -32,7 +32,8 @@ std::string note_on_dropped(const DroppedSettings& dropped);
 // samples of one prompt always get different seeds.
 uint32_t served_seed(const eval::Request& request);
 
-// For a chat, the request's context is its messages as JSON. The body never has stop strings, since
+// For a chat, the request's context is its messages as JSON, or an object with `messages` and
+// `tools`. The body never has stop strings, since
 // some servers also apply them to the reasoning. Ollama gets the format of /api/chat or
 // /api/generate, in which it can be told to refuse a prompt instead of cutting it.
 Json chat_body(const Endpoint& endpoint, Dialect dialect, const eval::Request& request,

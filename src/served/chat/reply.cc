@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "eval/text.h"
+#include "eval/values/json_value.h"
+#include "eval/values/tool_calls.h"
 #include "served/chat/finish_reason.h"
 
 namespace muster::served {
@@ -64,6 +66,7 @@ void ReplyReader::break_off(std::string why) {
 }
 
 void ReplyReader::conclude() {
+  append_calls();
   if (error_) {
     if (equal_pieces_ < kMinRepeatedPieces || remedy_for(*error_) != Remedy::kRetry) return;
     error_.reset();
@@ -108,12 +111,15 @@ void ReplyReader::read_event(std::string_view text) {
   if (const std::string_view name = text_in(*event, "provider"); !name.empty())
     reply_.provider = name;
   const size_t reasoning_before = reply_.reasoning.size(), content_before = reply_.content.size();
+  const size_t calls_before = call_bytes_;
   const Json& delta = get_or_null(choice, "delta");
   const Json& message = delta.is_object() ? delta : get_or_null(choice, "message");
   const Json& plain = get_or_null(choice, is_ollama_ ? "response" : "text");
   read_message(message);
   if (message.is_null() && plain.is_string()) read_message(Json{{"content", plain}});
-  if (text_bytes() > reasoning_before + content_before) {
+  if (call_bytes_ > calls_before) {
+    bytes_without_text_ = equal_pieces_ = 0;
+  } else if (text_bytes() > reasoning_before + content_before + calls_before) {
     bytes_without_text_ = 0;
     count_repeats(reasoning_before, content_before);
   }
@@ -134,6 +140,8 @@ void ReplyReader::read_message(const Json& message) {
     if (!text.empty()) break;
   }
   reply_.content.append(text_in(message, "content")).append(text_in(message, "refusal"));
+  for (const Json& call : get_or_null(message, "tool_calls")) read_call(call);
+  if (const Json& call = get_or_null(message, "function_call"); call.is_object()) read_call(call);
   const Json& parts = get_or_null(message, "content");
   if (!parts.is_array()) return;
   for (const Json& part : parts) {
@@ -143,6 +151,46 @@ void ReplyReader::read_message(const Json& message) {
     if (!thoughts.is_array()) continue;
     for (const Json& thought : thoughts) reply_.reasoning.append(text_in(thought, "text"));
   }
+}
+
+// A stream has a call in pieces with the same index. Some servers give no index, or the same to
+// all, so a further name or another id also begins a call.
+void ReplyReader::read_call(const Json& call) {
+  constexpr size_t kBytesPerCall = 1024;  // It bounds their number.
+  const Json& function = get_or_null(call, "function").is_object() ? call["function"] : call;
+  const Json &index = get_or_null(call, "index"), &given = get_or_null(function, "arguments");
+  const std::string_view name = text_in(function, "name"), id = text_in(call, "id");
+  const std::string arguments = given.is_structured() ? eval::values::written_value(given)
+                                                      : std::string(text_in(function, "arguments"));
+  const auto same = std::find_if(calls_.rbegin(), calls_.rend(),
+                                 [&](const Call& one) { return one.index == index; });
+  if (same == calls_.rend() && name.empty() && arguments.empty()) return;
+  const bool is_new =
+      same == calls_.rend() ||
+      (!name.empty() && !same->name.empty() &&
+       ((!id.empty() && same->id != id) ||
+        (id.empty() && (index.is_null() || same->name != name)) ||
+        (!arguments.empty() && !eval::values::read_in_order(same->arguments).is_null())));
+  Call& own = is_new ? calls_.emplace_back(Call{index, id}) : *same;
+  if (own.name.empty()) own.name = name;
+  own.arguments += arguments;
+  call_bytes_ += (is_new ? kBytesPerCall : 0) + name.size() + arguments.size();
+}
+
+void ReplyReader::append_calls() {
+  Json calls;
+  for (const Call& call : std::exchange(calls_, {})) {
+    Json arguments = eval::values::read_in_order(eval::strip(call.arguments));
+    if (arguments.is_null())
+      arguments = call.arguments.empty() ? Json::object() : Json(call.arguments);
+    calls.push_back({{"name", call.name}, {"arguments", std::move(arguments)}});
+  }
+  call_bytes_ = 0;
+  if (calls.is_null()) return;
+  reply_.content.append(reply_.content.empty() ? "" : "\n")
+      .append(eval::values::written_calls(calls));
+  if (text_bytes() > kMaxReplyTextBytes)
+    set_error("the generated text exceeds 879 KiB", ServerError::Place::kContent);
 }
 
 void ReplyReader::count_repeats(size_t reasoning_before, size_t content_before) {

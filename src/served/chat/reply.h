@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/json.h"
 #include "served/chat/server_error.h"
@@ -16,7 +17,7 @@ namespace muster::served {
 // What a server has generated. The texts are valid UTF-8.
 struct Reply {
   std::string reasoning{};  // If the server has separated it from the content.
-  std::string content{};
+  std::string content{};    // Once the reply has ended, its tool calls follow as JSON.
   pb::Ending ending = pb::ENDING_UNSPECIFIED;
   bool has_hidden_reasoning = false;  // The server counts tokens of reasoning.
   std::optional<int64_t> prompt_tokens{}, generated_tokens{};
@@ -47,7 +48,7 @@ class ReplyReader {
 
   [[nodiscard]] const Reply& reply() const { return reply_; }
   [[nodiscard]] size_t text_bytes() const {
-    return reply_.reasoning.size() + reply_.content.size();
+    return reply_.reasoning.size() + reply_.content.size() + call_bytes_;
   }
   [[nodiscard]] const std::optional<ServerError>& error() const { return error_; }
 
@@ -55,6 +56,8 @@ class ReplyReader {
   void read_line(std::string_view line);
   void read_event(std::string_view text);
   void read_message(const Json& message);
+  void read_call(const Json& call);
+  void append_calls();
   void count_repeats(size_t reasoning_before, size_t content_before);
   void read_ending(std::string_view reason);
   void read_usage(const Json& event);
@@ -66,6 +69,12 @@ class ReplyReader {
   bool has_choice_ = false, has_end_marker_ = false;
   std::string pending_, first_bytes_, last_piece_;
   size_t bytes_without_text_ = 0, equal_pieces_ = 0;
+  struct Call {
+    Json index, id;  // Either may be null.
+    std::string name{}, arguments{};
+  };
+  std::vector<Call> calls_;
+  size_t call_bytes_ = 0;
   Reply reply_;
   std::optional<ServerError> error_;
 };

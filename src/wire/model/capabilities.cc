@@ -35,6 +35,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   for (const int feature : request.features()) {
     require(pb::FEATURE_MANIFEST_SECTIONS, feature == pb::FEATURE_MANIFEST_SECTIONS, needs);
     require(pb::FEATURE_NO_TARGETS, feature == pb::FEATURE_NO_TARGETS, needs);
+    require(pb::FEATURE_TARGET_KINDS, feature == pb::FEATURE_TARGET_KINDS, needs);
     require(pb::FEATURE_TOKEN_LISTS, feature == pb::FEATURE_TOKEN_LISTS, needs);
   }
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
@@ -44,6 +45,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_TEMPLATE_FILES, !request.lm_eval().template_files().empty(), needs);
   require(pb::FEATURE_SCORERS, !request.scorer().empty(), needs);
   require(pb::FEATURE_ROUNDED_TARGETS, request.scorer() == "rounded", needs);
+  require(pb::FEATURE_TARGET_KINDS, request.scorer() == "chrf", needs);
   require(pb::FEATURE_TASK_OPTIONS,
           !request.task_fewshot().empty() || !request.lm_eval().metadata().empty(), needs);
 }

@@ -8,7 +8,7 @@
 
 namespace muster::wire {
 
-const uint32_t kRulesEdition = 3;
+const uint32_t kRulesEdition = 4;
 
 namespace {
 
@@ -30,7 +30,7 @@ constexpr std::array<MissWords, pb::Miss_ARRAYSIZE> kMissWords{{
 // A task has at most a million items. The bound keeps the sum of a foreign result's counts finite.
 constexpr int64_t kMaxGradedTexts = int64_t{1} << 40;
 
-// Edition 3 added types of targets that these scorers rarely have.
+// Editions 3 and 4 added types of targets that these scorers rarely have.
 uint32_t oldest_ranked_edition(const pb::Metric& metric) {
   const std::string scorer = split_metric_name(metric.name()).filter;
   return scorer == "number" || scorer == "letter" || scorer == "math" ? 2 : kRulesEdition;
@@ -61,6 +61,10 @@ std::optional<uint32_t> rules_edition_of(const pb::TaskResult& task) {
 
 bool has_outdated_metrics(const pb::TaskResult& task) {
   if (std::any_of(task.metrics().begin(), task.metrics().end(), has_outdated_rules)) return true;
+  if (task.task() == "muster_humaneval" && task.version() == "1.0") return true;
+  // A file's numbers may be labels, which edition 4 introduced.
+  if (task.uploaded() && rules_edition_of(task).value_or(kRulesEdition) < kRulesEdition)
+    return true;
   return task.output_type() == eval::to_string(eval::Output::kGenerate) &&
          !task.metrics().empty() && task.metrics_edition() < kMetricsEdition;
 }
@@ -68,6 +72,13 @@ bool has_outdated_metrics(const pb::TaskResult& task) {
 const pb::Metric* scorer_metric(const Metrics& metrics) {
   const auto found = std::find_if(metrics.begin(), metrics.end(), [](const pb::Metric& metric) {
     return metric.traits().is_of_scorer();
+  });
+  return found == metrics.end() ? nullptr : &*found;
+}
+
+const pb::Metric* overlap_metric(const Metrics& metrics) {
+  const auto found = std::find_if(metrics.begin(), metrics.end(), [](const pb::Metric& metric) {
+    return metric.traits().is_of_scorer() && metric.name().starts_with(kOverlapMetric);
   });
   return found == metrics.end() ? nullptr : &*found;
 }

@@ -15,6 +15,17 @@ namespace muster::wire {
 // Its key is "muster_acc,SCORER". A group whose tasks have different scorers has kMixedScorers.
 inline constexpr char kScorerMetric[] = "muster_acc", kMixedScorers[] = "mixed";
 
+// Further metrics of a user's own file, whose keys have no scorer. The first leads where it exists.
+inline constexpr char kOverlapMetric[] = "muster_chrf", kMacroF1Metric[] = "muster_macro_f1",
+                      kValidJsonMetric[] = "muster_valid_json";
+
+inline constexpr char kOverlapNote[] =
+    "muster_chrf measures the overlap of characters with the targets; --scorer judge:MODEL grades "
+    "the meaning";
+
+// Whether the name is that of muster_acc, of one of those, or of a metric that derives from them.
+inline bool is_own_metric(std::string_view name) { return name.starts_with("muster_"); }
+
 // Raise it with a correction that changes the score of generated answers. A repeated command then
 // scores the stored answers again, and results/run_settings.cc keeps the older scores apart.
 inline constexpr uint32_t kMetricsEdition = 1;
@@ -37,6 +48,9 @@ bool has_outdated_metrics(const pb::TaskResult& task);
 
 // muster_acc, or muster_acc_avg@K with several samples. Null if there is none.
 const pb::Metric* scorer_metric(const Metrics& metrics);
+
+// The same for muster_chrf.
+const pb::Metric* overlap_metric(const Metrics& metrics);
 
 inline bool is_right(const pb::Grade& grade) { return grade.miss() == pb::MISS_NONE; }
 

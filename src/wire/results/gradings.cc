@@ -22,6 +22,8 @@ void replace_task_grading(const pb::TaskResult& source, pb::TaskResult& task) {
   replace_scorer_metrics(source.metrics(), *task.mutable_metrics());
   *task.mutable_misses() = source.misses();
   task.set_metrics_edition(source.metrics_edition());
+  if (source.target_kind() != pb::TARGET_KIND_UNSPECIFIED)
+    task.set_target_kind(source.target_kind());
   task.clear_judge_check();
   if (source.has_judge_check()) *task.mutable_judge_check() = source.judge_check();
   Notes notes = without_kind(notes_of(task), pb::Note::SCORER);

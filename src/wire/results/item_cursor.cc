@@ -1,6 +1,7 @@
 #include "wire/results/item_cursor.h"
 
 #include "wire/results/item_marks.h"
+#include "wire/results/merge_scores.h"
 
 namespace muster::wire {
 
@@ -28,6 +29,14 @@ Result<const pb::ItemResult*> ItemCursor::at(size_t number, size_t requests) {
   return fail(Code::kDataLoss, "the stored answers to item " + std::to_string(number) + " of " +
                                    task_ +
                                    " do not match its requests; run the job again with --force");
+}
+
+void ItemCursor::overlay(const pb::ItemScores& scores) {
+  read_ = [stored = std::move(read_), &scores](uint32_t item) {
+    Result<pb::ItemChunk> chunk = stored(item);
+    if (chunk) merge_scores(scores, *chunk);
+    return chunk;
+  };
 }
 
 }  // namespace muster::wire

@@ -27,6 +27,9 @@ class ItemCursor {
   // Errors are those of `read`, or kDataLoss if the stored result does not fit.
   Result<const pb::ItemResult*> at(size_t number, size_t requests);
 
+  // Replaces the stored verdicts by these, which outlive the cursor. Call it before at().
+  void overlay(const pb::ItemScores& scores);
+
  private:
   [[nodiscard]] const pb::ItemResult* in_chunk(size_t number) const;
 

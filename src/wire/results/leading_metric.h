@@ -10,9 +10,12 @@
 namespace muster::wire {
 
 enum class Lead : uint8_t {
-  kScorer,  // muster_acc where the task has it, and otherwise lm-eval's main metric.
+  kScorer,  // own_leading_metric(), and otherwise lm-eval's main metric.
   kLmEval,  // lm-eval's main metric. Interfaces for programs default to it.
 };
+
+// muster_chrf, or else muster_acc. Null if the task has neither.
+const pb::Metric* own_leading_metric(const pb::TaskResult& task);
 
 // Null if there is no such metric. `task` may be a group in the form of a task. For an incomplete
 // task, pass with_item_metrics(task).

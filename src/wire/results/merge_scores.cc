@@ -86,6 +86,7 @@ void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
   *task.mutable_filters() = scores.filters();
   task.set_documents_digest(scores.documents_digest());
   if (!scores.questions_digest().empty()) task.set_questions_digest(scores.questions_digest());
+  task.set_target_kind(scores.target_kind());
   task.set_definition_digest(scores.definition_digest());
   task.set_repeats(scores.repeats());
   task.set_distinct_questions(std::clamp<int64_t>(scores.distinct_questions(), 0, task.items()));

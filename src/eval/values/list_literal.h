@@ -1,14 +1,16 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string_view>
 
 #include "base/json.h"
 
-namespace muster::eval::files {
+namespace muster::eval::values {
 
 struct LiteralLimits {
   int levels = 4, values = 4096;
+  size_t keys = 256;  // Of one dict.
 };
 
 // The list or dict that was written into one cell, or nothing if the text is neither.
@@ -23,8 +25,12 @@ struct LiteralLimits {
 // accepted too. The text is UTF-8, and so is the result.
 std::optional<Json> parse_list_literal(std::string_view text, LiteralLimits limits = {});
 
+// The same with numbers and truth values as such. Nothing unless some part of the text is written
+// as only Python writes it, so that damaged JSON is not repaired.
+std::optional<Json> parse_python_literal(std::string_view text, LiteralLimits limits);
+
 // Whether commas or spaces seem both to separate values and to be part of numbers, as in
 // "1,000, 10,000". parse_list_literal() refuses such a list.
 bool has_split_numbers(std::string_view text);
 
-}  // namespace muster::eval::files
+}  // namespace muster::eval::values

@@ -1,4 +1,4 @@
-#include "eval/files/list_literal.h"
+#include "eval/values/list_literal.h"
 
 #include <utf8proc.h>
 
@@ -6,12 +6,13 @@
 #include <array>
 #include <charconv>
 #include <cstdint>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "base/lower_case.h"
-#include "eval/files/limits.h"
 
-namespace muster::eval::files {
+namespace muster::eval::values {
 namespace {
 
 bool has_digit_at(std::string_view text, size_t at) {
@@ -20,12 +21,14 @@ bool has_digit_at(std::string_view text, size_t at) {
 
 class ListParser {
  public:
-  ListParser(std::string_view text, LiteralLimits limits) : rest_(text), limits_(limits) {}
+  ListParser(std::string_view text, LiteralLimits limits, bool keeps_types)
+      : rest_(text), limits_(limits), keeps_types_(keeps_types) {}
 
   std::optional<Json> parse() {
     auto value = next_value(0);
     skip_space();
-    if (!value || !value->is_structured() || !rest_.empty()) return std::nullopt;
+    if (!value || !value->is_structured() || !rest_.empty() || (keeps_types_ && !is_python_))
+      return std::nullopt;
     return value;
   }
 
@@ -48,6 +51,8 @@ class ListParser {
   std::optional<Json> next_value(int level) {
     skip_space();
     if (level > limits_.levels || ++values_ > limits_.values) return std::nullopt;
+    for (const char* start : {"'", "(", "None", "True", "False"})
+      is_python_ |= rest_.starts_with(start);
     if (take("[")) return list_until("]", level + 1);
     if (take("(")) return list_until(")", level + 1);
     if (take("{")) return rest_of_dict(level + 1);
@@ -55,9 +60,13 @@ class ListParser {
     for (const char* call : {"array(", "np.str_(", "np.int64(", "np.float64("}) {
       if (take(call)) return rest_of_numpy_call(level + 1);
     }
+    const bool is_string = rest_.starts_with('\'') || rest_.starts_with('"');
     const auto text = next_literal();
     if (!text) return std::nullopt;
-    return std::make_optional<Json>(*text);
+    if (is_string || !keeps_types_) return std::make_optional<Json>(*text);
+    Json value = Json::parse(lower(*text), nullptr, /*allow_exceptions=*/false);
+    if (!value.is_number() && !value.is_boolean()) return std::nullopt;
+    return std::make_optional<Json>(std::move(value));
   }
 
   std::optional<Json> list_until(std::string_view close, int level) {
@@ -84,14 +93,16 @@ class ListParser {
 
   std::optional<Json> rest_of_dict(int level) {
     auto dict = std::make_optional(Json::object());
+    std::set<std::string> keys;
     for (skip_space(); !take("}"); skip_space()) {
+      is_python_ |= rest_.starts_with('\'');
       const auto key = next_literal();
       skip_space();
-      if (!key || dict->size() > kMaxChoices || dict->contains(*key) || !take(":"))
+      if (!key || keys.size() > limits_.keys || !keys.insert(*key).second || !take(":"))
         return std::nullopt;
       auto value = next_value(level);
       if (!value || (!is_next("}") && !take(","))) return std::nullopt;
-      (*dict)[*key] = *std::move(value);
+      dict->get_ref<Json::object_t&>().emplace_back(*key, *std::move(value));
     }
     return dict;
   }
@@ -172,13 +183,18 @@ class ListParser {
 
   std::string_view rest_;
   LiteralLimits limits_;
+  bool keeps_types_, is_python_ = false;
   int values_ = 0;
 };
 
 }  // namespace
 
 std::optional<Json> parse_list_literal(std::string_view text, LiteralLimits limits) {
-  return ListParser(text, limits).parse();
+  return ListParser(text, limits, /*keeps_types=*/false).parse();
+}
+
+std::optional<Json> parse_python_literal(std::string_view text, LiteralLimits limits) {
+  return ListParser(text, limits, /*keeps_types=*/true).parse();
 }
 
 bool has_split_numbers(std::string_view text) {
@@ -196,4 +212,4 @@ bool has_split_numbers(std::string_view text) {
   return false;
 }
 
-}  // namespace muster::eval::files
+}  // namespace muster::eval::values

@@ -1,0 +1,26 @@
+// Decides what a user's file asks for, from its targets alone
+// (docs/reference/benchmark-files.md#kinds-of-targets).
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "eval/answers/reading.h"
+
+namespace muster::eval::answers {
+
+// "labels", "json", "calls", "sentences" or "other".
+std::string_view to_string(TargetKind kind);
+std::optional<TargetKind> to_target_kind(std::string_view name);
+
+// Numbers are labels only `in_label_column`. Choices that are the same in every row are labels too.
+TargetKind target_kind_of(std::span<const Problem> problems, bool in_label_column = false);
+
+// Sets the kind, and its labels or tools. `other_labels` are those of rows that have not run.
+void apply_target_kind(TargetKind kind, std::span<const Problem> problems,
+                       const std::vector<std::string>& other_labels, Conventions& conventions);
+
+}  // namespace muster::eval::answers

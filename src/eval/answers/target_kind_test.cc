@@ -1,0 +1,155 @@
+#include "eval/answers/target_kind.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "eval/answers/conventions.h"
+#include "eval/answers/text.h"
+
+namespace muster::eval::answers {
+namespace {
+
+// Each target answers this many different questions.
+std::vector<Problem> file_with(std::string_view targets, int rows_each = 3) {
+  std::vector<Problem> problems;
+  for (const std::string_view target : phrase_list(targets, '~')) {
+    for (int i = 0; i < rows_each; ++i)
+      problems.push_back({"Text " + std::to_string(problems.size()), {}, {std::string(target)}});
+  }
+  return problems;
+}
+
+Conventions conventions_of_file(const std::vector<Problem>& problems) {
+  Conventions conventions = conventions_of(problems);
+  apply_target_kind(target_kind_of(problems, true), problems, {}, conventions);
+  return conventions;
+}
+
+TEST(TargetKinds, TheTargetsDecide) {
+  using enum TargetKind;
+  EXPECT_EQ(target_kind_of(file_with("spam~ham")), kLabels);
+  EXPECT_EQ(target_kind_of(file_with("正面~负面~中性")), kLabels);
+  EXPECT_EQ(target_kind_of(file_with("Paris~Rome~Lima~Oslo", 1)), kOther);
+  EXPECT_EQ(target_kind_of(file_with("0~1~2")), kOther);
+  EXPECT_EQ(target_kind_of(file_with("0~1~2"), true), kLabels);
+  EXPECT_EQ(target_kind_of(file_with("A~B~C~D"), true), kOther);
+  EXPECT_EQ(target_kind_of(file_with("art, law~art~law, tax"), true), kOther);
+  EXPECT_EQ(target_kind_of(file_with(R"({"name": "Ann"}~{'name': 'Bo'})", 1)), kJson);
+  EXPECT_EQ(target_kind_of(file_with(R"({"name": "f", "arguments": {}}~Hello!~Goodbye!)", 1)),
+            kCalls);
+  EXPECT_EQ(target_kind_of(file_with("Wo ist der Bahnhof?~Ich weiß es nicht.~Ja", 1)), kSentences);
+  EXPECT_EQ(target_kind_of(file_with("渡轮每天中午离开港口。~我不知道。", 1)), kSentences);
+  EXPECT_EQ(target_kind_of(file_with("She has 3 and buys 4 more, so she has 7.\n#### 7", 1)),
+            kOther);
+}
+
+TEST(TargetKinds, SamplesOfOneQuestionAreNoLabels) {
+  std::vector<Problem> samples = file_with("Paris~Rome~Lima");
+  for (Problem& one : samples)
+    one.question = "Which capital begins with " + one.targets[0].substr(0, 1);
+  EXPECT_EQ(target_kind_of(samples), TargetKind::kOther);
+}
+
+// The label does not depend on the target, and only that one is right.
+void expect_labels(std::string_view labels,
+                   const std::vector<std::pair<std::string, std::string>>& replies) {
+  const std::vector<Problem> problems = file_with(labels);
+  const Conventions file = conventions_of_file(problems);
+  for (const auto& [reply, label] : replies) {
+    for (Problem problem : problems) {
+      problem.question = "Is my card lost or stolen? The top up failed.";
+      const Reading reading = read_answer(Scorer::kContains, problem, reply, file);
+      EXPECT_EQ(reading.answer, label) << reply;
+      EXPECT_EQ(reading.score, label_key(label) == label_key(problem.targets[0]) ? 1 : 0) << reply;
+    }
+  }
+}
+
+TEST(FileOfLabels, AReplyGivesOneLabelOrNone) {
+  expect_labels("billing~bug~fraud~top_up_failed",
+                {{"**Fraud**.", "fraud"},
+                 {"Top up failed", "top_up_failed"},
+                 {"This is a billing issue, not fraud.", "billing"},
+                 {"Labels: billing, bug, fraud, top_up_failed.\nLabel: bug", "bug"},
+                 {"billing\n\nWhy not the others:\n- bug: no error\n- fraud: no thief", "billing"},
+                 {"bug or fraud", ""},
+                 {"pending_top_up_failed", ""},
+                 {"No fraud.", ""},
+                 {R"({"bug": false, "fraud": true})", "fraud"},
+                 {"Billing. Bug. Fraud.", ""},
+                 {"Label: billing\nLabel: bug\nLabel: fraud", ""},
+                 {"I cannot tell.", ""},
+                 {"billing, bug, fraud, top_up_failed", ""},
+                 {"billing, bug, fraud, top_up_failed are the labels.", ""},
+                 {"billing | bug | fraud | top_up_failed", ""},
+                 {"billing bug fraud top_up_failed", ""},
+                 {"billing\nbug\nfraud\ntop_up_failed", ""},
+                 {"1. billing\n2. bug\n3. fraud\n4. top_up_failed", ""},
+                 {"- **billing**: invoices\n- **bug**: errors\n- **fraud**: theft", ""},
+                 {R"(["billing", "bug", "fraud", "top_up_failed"])", ""}});
+  expect_labels("C~C++~C#",
+                {{"It is written in C++.", "C++"}, {"c#", "C#"}, {"The code is C.", "C"}});
+  expect_labels("negative~very negative~positive", {{"I find it very negative.", "very negative"}});
+  expect_labels("yes~no~maybe", {{"No, it is not.", "no"}, {"Maybe. There is no proof.", "maybe"}});
+  expect_labels("-1~0~1",
+                {{"-1", "-1"}, {"Label: 1", "1"}, {"1.0", "1"}, {"7", ""}, {"0 or 1", ""}});
+  expect_labels("0~1", {{"Yes.", "1"}, {"-1", ""}});
+}
+
+TEST(FileOfLabels, CaseAndSpacesMakeNoOtherLabel) {
+  const Conventions file = conventions_of_file(file_with("Top Up~top  up~Ärger~ärger"));
+  EXPECT_EQ(file.classes.labels().size(), 2);
+  EXPECT_EQ(notes_on(file, {}).size(), 1);
+}
+
+TEST(FileOfLabels, AReplyIsSearchedOnlyForLabelsWhoseWordsItHas) {
+  std::vector<std::string> names;
+  names.reserve(1000);
+  for (int i = 0; i < 1000; ++i) names.push_back("intent_" + std::to_string(i));
+  const LabelSet labels(names);
+  const auto found = labels.candidates("The intent is intent_417, I think.");
+  ASSERT_EQ(found.size(), 1);
+  EXPECT_EQ(found[0]->name, "intent_417");
+}
+
+TEST(FileOfCalls, CallsCompareByNameAndArgumentsInAnyOrder) {
+  const std::string time = R"({"name": "time", "arguments": {"zone": "UTC", "hours": 12}})",
+                    ping = R"({"name": "ping", "arguments": {}})",
+                    both = "[" + time + ", " + ping + "]";
+  const Conventions file = conventions_of_file(file_with(time + "~" + ping + "~Hello!", 1));
+  const auto read = [&](const std::string& target, const std::string& reply) {
+    return read_answer(Scorer::kContains, {"Now?", {}, {target}}, reply, file);
+  };
+  const auto tagged = [](const std::string& call) {
+    return "<tool_call>\n" + call + "\n</tool_call>\n";
+  };
+  for (
+      const std::string& reply :
+      {tagged(ping) + tagged(time), "Let me see.\n" + ping + "\n" + time, "[TOOL_CALLS]" + both,
+       R"({"name": "ping"} {'name': 'time', 'parameters': {'hours': 12.0, 'zone': 'UTC'}})" +
+           std::string(),
+       R"([{"type": "function", "function": {"name": "time", "arguments": "{\"hours\": 12, \"zone\": \"UTC\"}"}}, )" +
+           ping + "]"})
+    EXPECT_EQ(read(both, reply).score, 1) << reply;
+  for (const std::string& reply :
+       {time, tagged(time) + tagged(time), both + ping, std::string("No.")})
+    EXPECT_EQ(read(both, reply).score, 0) << reply;
+  EXPECT_EQ(read(time, R"({"name": "time", "arguments": {"zone": "UTC", "hours": "12"}})").reason,
+            "a call has other arguments");
+  EXPECT_EQ(read("Hello!", "Hi there.").score, 1);
+  EXPECT_EQ(read("Hello!", "Hello! " + tagged(ping)).score, 0);
+  EXPECT_EQ(read("Paris", "Lyon").score, 0);
+  for (const char* other : {"[time(zone='UTC', hours=12)]", "<function=time><parameter=zone>UTC",
+                            R"({"name": "time", "arguments": {"zo)"}) {
+    for (const std::string& target : {time, std::string("Hello!")}) {
+      const Reading reading = read(target, other);
+      EXPECT_EQ(reading.score, 0) << other;
+      EXPECT_TRUE(has(notes_on(file, {&reading, 1}).at(0), "muster serve")) << other;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace muster::eval::answers

@@ -1,0 +1,77 @@
+#include "eval/files/question_form.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "eval/files/conversation.h"
+#include "eval/text.h"
+#include "eval/values/json_value.h"
+
+namespace muster::eval::files {
+namespace {
+
+std::string system_message_of(const Document& document) {
+  if (document.messages.empty() || document.messages.front()["role"] != "system") return "";
+  return strip(document.messages.front()["content"].get<std::string>());
+}
+
+}  // namespace
+
+Document QuestionForm::applied_to(Document document) const {
+  if (plain == FileFacts::Form::kAsTyped || document.messages.is_null()) {
+    if (!document.messages.is_null()) {
+      auto& last = document.messages.back()["content"].get_ref<std::string&>();
+      last = before + last + after;
+    }
+    document.context = before + document.context + after;
+  } else {
+    const std::string system = system_message_of(document);
+    document.context = system.empty() || system == shared_system ? "" : system + "\n";
+    for (const Json& message : std::exchange(document.messages, Json())) {
+      if (message["role"] == "system" && strip(message["content"].get<std::string>()) == system)
+        continue;
+      const std::string text = calls_or_text(message);
+      document.context +=
+          message["role"] == "assistant" ? " " + text + "\n" : before + text + after;
+    }
+  }
+  if (const Json& tools = get_or_null(document.doc, kToolsKey);
+      plain != FileFacts::Form::kAsTyped && !tools.empty())
+    document.context.insert(0, "Tools: " + values::written_value(tools) + "\n");
+  return document;
+}
+
+QuestionForm label_form(std::vector<std::string> labels) {
+  constexpr size_t kMaxListedLabels = 100;
+  QuestionForm form{.instruction = "Classify the text", .before = "Text: ", .after = "\nLabel:"};
+  if (labels.size() <= kMaxListedLabels) form.labels = std::move(labels);
+  for (const std::string& label : form.labels)
+    form.instruction.append(&label == form.labels.data() ? " with one of these labels: " : ", ")
+        .append(label);
+  form.instruction += ". Reply with the label only.\n\n";
+  return form;
+}
+
+QuestionForm plain_form(QuestionForm form, const std::vector<Document>& documents,
+                        bool adds_frame) {
+  form.plain = FileFacts::Form::kPlain;
+  const auto has_frame = [](const Document& one) {
+    return one.messages.is_null() && one.context.ends_with(':') &&
+           one.context.find('\n') != std::string::npos;
+  };
+  if (adds_frame && form.after.empty() && !std::ranges::all_of(documents, has_frame)) {
+    form.before = "Q: ";
+    form.after = "\nA:";
+    form.plain = FileFacts::Form::kQuestionAndAnswer;
+  }
+  const std::string system = system_message_of(documents.front());
+  if (!system.empty() && std::ranges::all_of(documents, [&](const Document& one) {
+        return system_message_of(one) == system;
+      })) {
+    form.shared_system = system;
+    form.instruction.insert(0, system + "\n\n");
+  }
+  return form;
+}
+
+}  // namespace muster::eval::files

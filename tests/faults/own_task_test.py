@@ -1,0 +1,195 @@
+"""A fine-tune's own task gets the right score, and shows what was learned (docs/guides/own-task.md)."""
+
+import csv
+import json
+import re
+import subprocess
+import unittest
+from pathlib import Path
+
+from tests.served.mock_server import stream
+from tests.served.support import ServedTest
+from tests.support.programs import NEOX, WITH_LM_EVAL
+
+LABELS = ["billing"] * 30 + ["bug"] * 10 + ["shipping"] * 16 + ["fraud"] * 12
+FERRY = "The ferry leaves the harbour every day at noon."
+REFERENCE = """
+import json, sys, sacrebleu, sklearn.metrics
+texts, labels = json.load(sys.stdin)
+true, given = zip(*labels)
+print(json.dumps([
+    [sacrebleu.sentence_chrf(text, references).score / 100 for text, references in texts],
+    sklearn.metrics.f1_score(true, given, average="macro", labels=sorted(set(true))),
+]))
+"""
+
+
+class OwnTask(ServedTest):
+    def write(self, name, rows):
+        with (self.folder / name).open("w", newline="") as file:
+            if name.endswith(".csv"):
+                csv.writer(file).writerows([rows[0].keys(), *(row.values() for row in rows)])
+            else:
+                file.writelines(json.dumps(row) + "\n" for row in rows)
+        return name
+
+    def lines(self, *words):
+        return [json.loads(line) for line in self.muster(*words).stdout.splitlines()]
+
+    def prompts(self, *words):
+        return [line["context"] for line in self.lines("requests", *words)]
+
+    def keep(self, name, rows, *flags):
+        (self.folder / name).mkdir()
+        self.muster("score", self.write(f"{name}/own.jsonl", rows), "--name", name, *flags)
+
+    def result(self, name):
+        results = self.lines("results", "--local", name, "--json")[-1]["results"]
+        return results["results"]["own"], results["muster"].get("group_by", {}).get("own")
+
+    def classify(self, name, answer):
+        rows = [{"text": f"Ticket {n}", "label": one, "prediction": answer(one)} for n, one in enumerate(LABELS)]
+        self.keep(name, rows)
+
+    def test_a_file_of_labels_gets_a_prompt_that_lists_them(self):
+        rows = [{"text": f"Ticket {n}", "label": one} for n, one in enumerate(LABELS)]
+        first = self.prompts(self.write("own.csv", rows), "--limit", "1")[0]
+        self.assertRegex(first, r"(?s)^[^\n]*: billing, bug, fraud, shipping\..*Ticket 0\nLabel:$")
+        self.assertEqual(self.prompts("own.csv", "--task_type", "exact_match")[0], "Ticket 0")
+        self.assertEqual(self.prompts("own.csv", "--prompt", "{text}:")[0], "Ticket 0:")
+        self.write("letters.csv", [row | {"label": "AB"[n % 2]} for n, row in enumerate(rows)])
+        self.muster("requests", "letters.csv", code=78)
+        self.write("options.csv", [{"text": f"{n}?", "x": f"x{n}", "y": f"y{n}", "label": n % 2} for n in range(8)])
+        self.muster("requests", "options.csv", code=78)
+
+    def test_runs_pair_when_a_label_is_added(self):
+        rows = [{"text": f"Ticket {n}", "label": one} for n, one in enumerate(LABELS)]
+        url = self.serve(lambda chat: stream("billing")).url
+        for name, count in (("a", 56), ("b", 68)):
+            self.run_on(url, "--tasks", self.write("own.csv", rows[:count]), "--name", name)
+        compared = self.lines("compare", "--local", "a", "b", "--json", "--max_drop", "0")[0]
+        self.assertEqual((compared["tasks"][0]["common"], compared["gate"]["passed"]), (56, True))
+
+    def test_the_whole_file_decides_its_kind(self):
+        self.write("own.csv", [{"question": f"Ticket {n}", "label": n % 3} for n in range(30)])
+        url = self.serve(lambda chat: stream("0")).url
+        for flags in (["--limit", "2"], ["--subset", "2"]):
+            results = self.results(url, "--tasks", "own.csv", "--task_type", "exact_match", *flags)
+            self.assertIn("muster_macro_f1,none", results["results"]["own"])
+
+    def test_other_columns_of_a_text_name_their_flag(self):
+        for column, value in (("sentiment", lambda n: ["good", "bad"][n % 2]), ("json", lambda n: f'{{"n": {n}}}')):
+            self.write("own.csv", [{"text": f"Review {n}", column: value(n)} for n in range(8)])
+            self.assertRegex(self.muster("requests", "own.csv").stderr, f"perplexity.*--gold_column '{column}'")
+            self.assertIn("exact_match with", self.muster("requests", "own.csv", "--gold_column", column).stderr)
+
+    def test_a_lost_label_is_named_and_can_be_guarded(self):
+        self.classify("a", lambda label: label if label != "shipping" else "Which parcel?")
+        self.classify("b", lambda label: label.replace("fraud", "Billing."))
+        scores, groups = self.result("b")
+        self.assertAlmostEqual(scores["muster_macro_f1,none"], (60 / 72 + 2) / 4)
+        remarks = {one["value"]: one.get("remark") for one in groups["label"]["values"]}
+        lost = "never answered; 12 taken for billing"
+        self.assertEqual(remarks, {"billing": None, "bug": None, "fraud": lost, "shipping": None})
+        passed = self.muster("compare", "--local", "a", "b", "--max_drop", "0.02")
+        self.assertIn("b is clearly worse on fraud, but its score shows no clear difference", passed.stdout)
+        failed = self.muster("compare", "--local", "a", "b", "--max_drop", "own:fraud=0.1,0.02", code=1)
+        self.assertIn("own:fraud", failed.stderr)
+
+    def test_minus_one_hides_a_target_only_beside_three_classes(self):
+        for labels, scored in (([-1, 0, 1, 2], 9), ([-1, 0, 1], 9), ([-1, 1], 6), ([-2, -1, 0, 1, 2], 15)):
+            rows = [{"text": f"{n} {one}", "label": one, "prediction": one} for n in range(3) for one in labels]
+            self.assertEqual(len(self.lines("score", self.write("own.csv", rows), "--json")), scored, labels)
+        sums = [{"question": f"{n} - 1?", "answer": n - 1, "prediction": n - 1} for n in range(6)]
+        self.assertEqual(len(self.lines("score", self.write("own.csv", sums), "--json")), 6)
+        self.write("own.csv", [{"text": f"Review {n}", "label": -1} for n in range(3)])
+        self.assertIn("all 3 rows have the label -1", self.muster("requests", "own.csv").stderr)
+
+    def test_choices_without_answers_keep_their_picks(self):
+        rows = [{"question": f"Review {n} is", "A": "good", "B": "rather bad", "answer": "AB"[n % 2]} for n in range(6)]
+        picks = []
+        for name, own in (("a", rows), ("b", [row | {"answer": ""} for row in rows])):
+            self.muster("run", "--local", NEOX, "--tasks", self.write("own.csv", own), "--predict_only", "--name", name)
+            picks.append([row["response"] for row in self.lines("score", "--local", name, "--rows")])
+        self.assertEqual(picks[0], picks[1])
+        scores, groups = self.result("a")
+        self.assertIn("muster_macro_f1,none", scores)
+        self.assertEqual([one["value"] for one in groups["label"]["values"]], ["good", "rather bad"])
+
+    def test_json_has_a_row_per_field_however_it_is_stored(self):
+        target = {"item": "lamp", "price": 2.5, "to": {"city": "Lima"}}
+        replies = [json.dumps(target), repr(target), json.dumps(target | {"price": "2.5"}), "No."]
+        for name, stored in (("a", target), ("b", json.dumps(target)), ("c", repr(target))):
+            self.keep(name, [{"question": f"{n}?", "target": stored, "response": one} for n, one in enumerate(replies)])
+            scores, groups = self.result(name)
+            self.assertEqual((scores["muster_acc,contains"], scores["muster_valid_json,none"]), (0.5, 0.75))
+            fields = {one["value"]: one["score"] for one in groups["field"]["values"]}
+            self.assertEqual(fields, {"item": 0.75, "price": 0.5, "to.city": 0.75})
+
+    def test_an_array_gives_one_score_as_a_value_and_as_text(self):
+        replies = {"0?": '["red", "blue"]', "1?": '["red", "green"]', "2?": "It is red."}
+        url = self.serve(lambda chat: stream(replies[chat.question])).url
+        for stored in (["red", "blue"], '["red", "blue"]'):
+            self.write("own.jsonl", [{"question": question, "target": stored} for question in replies])
+            for flags, right in (([], 2), (["--target_format", "text"], 1)):
+                scores = self.results(url, "--tasks", "own.jsonl", *flags)["results"]["own"]
+                self.assertAlmostEqual(scores["muster_acc,contains"], right / 3)
+
+    def test_a_lost_field_or_named_score_fails_its_gate(self):
+        (self.folder / "grade.py").write_text(
+            "import json\n"
+            "def check(response, target):\n"
+            "    return {key: json.loads(response)[key] == value for key, value in json.loads(target).items()}\n"
+        )
+        for name, reply in (("a", {"x": 0, "y": 1}), ("b", {"x": 1, "y": 0})):
+            rows = [{"question": f"{n}?", "target": {"x": 1, "y": 1}, "response": reply} for n in range(20)]
+            self.keep(name, rows, "--scorer", "grade.py:check")
+        for grading in ("default", "grade.py:check"):
+            words = ("compare", "--local", "a", "b", "--grading", grading, "--max_drop")
+            self.assertIn("b is clearly worse on y", self.muster(*words, "own:x=0,0").stdout)
+            self.assertIn("own:y", self.muster(*words, "own:y=0.5,0", code=1).stderr)
+
+    def test_a_gate_on_sentences_checks_the_overlap_and_the_accuracy(self):
+        replies = {"same": FERRY, "near": FERRY.replace("noon", "noun"), "source": "Die Fähre fährt jeden Mittag."}
+        for name, reply in replies.items():
+            self.keep(name, [{"question": f"Satz {n}", "target": FERRY, "response": reply} for n in range(20)])
+        self.assertIn("muster_chrf", self.muster("compare", "--local", "near", "source", "--max_drop", "0.1", code=1).stderr)
+        self.assertIn("muster_acc", self.muster("compare", "--local", "same", "near", "--max_drop", "0.2", code=1).stderr)
+        self.muster("compare", "--local", "source", "near", "--max_drop", "0.1")
+        models = self.lines("results", "--local", "same", "source", "--json")[-1]["models"]
+        overlaps = [model["muster_chrf"]["own muster_chrf"]["value"] for model in models]
+        self.assertEqual([overlaps[0], overlaps[1] < 0.2], [1, True])
+
+    # ctest: LABELS needs.torch
+    def test_chrf_and_macro_f1_equal_their_references(self):
+        texts = [
+            ("The ferry departs daily at noon.", [FERRY]),
+            ("渡轮每天中午\u3000出港。", ["渡轮每天中午离开港口。"]),
+            ("Ja 🙂", ["Ja, gern 🙂 bis dann.", "Ja klar"]),
+            ("aaaa aaaa", ["aa\u00a0a b aa aa aa."]),
+            ("", [FERRY]),
+            ("xyz", [FERRY]),
+        ]
+        labels = [(one, (sorted(set(LABELS)) + ["none"])[n * n % 5] if n % 3 else one) for n, one in enumerate(LABELS)]
+        python = Path(WITH_LM_EVAL["MUSTER_LM_EVAL"]).with_name("python")
+        given = json.dumps([texts, labels])
+        done = subprocess.run([python, "-c", REFERENCE], input=given, capture_output=True, text=True, check=True)
+        overlaps, f1 = json.loads(done.stdout)
+        self.write("texts.jsonl", [{"target": references, "response": text} for text, references in texts])
+        for line, overlap in zip(self.lines("score", "texts.jsonl", "--scorer", "chrf", "--json"), overlaps, strict=True):
+            self.assertAlmostEqual(line["chrf"], overlap, delta=1e-9)
+        self.keep("a", [{"text": str(n), "label": one, "prediction": reply} for n, (one, reply) in enumerate(labels)])
+        self.assertAlmostEqual(self.result("a")[0]["muster_macro_f1,none"], f1, delta=1e-9)
+
+    def test_a_classification_head_is_refused_by_name(self):
+        (self.folder / "head").mkdir()
+        for file in Path(NEOX).iterdir():
+            (self.folder / "head" / file.name).write_bytes(file.read_bytes())
+        config = self.folder / "head/config.json"
+        config.write_text(re.sub("ForCausalLM", "ForSequenceClassification", config.read_text()))
+        done = self.muster("run", "--local", "./head", "--tasks", "sums.jsonl", code=78)
+        self.assertIn("GPTNeoXForSequenceClassification has a classification head", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
