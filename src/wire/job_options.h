@@ -71,7 +71,8 @@ inline constexpr JobOption kJobOptions[] = {
     {.field = "apply_chat_template",
      .type = JobOption::Type::kSwitch,
      .phrase = "chat template",
-     .help = "Put each prompt into the model's chat template",
+     .help = "Put each prompt into the model's chat template. With the value auto, a model without "
+             "one gets plain prompts, and log-likelihoods stay plain",
      .value_name = "[NAME]",
      .is_in_api = true,
      .is_prompt_argument = true},

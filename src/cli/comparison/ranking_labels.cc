@@ -13,6 +13,7 @@ namespace muster::cli {
 namespace {
 
 constexpr size_t kMaxSettingBytes = 1 << 14;
+constexpr size_t kMinModelColumns = 24;  // Long names of settings would otherwise leave it none.
 
 bool fits_columns(const std::string& text, size_t columns) {
   return cut_to_columns(text, columns) == text;
@@ -93,7 +94,8 @@ std::vector<TextColumn> label_columns_of(const results::Ranking::Task& task, siz
   std::ranges::stable_sort(order, {}, [&](size_t index) { return columns[index].width(); });
   for (size_t done = 0; done < order.size(); ++done) {
     TextColumn& column = columns[order[done]];
-    const size_t share = room / (order.size() - done);
+    const size_t share =
+        std::max(room / (order.size() - done), column.header == "Model" ? kMinModelColumns : 0);
     shorten_cells(column.cells, std::max(share, TextColumn{column.header}.width() + 1) - 1);
     room -= std::min(room, column.width() + 1);
   }

@@ -54,6 +54,10 @@ Result<Json> flag_value(const wire::JobOption& option, const std::string& text) 
 Status read_option_flags(std::map<std::string, std::string> typed, pb::JobRequest& request) {
   if (const auto name = typed.find("apply_chat_template");
       name != typed.end() && !switch_value(name->second).has_value()) {
+    if (name->second == "auto")
+      return fail(Code::kInvalidArgument,
+                  "--apply_chat_template auto applies only to 'muster run'; pass the flag alone, "
+                  "or remove it");
     request.mutable_lm_eval()->set_template_name(std::exchange(name->second, "true"));
   }
   for (const wire::JobOption& option : wire::kJobOptions) {
@@ -99,12 +103,24 @@ void add_chat_flags(CLI::App& command, ChatFlags& flags) {
       ->group(kChatGroup);
 }
 
+std::optional<ChatFlags> take_auto_template(ChatFlags& flags) {
+  const auto typed = flags.options.find("apply_chat_template");
+  if (typed == flags.options.end() || typed->second != "auto") return std::nullopt;
+  typed->second = "true";
+  flags.asks_in_own_way = true;
+  ChatFlags with_template = flags;
+  flags.options.erase(typed);
+  flags.options.erase("fewshot_as_multiturn");
+  return with_template;
+}
+
 Status apply_chat_flags(const ChatFlags& flags, ModelArgs& model, client::RunOptions& run) {
   MUSTER_TRY_STATUS(read_option_flags(flags.options, run.options));
   run.options.set_think_end_token(model.think_end_token);
   if (!model.template_args.empty() && !run.options.lm_eval().apply_chat_template()) {
-    model.notes.push_back("--model_args " + model.template_args.begin().key() +
-                          " has no effect without --apply_chat_template");
+    if (!flags.asks_in_own_way)
+      model.notes.push_back("--model_args " + model.template_args.begin().key() +
+                            " has no effect without --apply_chat_template");
   } else if (!model.template_args.empty()) {
     run.options.mutable_lm_eval()->set_template_args(model.template_args.dump());
   }

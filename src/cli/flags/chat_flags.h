@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -17,12 +18,17 @@ struct ChatFlags {
   std::map<std::string, std::string> options;
   client::LocalLmEval local;
   bool score_locally = false;
+  bool asks_in_own_way = false;  // Set by take_auto_template().
 };
 
 // Only those that change prompts. `flags` must outlive `command`.
 void add_prompt_flags(CLI::App& command, ChatFlags& flags);
 // All of them.
 void add_chat_flags(CLI::App& command, ChatFlags& flags);
+
+// If the flags have --apply_chat_template auto, it makes them those of a model without a template,
+// and returns those of a model with one.
+std::optional<ChatFlags> take_auto_template(ChatFlags& flags);
 
 // Sets `run.options`, and `run.lm_eval` if the flags leave every task to lm-eval. Notes go to
 // `model.notes`.

@@ -1,6 +1,8 @@
 #include "cli/jobs/run_plan.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <utility>
 
 #include "cli/flags/backend_args.h"
@@ -9,6 +11,7 @@
 #include "cli/flags/model_list.h"
 #include "cli/flags/served_args.h"
 #include "cli/flags/task_flags.h"
+#include "cli/jobs/own_forms.h"
 #include "cli/jobs/plugin_command.h"
 #include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
@@ -263,6 +266,74 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
   }
 }
 
+// The words of --tasks that generate text under --apply_chat_template auto.
+struct GeneratingWords {
+  std::vector<std::string> built_in, lm_eval, files;
+};
+
+Result<GeneratingWords> take_all_generating_words(const RunFlags& flags, const RunPlan& plan,
+                                                  TaskWords& words,
+                                                  std::vector<std::string>& others) {
+  GeneratingWords taken;
+  MUSTER_TRY(taken.built_in, take_generating_words(plan, words.built_in));
+  MUSTER_TRY(taken.lm_eval, take_generating_words(plan, others));
+  if (words.files.empty()) return taken;
+  MUSTER_TRY(const auto read,
+             client::read_benchmarks(words.files, flags.benchmark.settings,
+                                     task_options_of(plan.run), flags.benchmark.use));
+  const std::vector<std::string> paths = std::exchange(words.files, {});
+  for (size_t i = 0; i < paths.size(); ++i)
+    (read.tasks[i].scoring.output == eval::Output::kGenerate ? taken.files : words.files)
+        .push_back(paths[i]);
+  return taken;
+}
+
+// Appends a plan for the models without a template, and one for those with it, for each source.
+Status plan_own_forms(const RunFlags& plain_flags, const ChatFlags& chat, RunPlan plain,
+                      const GeneratingWords& words, TaskSources& sources,
+                      std::vector<RunPlan>& plans) {
+  if (words.built_in.empty() && words.lm_eval.empty() && words.files.empty()) return {};
+  RunFlags chat_flags = plain_flags;
+  chat_flags.lm_eval.chat = chat;
+  chat_flags.benchmark.use.asks_plainly = false;
+  RunPlan templated = plain;
+  MUSTER_TRY(templated.run, resolve_run_options(chat_flags));
+  MUSTER_TRY(plain.other_models, models_with_template(templated));
+  std::ranges::copy_if(plain.models,
+                       std::inserter(templated.other_models, templated.other_models.end()),
+                       [&](const std::string& model) { return plain.is_for(model); });
+  const bool has_plain = !templated.other_models.empty(), has_chat = !plain.other_models.empty();
+  const auto add = [&](Result<RunPlan> plan) -> Status {
+    MUSTER_TRY(plans.emplace_back(), std::move(plan));
+    const RunPlan& added = plans.back();
+    auto& source = added.run.lm_eval ? sources.lm_eval : sources.built_in;
+    source.insert(source.end(), added.run.tasks.begin(), added.run.tasks.end());
+    return {};
+  };
+  if (!words.built_in.empty()) {
+    if (has_plain) MUSTER_TRY_STATUS(add(plan_built_in_tasks(plain_flags, words.built_in, plain)));
+    if (has_chat) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(chat_flags, words.built_in, templated)));
+  }
+  if (!words.lm_eval.empty()) {
+    if (has_plain) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(plain_flags, words.lm_eval, plain)));
+    if (has_chat) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(chat_flags, words.lm_eval, templated)));
+  }
+  if (words.files.empty()) return {};
+  sources.files.insert(sources.files.end(), words.files.begin(), words.files.end());
+  if (has_plain) MUSTER_TRY_STATUS(add(plan_files(plain_flags, words.files, plain)));
+  return has_chat ? add(plan_files(chat_flags, words.files, templated)) : Status();
+}
+
+// Each model counts only its own plans.
+void number_parts(std::vector<RunPlan>& plans) {
+  std::map<std::string, size_t> counts;
+  for (RunPlan& plan : plans) {
+    for (const std::string& model : std::set(plan.models.begin(), plan.models.end())) {
+      if (plan.is_for(model)) plan.part = counts[model]++;
+    }
+  }
+}
+
 }  // namespace
 
 Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
@@ -273,7 +344,13 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   RunPlan plan;
   if (flags.lm_eval.model == served::kCompletionsBackend)
     flags.lm_eval.chat.local.files_command = files_command(flags);
+  std::optional<ChatFlags> with_template = take_auto_template(flags.lm_eval.chat);
   MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.scorer.judge_args));
+  // A chat API applies the model's template, and gives no log-likelihoods.
+  if (with_template && plan.served && plan.served->is_chat()) {
+    flags.lm_eval.chat.options.merge(with_template->options);
+    with_template.reset();
+  }
   std::vector<std::string> named = flags.run.tasks;
   MUSTER_TRY(const auto sets, eval::take_task_sets(named));
   // The notes on the flags must then be those of the set's job.
@@ -309,17 +386,22 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   flags.benchmark.use = column_use_of(flags);
   flags.benchmark.use.asks_with_letters =
       plan.served && plan.run.options.lm_eval().apply_chat_template();
+  flags.benchmark.use.asks_plainly = with_template.has_value();
   plan.scorer.add_column_use(flags.benchmark.use);
   MUSTER_TRY(TaskWords words, split_task_words(named, flags.benchmark));
-  const std::vector<std::string> others =
+  std::vector<std::string> others =
       take_lm_eval_words(plan.run.lm_eval || flags.needs_lm_eval, words.built_in);
+  GeneratingWords generating;
+  if (with_template) {
+    MUSTER_TRY(generating, take_all_generating_words(flags, plan, words, others));
+  }
   std::vector<RunPlan> plans;
   if (plan.run.tasks.empty() || !words.built_in.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_built_in_tasks(flags, words.built_in, plan));
   }
   if (!others.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_lm_eval_tasks(flags, others, plan));
-  } else if (!flags.lm_eval.metadata.empty()) {
+  } else if (!flags.lm_eval.metadata.empty() && generating.lm_eval.empty()) {
     print_run_note("--metadata has no effect: no built-in task reads metadata");
   }
   TaskSources sources{words.built_in, others, words.files};
@@ -331,6 +413,8 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   if (!words.files.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
   }
+  if (with_template)
+    MUSTER_TRY_STATUS(plan_own_forms(flags, *with_template, plan, generating, sources, plans));
   if (!words.divergence.empty()) {
     if (plan.served) return fail(needs_loglikelihoods("a KL divergence", plan));
     if (plans.empty() &&
@@ -340,7 +424,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   }
   MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, std::move(sources), plans));
   drop_unused_generation_options(plans);
-  for (size_t part = 0; part < plans.size(); ++part) plans[part].part = part;
+  number_parts(plans);
   for (const RunPlan& one : plans) {
     // A task under --include_path may replace the built-in task of its name.
     if (one.files.empty() && !one.chat.local.include_path.empty()) continue;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,12 @@ struct RunPlan {
   // Set if the models are behind a server. served_job.h then takes the place of the other steps.
   std::optional<served::Endpoint> served;
   client::KeepImportedRun keep;
+  // Under --apply_chat_template auto, two plans may share a `part`, each for some of `models`.
+  std::set<std::string> other_models{};
+
+  [[nodiscard]] bool is_for(const std::string& model) const {
+    return !other_models.contains(model);
+  }
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.

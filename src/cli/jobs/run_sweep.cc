@@ -36,6 +36,7 @@ std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
     size_t variants = 0;
     for (size_t index = 0; index < plans.size(); ++index) {
       const RunPlan& plan = plans[index];
+      if (!plan.is_for(model)) continue;
       jobs.push_back({.model = model,
                       .part = plan.part,
                       .plan = index,
@@ -56,7 +57,9 @@ std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
 // A model's first job also checks the later ones, so that nothing is uploaded for half a command.
 Result<PinnedJob> pin_sweep_job(client::PoolClient& pool, const std::vector<RunPlan>& plans,
                                 const SweepJob& job) {
-  for (size_t later = job.plan + 1; later < plans.size() && plans[later].part > 0; ++later) {
+  for (size_t later = job.plan + 1; later < plans.size(); ++later) {
+    if (!plans[later].is_for(job.model)) continue;
+    if (plans[later].part == 0) break;
     MUSTER_TRY(PinnedJob pinned, pin_job(plans[later], job.model));
     MUSTER_TRY_STATUS(choose_arithmetic(pool, pinned.request));
     MUSTER_TRY_STATUS(check_task_names(pool, plans[later], pinned.request));

@@ -109,7 +109,8 @@ pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
     return {};
   return wire::make_note(pb::Note::CHAT_TEMPLATE,
                          "the model has a chat template, which this run does not use; for an "
-                         "instruct model, add --apply_chat_template");
+                         "instruct model, add --apply_chat_template, or --apply_chat_template auto "
+                         "beside a base model");
 }
 
 std::string note_on_split_markers(const pb::ModelPin& model, const FrozenTask& task) {
