@@ -2514,6 +2514,15 @@ export interface components {
                 /** @description The score. */
                 value: number | null;
             };
+            /** @description In a job's `scores`: the same task's overlap with its targets, if it has one. It leads before `muster_acc`. */
+            muster_chrf?: {
+                /** @description muster_chrf. */
+                metric: string;
+                /** @description The metric's filter. */
+                filter: string;
+                /** @description The score. */
+                value: number | null;
+            };
             /** @description Present and true if one of `notes` changes how the score should be read. */
             has_warnings?: boolean;
         };

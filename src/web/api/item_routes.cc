@@ -15,6 +15,7 @@
 #include "web/http/json_reply.h"
 #include "web/http/turn.h"
 #include "web/items/item_search.h"
+#include "web/items/stored_parts.h"
 #include "web/items/stored_task.h"
 #include "web/json/citation.h"
 #include "web/json/grade_json.h"
@@ -103,9 +104,11 @@ struct ItemQuery {
   std::optional<std::string> cursor;
   int64_t from = 0;
   size_t size = 0;
-  std::set<pb::Miss> misses;  // The causes that `only` names.
+  std::set<pb::Miss> misses;         // The causes that `only` names.
+  std::optional<int64_t> cell{};     // Of the confusion matrix.
+  std::vector<size_t> cell_items{};  // Sorted. find_cell() sets them.
 
-  [[nodiscard]] bool is_filtered() const { return !only.empty() || !text.empty(); }
+  [[nodiscard]] bool is_filtered() const { return !only.empty() || !text.empty() || cell; }
 };
 
 bool is_filter(const std::string& word) {
@@ -127,12 +130,13 @@ ItemQuery read_item_query(Parameters& parameters) {
     parameters.refuse("only", "Use one of: " + words + ", not_graded.");
   }
   query.text = lower(parameters.text("q", kMostText).value_or(""));
+  query.cell = parameters.number("cell", 0, kMostItems);
   query.cursor = parameters.text("cursor", kMostCursor);
   query.from = from.value_or(0);
   query.size =
       static_cast<size_t>(parameters.number("limit", 1, kMostOfAPage).value_or(kItemsOfAPage));
   if (from && (query.is_filtered() || query.cursor)) {
-    parameters.refuse("from", "This parameter cannot be combined with only, q or cursor.");
+    parameters.refuse("from", "This parameter cannot be combined with only, q, cell or cursor.");
   }
   return query;
 }
@@ -153,6 +157,7 @@ bool is_among(const std::string& only, char its_mark) {
 
 // Without the task's causes, every item is a candidate for a cause.
 bool takes(const ItemQuery& query, const JudgedTask& task, size_t number) {
+  if (query.cell && !std::ranges::binary_search(query.cell_items, number)) return false;
   if (!query.misses.empty())
     return !task.causes || query.misses.contains(static_cast<pb::Miss>(task.causes->at(number)));
   if (query.only == "not_graded") return task.is_not_graded(number);
@@ -185,7 +190,7 @@ int64_t count_misses(const ItemQuery& query, const RunTask& task) {
 
 Json matching(const ItemQuery& query, const JudgedTask& task) {
   if (!query.text.empty()) return nullptr;
-  if (!query.misses.empty()) return count_misses(query, task);
+  if (!query.misses.empty() && !query.cell) return count_misses(query, task);
   int64_t count = 0;
   for (size_t number = 0; number < task.marks.size(); ++number)
     count += takes(query, task, number) ? 1 : 0;
@@ -240,6 +245,33 @@ tl::expected<JudgedTask, Problem> task_for(const ItemSources& sources, const Req
   return find_judged_task(sources, request, verdict, run, name, caller);
 }
 
+// Only those who may read the task's texts get its parts.
+tl::expected<results::TaskColumns, Problem> readable_parts(const ApiSources& sources,
+                                                           const pb::JobRow& run,
+                                                           const JudgedTask& task) {
+  if (task.text.status() == TextStatus::kPrivate) return text_is_private();
+  if (task.text.status() != TextStatus::kShown) return results::TaskColumns();
+  auto parts = read_stored_parts(sources.archive, run, task.name(), task.verdict.lead);
+  if (!parts && parts.error().code == Code::kUnsupported)
+    return problem(ProblemKind::kConflict,
+                   "The scores cannot be grouped: " + parts.error().message + ".");
+  MUSTER_ANSWER(results::TaskColumns columns, std::move(parts));
+  return columns;
+}
+
+tl::expected<void, Problem> find_cell(const ApiSources& sources, const pb::JobRow& run,
+                                      const JudgedTask& task, ItemQuery& query) {
+  if (!query.cell) return {};
+  MUSTER_ANSWER(const results::TaskColumns parts, readable_parts(sources, run, task));
+  const results::TaskColumn* labels =
+      results::find_parts(parts, task.name(), results::Part::kLabel);
+  if (labels == nullptr || *query.cell >= std::ssize(labels->confusions))
+    return problem(ProblemKind::kNotFound,
+                   "The confusion matrix of " + task.name() + " has no such cell.");
+  query.cell_items = labels->confusions[static_cast<size_t>(*query.cell)].items;
+  return {};
+}
+
 // The last rows are missing if the first ones have very long prompts.
 tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::JobRow& run,
                                            JudgedTask& task, const std::vector<int64_t>& numbers,
@@ -263,17 +295,19 @@ tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::
 }
 
 Answer list_items(const ItemSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"from", "only", "q", "limit", "cursor", "verdict"});
+  Parameters parameters(request, {"from", "only", "q", "cell", "limit", "cursor", "verdict"});
   ItemQuery query = read_item_query(parameters);
   const VerdictChoice verdict = read_verdict(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(JudgedTask task, task_for(sources, request, verdict, job.row, captured.at("task")));
   if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
+  MUSTER_ANSWER_DONE(find_cell(sources, job.row, task, query));
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
-  const std::string list = "items " + job.row.job() + "." + std::to_string(job.row.run()) + " " +
-                           task.name() + " " + query.only + "\n" + query.text;
+  const std::string list =
+      "items " + job.row.job() + "." + std::to_string(job.row.run()) + " " + task.name() + " " +
+      query.only + (query.cell ? " " + std::to_string(*query.cell) : "") + "\n" + query.text;
   if (query.cursor) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     query.from = place.get<int64_t>();
@@ -354,14 +388,15 @@ Result<Json> neighbours_json(const ItemSources& sources, const Request& request,
 }
 
 Answer tell_item(const ItemSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"whole", "verdict", "only", "q"});
+  Parameters parameters(request, {"whole", "verdict", "only", "q", "cell"});
   const bool whole = parameters.flag("whole");
-  const ItemQuery query = read_item_query(parameters);
+  ItemQuery query = read_item_query(parameters);
   const VerdictChoice verdict = read_verdict(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(JudgedTask task, task_for(sources, request, verdict, job.row, captured.at("task")));
   if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
+  MUSTER_ANSWER_DONE(find_cell(sources, job.row, task, query));
   MUSTER_ANSWER(const int64_t number, item_number(task, captured.at("number")));
   MUSTER_ANSWER(const auto results, results_of(sources.archive, job.row, task.name(), {number}));
   MUSTER_ANSWER(const ItemView item, view_of(job.row, task, results, number));
@@ -525,6 +560,20 @@ Answer get_column_scores(const ItemSources& sources, const Request& request,
   return reply;
 }
 
+Answer get_parts(const ItemSources& sources, const Request& request, const Captured& captured) {
+  Parameters parameters(request, {"task", "verdict"});
+  const auto name = parameters.text("task", kMostTask);
+  if (!name) parameters.refuse("task", "This parameter is required. Name a task.");
+  const VerdictChoice verdict = read_verdict(parameters);
+  MUSTER_ANSWER_CHECK(parameters);
+  MUSTER_ANSWER(JobNow job, find_done(sources, captured, request));
+  MUSTER_ANSWER(const JudgedTask task, task_for(sources, request, verdict, job.row, *name));
+  MUSTER_ANSWER(const results::TaskColumns parts, readable_parts(sources, job.row, task));
+  Reply reply = json_reply(parts_json(parts));
+  make_private(reply);
+  return reply;
+}
+
 // As whoever asks has it: nobody else is told.
 std::optional<std::string> site_of(const ApiSources& sources, const Request& request) {
   if (sources.accounts.policy().is_local()) return std::nullopt;
@@ -559,6 +608,7 @@ void add_item_routes(Routes& routes, const ApiSources& sources) {
   };
   add("/marks", tell_marks);
   add("/scores", get_column_scores);
+  add("/parts", get_parts);
   add("/items/{task}", list_items);
   add("/items/{task}/{number}", tell_item);
   add("/files/results.json", tell_results);

@@ -114,7 +114,9 @@ std::string marks_in_paired_order(const RunItems& run, const pb::TaskResult& tas
 // Null if the run lacks muster's metric, or if its values on the common documents are not known.
 Json scorer_score_json(const RunItems& run, const pb::TaskResult& task, const TaskComparison& what,
                        const std::string& marks, const std::vector<double>& values) {
-  const pb::Metric* metric = wire::scorer_metric(task.metrics());
+  const pb::Metric* metric = what.metric.starts_with(wire::kOverlapMetric)
+                                 ? wire::overlap_metric(task.metrics())
+                                 : wire::scorer_metric(task.metrics());
   if (metric == nullptr || (!what.same_items && values.empty())) return nullptr;
   if (what.same_items) return noted_score_json(run.row, task, *metric);
   return noted_score_json(run.row, task, *metric, marks, values);
@@ -415,7 +417,7 @@ std::string first_common_task(const pb::JobRow& a, const pb::JobRow& b) {
 void follow_verdict(const pb::JobRow& run, const TaskComparison& what, CompareQuery& query,
                     Json& json) {
   const TaskOutline task = outline_of(run, what.task);
-  query.by_scorer = what.metric.starts_with(wire::kScorerMetric);
+  query.by_scorer = wire::is_own_metric(what.metric);
   const bool has_verdicts =
       what.result && (query.by_scorer || has_right_answers(task.scoring, task.result));
   json["has_verdicts"] = has_verdicts;

@@ -99,12 +99,26 @@ class SummarizedModels {
       return results::PairedTasks(results::compare_runs(a.parts, b.parts, compared));
     };
     const StoredAnswers stored = stored_answers(sources_.archive, may_read);
-    const auto columns = results::read_model_columns(
-        models_.front(), group_by ? std::vector{*group_by} : std::vector<std::string>(),
-        verdict_.lead, [&](const results::RunItems& run, const std::string& task) {
-          return stored(run.row, task);
-        });
-    auto whole = results::pair_and_summarize(models_, {regrade, compare}, verdict_.lead,
+    const auto read_columns = [&](const results::ModelResult& model,
+                                  const std::vector<std::string>& names) {
+      const StoredAnswers own = is_local() ? stored_answers(sources_.archive, may_read) : stored;
+      return results::read_model_columns(
+          model, names, verdict_.lead,
+          [&](const results::RunItems& run,
+              const std::string& task) -> Result<results::AnswerSource> {
+            MUSTER_TRY(results::AnswerSource source, own(run.row, task));
+            // These are the verdicts of the current edition, if another has scored the run.
+            const auto scores = std::ranges::find(run.scores, task, &pb::ItemScores::task);
+            if (scores != run.scores.end()) source.answers.overlay(*scores);
+            return source;
+          });
+    };
+    const auto columns = read_columns(
+        models_.front(), group_by ? std::vector{*group_by} : std::vector<std::string>());
+    const auto read_parts = [&](const results::ModelResult& model) {
+      return read_columns(model, {});
+    };
+    auto whole = results::pair_and_summarize(models_, {regrade, compare, read_parts}, verdict_.lead,
                                              columns.value_or(results::TaskColumns()));
     if (!columns) whole.warnings.push_back(printable(columns.error().message, 1000));
     Json json = results::summary_json(models_, whole, !is_local());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 #include <vector>
 
 #include "eval/metric.h"
@@ -155,9 +156,11 @@ Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const p
 Json listed_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
   Json score = main_score_json(run, task);
   score["note"] = wire::public_message(wire::whole_note(task), run);
-  if (const pb::Metric* own = wire::scorer_metric(task.metrics())) {
+  for (const auto& [key, own] : {std::pair("muster_acc", wire::scorer_metric(task.metrics())),
+                                 std::pair("muster_chrf", wire::overlap_metric(task.metrics()))}) {
+    if (own == nullptr) continue;
     const wire::MetricName name = wire::split_metric_name(own->name());
-    score["muster_acc"] = {
+    score[key] = {
         {"metric", name.metric}, {"filter", name.filter}, {"value", finite(own->value())}};
   }
   return score;

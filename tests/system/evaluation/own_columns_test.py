@@ -9,13 +9,14 @@ from typing import Any
 from tests.support.chat_pool import ChatPoolTest
 from tests.support.processes import free_port
 from tests.support.programs import NEOX
+from tests.support.test_cases import PagesTest
 
 QUIZ = "id,question,answer,topic,secret\n1,France?,Paris,old,s1\n2,Peru?,Lima,\x1b[2Jnew,s2\n3,Italy?,Rome,old,s3\n"
 FIRST = {"France": "It is Paris.", "Peru": "It is Cusco.", "Italy": "It is Milan."}
 SECOND = FIRST | {"Peru": "It is Lima.", "Italy": "It is Turin."}
 
 
-class OwnColumns(ChatPoolTest):
+class OwnColumns(ChatPoolTest, PagesTest):
     def out(self, *words: str, env: dict[str, str] | None = None, code: int = 0) -> str:
         printed = super().out(*words, env=env, code=code)
         self.assertNotIn("\x1b", printed)
@@ -40,6 +41,7 @@ class OwnColumns(ChatPoolTest):
         self.check_leading_verdict()
         self.check_misses_in_the_terminal()
         self.check_questions_without_targets()
+        self.check_who_reads_labels()
 
     def check_columns(self) -> None:
         quiz = ("--tasks", self.write("quiz.csv", QUIZ))
@@ -102,6 +104,27 @@ class OwnColumns(ChatPoolTest):
         self.assertIn("--show changed", self.muster("results", "three", "four").stderr)
         (task,) = self.last_line("compare", "three", "four", "--show", "all")["tasks"]
         self.assertEqual([answer["question"] for answer in task["answers"]], ["France?", "Peru?"])
+
+    def check_who_reads_labels(self) -> None:
+        rows = "".join(f"France {n},quince\nPeru {n},medlar\n" for n in range(12))
+        flags = ("--tasks", self.write("fruit.csv", "text,label\n" + rows))
+        self.run_model("five", {"France": "quince", "Peru": "?"}, *flags)
+        self.run_model("six", {"France": "medlar", "Peru": "medlar"}, *flags)
+        jobs = {job["name"]: job["job"] for job in self.json_lines("jobs")}
+        before, after = jobs["five"], jobs["six"]
+        made = self.last_line("token", "create", "--role", "researcher", "--owner", "Eve", "--uses", "100")
+        stranger = self.env | {"MUSTER_TOKEN": made["word"]}
+        for words in (("results", after), ("results", after, "--json"), ("compare", before, after)):
+            self.assertIn("quince", self.out(*words))
+            done = self.succeed(*words, env=stranger)
+            self.assertNotRegex(done.stdout + done.stderr, "quince|medlar")
+        self.assertIn("muster_macro_f1", self.out("results", after, env=stranger))
+        self.open_website()
+        run, pair = f"/jobs/{after}/runs/1", f"a={before}.1&b={after}.1"
+        for path in ("/parts?task=fruit", "/items/fruit?cell=0"):
+            self.assertEqual(self.ask("/api/v1" + run + path)[0], 403)
+        for path in (run, run + "/files/results.json", f"/summary?{pair}", f"/compare?{pair}"):
+            self.assertNotRegex(json.dumps(self.tell(path)), "quince|medlar")
 
     def test_a_local_run_keeps_every_column(self) -> None:
         file = self.write("texts.csv", "id,text,source\n7,One two three.,web\n8,Four.,web\n")

@@ -110,6 +110,7 @@ class PrivateRuns(HubPoolTest):
         names = {"job": job, "run": 1, "task": TASK, "number": 0, "organisation": organisation, "name": name, "id": job}
         required = {"/marks": f"task={TASK}", "/compare": f"a={public}&b={run}"}
         required["/summary"] = required["/compare"]
+        required["/parts"] = f"task={TASK}"
         required["/1/scores"] = f"task={TASK}&group_by=topic"
         queries = {"q": [name, job], "model": [model], "shares": [run, public], "pin": [run], "job": [job]}
         queries |= {"show": ["all"], "machine": self.machines}

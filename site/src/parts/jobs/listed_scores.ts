@@ -10,7 +10,7 @@ export interface ListedScore {
   task: string;
   metric: string;  // With its filter, and an arrow if lower is better.
   text: string;
-  by_lm_eval: { metric: string; text: string } | null;  // Null unless muster_acc leads in its place.
+  by_lm_eval: { metric: string; text: string } | null;  // Null unless muster's own score leads in its place.
   label: string;  // Why it has no rank, in a few words. Empty if it can have one.
   notes: string[];
   settings: string;
@@ -30,8 +30,9 @@ const named = (of: { metric: string; filter: string }, higher_is_better: boolean
 
 function leading_first(score: Schemas['Score']): Pick<ListedScore, 'metric' | 'text' | 'by_lm_eval'> {
   const main = { metric: named(score, score.higher_is_better), text: score_text(score, score.value) };
-  if (!score.muster_acc || is_of_scorer(score)) return { ...main, by_lm_eval: null };
-  return { metric: named(score.muster_acc, true), text: score_text(score.muster_acc, score.muster_acc.value), by_lm_eval: main };
+  const own = score.muster_chrf ?? score.muster_acc;
+  if (!own || is_of_scorer(score)) return { ...main, by_lm_eval: null };
+  return { metric: named(own, true), text: score_text(own, own.value), by_lm_eval: main };
 }
 
 // `is_local`: the labels are for a user's own runs, to whom ranks matter little.

@@ -16,8 +16,9 @@
       <a class="cut" href={run_path(job.job, job.run)} title={with_options(checkpoint_label(job.model), job.model)} dir="auto">{with_options(checkpoint_label(job.model), job.model)}</a>
       {#if job.settings_label}<span class="caption cut" dir="auto" title={job.settings_label}>{job.settings_label}</span>{/if}
       {#each [...job.scores, ...(job.upload_scores ?? [])].slice(0, 3) as value (value.task + value.metric)}
+        {@const own = value.muster_chrf ?? value.muster_acc}
         <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score_text(value, value.value)}</strong>{#if value.interval}{' '}<span class="second">({unit_of(value, value.value).range(value.interval)})</span>{/if}</span></span>
-        {#if value.muster_acc}<span class="score"><span class="cut second">{value.task} {metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong class="no-wrap">{score_text(value.muster_acc, value.muster_acc.value)}</strong></span>{/if}
+        {#if own}<span class="score"><span class="cut second">{value.task} {metric(own.metric, own.filter)}</span> <strong class="no-wrap">{score_text(own, own.value)}</strong></span>{/if}
         {#if value.n < value.documents}<span class="caption caveat">{value.subset ? 'random subset' : 'partial run'}: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}
         {#if value.votes < 2}<span class="caption caveat">{value.items_below > 0 && value.items_below < value.n ? 'partly' : 'not'} cross-checked</span>{/if}
         {#if value.notes}<span class="caveat"><NotesButton warns={value.has_warnings} notes={value.notes} about={value.task} /></span>{/if}
