@@ -46,7 +46,9 @@ class OwnForms(ServedTest):
         words = (*models, "--tasks", "own.jsonl,picks.jsonl", "--name", "pair")
         self.assertIn("--apply_chat_template auto", self.run_local(*words, code=78).stderr)
         self.run_local(*words, "--apply_chat_template", "auto", "-o", "out", "-s")
-        self.assertRegex(self.first_prompt("base", "own"), r"^Be brief\.\n\n(Q: [12] \+ 1\?\nA: [23]\n\n){2}Q: 0 \+ 1\?\nA:$")
+        self.assertRegex(
+            self.first_prompt("base", "own"), r"^Be brief\.\n\n(Q: [12] \+ 1\?\nA: [23]\n\n){2}Q: 0 \+ 1\?\nA:$"
+        )
         self.assertEqual(self.first_prompt("chat", "own"), "<system>Be brief.<user>0 + 1?<assistant>")
         self.assertEqual([self.first_prompt(model, "picks") for model in ("base", "chat")], ["Snow is"] * 2)
         compared = json.loads(self.muster("compare", "--local", "pair", "--json", "--grading", "default").stdout)

@@ -96,6 +96,12 @@ class OwnTask(ServedTest):
         failed = self.muster("compare", "--local", "a", "b", "--max_drop", "own:fraud=0.1,0.02", code=1)
         self.assertIn("own:fraud", failed.stderr)
 
+    def test_spellings_of_a_label_share_a_row(self):
+        spellings = ("top up", "Top Up", "topup", "top up.", "refund", "refund")
+        self.keep("a", [{"text": str(n), "label": one, "prediction": "top up"} for n, one in enumerate(spellings)])
+        rows = self.result("a")[1]["label"]["values"]
+        self.assertCountEqual([(one["n"], one["score"]) for one in rows], [(2, 0), (4, 1)])
+
     def test_minus_one_hides_a_target_only_beside_three_classes(self):
         for labels, scored in (([-1, 0, 1, 2], 9), ([-1, 0, 1], 9), ([-1, 1], 6), ([-2, -1, 0, 1, 2], 15)):
             rows = [{"text": f"{n} {one}", "label": one, "prediction": one} for n in range(3) for one in labels]
@@ -153,8 +159,12 @@ class OwnTask(ServedTest):
         replies = {"same": FERRY, "near": FERRY.replace("noon", "noun"), "source": "Die Fähre fährt jeden Mittag."}
         for name, reply in replies.items():
             self.keep(name, [{"question": f"Satz {n}", "target": FERRY, "response": reply} for n in range(20)])
-        self.assertIn("muster_chrf", self.muster("compare", "--local", "near", "source", "--max_drop", "0.1", code=1).stderr)
-        self.assertIn("muster_acc", self.muster("compare", "--local", "same", "near", "--max_drop", "0.2", code=1).stderr)
+        self.assertIn(
+            "muster_chrf", self.muster("compare", "--local", "near", "source", "--max_drop", "0.1", code=1).stderr
+        )
+        self.assertIn(
+            "muster_acc", self.muster("compare", "--local", "same", "near", "--max_drop", "0.2", code=1).stderr
+        )
         self.muster("compare", "--local", "source", "near", "--max_drop", "0.1")
         models = self.lines("results", "--local", "same", "source", "--json")[-1]["models"]
         overlaps = [model["muster_chrf"]["own muster_chrf"]["value"] for model in models]
@@ -176,7 +186,9 @@ class OwnTask(ServedTest):
         done = subprocess.run([python, "-c", REFERENCE], input=given, capture_output=True, text=True, check=True)
         overlaps, f1 = json.loads(done.stdout)
         self.write("texts.jsonl", [{"target": references, "response": text} for text, references in texts])
-        for line, overlap in zip(self.lines("score", "texts.jsonl", "--scorer", "chrf", "--json"), overlaps, strict=True):
+        for line, overlap in zip(
+            self.lines("score", "texts.jsonl", "--scorer", "chrf", "--json"), overlaps, strict=True
+        ):
             self.assertAlmostEqual(line["chrf"], overlap, delta=1e-9)
         self.keep("a", [{"text": str(n), "label": one, "prediction": reply} for n, (one, reply) in enumerate(labels)])
         self.assertAlmostEqual(self.result("a")[0]["muster_macro_f1,none"], f1, delta=1e-9)

@@ -71,7 +71,10 @@ class ToolCalls(ServedTest):
 
     def test_earlier_calls_and_results_are_sent_as_the_api_has_them(self):
         row = share_gpt_row("Time?", [TIME])
-        row["conversations"] += [{"from": "observation", "value": "noon"}, {"from": "function_call", "value": json.dumps(PING)}]
+        row["conversations"] += [
+            {"from": "observation", "value": "noon"},
+            {"from": "function_call", "value": json.dumps(PING)},
+        ]
         self.write([row])
         self.assertEqual(self.scores({"noon": [PING]})[0], 1)
         _, call, result = self.sent[0]["messages"]

@@ -126,7 +126,8 @@ std::vector<std::string> notes_on(const Conventions& conventions,
         "muster run --model openai-chat-completions --model_args model=MODEL --tasks FILE");
   }
   if (!conventions.classes.merged().empty())
-    notes.emplace_back("labels that differ only in letter case or spaces count as one label");
+    notes.emplace_back(
+        "labels that differ only in letter case, spaces or a last period count as one label");
   if (const auto count = std::ranges::count_if(readings, &Reading::invents_turn); count > 0)
     notes.push_back("the model does not end its turn: " + std::to_string(count) + " of " +
                     std::to_string(readings.size()) +

@@ -208,6 +208,7 @@ std::string label_key(std::string_view label) {
     if (size >= 0) key.assign(folded, folded + size);
   }
   std::erase_if(key, is_space);
+  if (key.size() > 1 && key.back() == '.' && is_alnum(key[key.size() - 2])) key.pop_back();
   const size_t point = key.find_first_not_of("-0123456789");
   if (point > 0 && char_at(key, point) == '.' && point + 1 < key.size() &&
       key.find_first_not_of('0', point + 1) == key.npos)

@@ -10,7 +10,7 @@
 
 namespace muster::eval::answers {
 
-// Equal for labels that differ only in letter case or spaces, and for 1 and 1.0.
+// Equal for labels that differ only in letter case, spaces or a last period, and for 1 and 1.0.
 std::string label_key(std::string_view label);
 
 // Looking a label up takes no longer among a thousand than among ten.

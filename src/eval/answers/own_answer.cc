@@ -160,8 +160,9 @@ std::string_view up_to_invented_turn(std::string_view text) {
 // The text after the first or the last end of thinking.
 std::string_view after_thinking(std::string_view text, bool is_last) {
   for (const std::string_view end : kThinkingEnds) {
-    if (const size_t at = is_last ? text.rfind(end) : text.find(end); at != text.npos)
-      return text.substr(at + end.size());
+    // rfind() is much slower than find(), and most responses have no thinking.
+    if (const size_t first = text.find(end); first != text.npos)
+      return text.substr((is_last ? text.rfind(end) : first) + end.size());
   }
   return text;
 }

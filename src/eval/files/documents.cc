@@ -295,7 +295,7 @@ std::string find_kind(const Table& table, const Layout& layout, const Settings& 
                                                             : "";
   if (!all.classes.merged().empty())
     file.notes.push_back(quote_all(all.classes.merged()) +
-                         " differ only in letter case or spaces, and are one label");
+                         " differ only in letter case, spaces or a last period, and are one label");
   if (layout.needs_label_prompt && file.kind == TargetKind::kLabels) {
     file.form = label_form(std::move(labels));
     words += file.form.labels.empty() ? ", which are too many for the prompt to list"

@@ -80,7 +80,7 @@ def open_adapter(directory: Path, options: Options) -> Checkpoint:
     if config.get("megatron_config") or config.get("peft_type") == "XLORA":
         raise EngineError(Code.UNSUPPORTED, f"{directory}: Megatron and X-LoRA adapters are not supported")
     if (task := config.get("task_type")) in ("SEQ_CLS", "TOKEN_CLS"):
-        problem = f"an adapter for {task} has a classification head, and muster evaluates only models that generate text"
+        problem = f"a {task} adapter has a classification head, and muster evaluates only models that generate text"
         raise EngineError(Code.UNSUPPORTED, f"{directory}: {problem}")
     for name in ("adapter_model.safetensors", "adapter_model.bin"):
         if (directory / name).is_file():
