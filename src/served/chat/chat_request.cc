@@ -164,7 +164,11 @@ Json chat_body(const Endpoint& endpoint, Dialect dialect, const eval::Request& r
   bool continues_message = false;
   if (endpoint.is_chat()) {
     Json chat = parse_json(request.context, request.context.size()).value_or(Json::array());
-    body.update(chat.is_object() ? chat : Json{{"messages", std::move(chat)}});
+    if (chat.is_object()) {
+      body.update(chat);
+    } else {
+      body["messages"] = std::move(chat);
+    }
     Json& messages = body["messages"];
     // Only Ollama takes the arguments of an earlier call as an object.
     for (Json& message : messages) {
