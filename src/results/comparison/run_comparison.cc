@@ -109,6 +109,14 @@ bool have_own_forms(const ComparedTask& plain, const ComparedTask& chat) {
          wire::is_asked_plainly(plain.run.row, plain.result);
 }
 
+// Without the settings in which a plain prompt must differ from a chat.
+Json without_form(Json settings) {
+  for (const char* key :
+       {"apply_chat_template", "fewshot_as_multiturn", "chat_template_args", "lm_eval_version"})
+    settings.erase(key);
+  return settings;
+}
+
 void note_repeated_rows(TaskComparison& out) {
   const int64_t rows_a = out.common + out.further_a, rows_b = out.common + out.further_b;
   const auto questions = static_cast<int64_t>(out.questions.count);
@@ -151,18 +159,13 @@ class RunComparer {
     out.task_of_b = b.result.task();
     out.names = sources_.names;
     out.has_own_forms = have_own_forms(a, b) || have_own_forms(b, a);
-    const auto settings_of = [&](const ComparedTask& side) {
-      Json settings = score_settings(side.run.row, side.result);
-      for (const char* key : {"apply_chat_template", "fewshot_as_multiturn", "chat_template_args",
-                              "lm_eval_version"}) {
-        if (out.has_own_forms) settings.erase(key);
-      }
-      return settings;
-    };
+    const Json settings_a = score_settings(a.run.row, a.result),
+               settings_b = score_settings(b.run.row, b.result);
     if (wire::route_of(a.run.row).records_settings() &&
-        wire::route_of(b.run.row).records_settings())
+        wire::route_of(b.run.row).records_settings() &&
+        (!out.has_own_forms || without_form(settings_a) != without_form(settings_b)))
       out.settings_difference =
-          describe_difference(settings_of(a), settings_of(b), out.names.a, out.names.b);
+          describe_difference(settings_a, settings_b, out.names.a, out.names.b);
     const std::string mode_a = wire::thinking_mode(a.result),
                       mode_b = wire::thinking_mode(b.result);
     if (!mode_a.empty() && !mode_b.empty() && mode_a != mode_b) {
