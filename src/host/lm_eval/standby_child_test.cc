@@ -21,8 +21,11 @@ class StandbyChildTest : public testing::Test {
   ChildOptions start(const std::string& name, const std::string& greeting) {
     const Path program = folder_ / name, fifo = folder_ / (name + ".fifo");
     ::mkfifo(fifo.c_str(), 0600);
+    // It creates no file after the FIFO, because the folder may then be in the middle of its
+    // removal.
     std::ofstream(program) << "#!/bin/sh\n"
-                           << greeting << "\n: > " << fifo << "\nexec cat > " << folder_ / "order";
+                           << greeting << "\nexec > " << folder_ / "order"
+                           << "\n: > " << fifo << "\nexec cat";
     std::filesystem::permissions(program, std::filesystem::perms::owner_all);
     ChildOptions options{.arguments = {program.string()}};
     start_standby_child(options);
