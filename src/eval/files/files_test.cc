@@ -372,7 +372,7 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
       {"text\n\xCF\xF0\xE8\xE2\xE5\xF2", "--encoding"},
       {std::string("text\na\0", 7), "line 2, column 2: a zero byte"},
       {"Frage;Antwort\na, b, c;d", "the file has 'Frage' and 'Antwort'"},
-      {"context,choices,key\nq,a|b,a", "no column is called 'answer'"},
+      {"context,choices,key\nq,a|b,a", "Rename a column or pass --gold_column"},
       {"context,choises,answer\nq,a|b,a", "--choice_columns"},
       {"question,x1,x2,answer\nq,Rome,Oslo,Oslo", "--task_type exact_match"},
       {"text,label\ngood,1", "--task_type perplexity"},

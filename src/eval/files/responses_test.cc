@@ -78,7 +78,7 @@ TEST(Responses, AListInTextIsAListWhateverTheResponse) {
   const auto as_text = HasSubstr(R"(["['a', 'b']"])"), as_list = HasSubstr(R"(["a","b"])");
   const auto warns = HasSubstr("--target_format");
   EXPECT_THAT(first_response_row(file + "It is ['b', 'z']"), AllOf(as_list, Not(warns)));
-  EXPECT_THAT(first_response_row(file + "b"), AllOf(as_list, Not(warns)));
+  EXPECT_THAT(first_response_row(file + "b"), AllOf(as_list, warns));
   EXPECT_THAT(first_response_row(file + "b", {.target_format = TargetFormat::kText}),
               AllOf(as_text, Not(warns)));
   EXPECT_THAT(first_response_row(file + "['b']", {.target_format = TargetFormat::kList}),

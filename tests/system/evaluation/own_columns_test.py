@@ -114,7 +114,7 @@ class OwnColumns(ChatPoolTest, PagesTest):
         before, after = jobs["five"], jobs["six"]
         made = self.last_line("token", "create", "--role", "researcher", "--owner", "Eve", "--uses", "100")
         stranger = self.env | {"MUSTER_TOKEN": made["word"]}
-        for words in (("results", after), ("results", after, "--json"), ("compare", before, after)):
+        for words in (("results", after), ("results", after, "--json"), ("results", before, after)):
             self.assertIn("quince", self.out(*words))
             done = self.succeed(*words, env=stranger)
             self.assertNotRegex(done.stdout + done.stderr, "quince|medlar")
