@@ -33,8 +33,8 @@ std::string commonest_miss(const std::map<std::string, size_t>& counts) {
 }
 
 values::Calls calls_of_tool(const values::Calls& calls, const std::string& name) {
-  const auto own = std::ranges::equal_range(calls, name, {}, &values::Call::name);
-  return {own.begin(), own.end()};
+  return {std::ranges::lower_bound(calls, name, {}, &values::Call::name),
+          std::ranges::upper_bound(calls, name, {}, &values::Call::name)};
 }
 
 }  // namespace
