@@ -25,18 +25,24 @@ Result<files::FileDocuments> documents_of(std::string_view bytes, const files::S
   return files::read_documents(table, settings);
 }
 
-void check_round_trip(const files::FileDocuments& file) {
+// Checks the documents whose target has this format, because the setting applies to a whole file.
+void check_round_trip(const files::FileDocuments& file, files::TargetFormat format) {
+  std::vector<Json> docs;
   std::string lines;
-  for (const eval::Document& document : file.documents) lines.append(document.doc.dump()) += '\n';
+  for (const eval::Document& document : file.documents) {
+    if (get_or_null(document.doc, "target").is_array() != (format == files::TargetFormat::kList))
+      continue;
+    docs.push_back(document.doc);
+    lines.append(document.doc.dump()) += '\n';
+  }
+  if (docs.empty()) return;
   files::Settings settings{.use = {.needs_no_targets = file.lacks_targets}};
   if (file.gold_format) settings.gold_format = files::GoldFormat::kIndex0;
-  if (file.type == eval::Output::kGenerate) settings.target_format = files::TargetFormat::kText;
+  if (file.type == eval::Output::kGenerate) settings.target_format = format;
   const auto again = documents_of(lines, settings);
   MUSTER_CHECK(again && again->type == file.type);
-  MUSTER_CHECK(again->documents.size() == file.documents.size());
-  for (size_t i = 0; i < file.documents.size(); ++i) {
-    MUSTER_CHECK(again->documents[i].doc == file.documents[i].doc);
-  }
+  MUSTER_CHECK(again->documents.size() == docs.size());
+  for (size_t i = 0; i < docs.size(); ++i) MUSTER_CHECK(again->documents[i].doc == docs[i]);
 }
 
 void check_as_responses(std::string_view bytes, files::Settings settings) {
@@ -56,7 +62,10 @@ Status read_and_check(std::string_view task_file, std::string_view bytes) {
   check_as_responses(bytes, settings);
   MUSTER_TRY(const auto file, documents_of(bytes, settings));
   // An empty prompt gives empty contexts, which a file cannot have.
-  if (settings.prompt != "") check_round_trip(file);
+  if (settings.prompt != "") {
+    check_round_trip(file, files::TargetFormat::kText);
+    check_round_trip(file, files::TargetFormat::kList);
+  }
   const std::string name = files::benchmark_name(settings.name);
   MUSTER_CHECK(!name.empty() && name.size() <= 64 && !eval::find_task(name));
   const bool is_chat = settings.has_chat_template || file.has_conversations;
