@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "eval/answers/structured.h"
+#include "eval/metric.h"
 #include "eval/statistics/macro_f1.h"
 #include "wire/results/grades.h"
 
