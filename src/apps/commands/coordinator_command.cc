@@ -44,7 +44,7 @@ Status coordinate(const CoordinatorOptions& options) {
   if (!options.data.irt_file.empty()) {  // Later, a wrong file would only cost jobs their estimate.
     if (const auto file = data.irt_file(); !file) return fail(file.error().in("--irt_file"));
   }
-  MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
+  MUSTER_TRY(const auto node, Node::begin(options.daemon, server, pb::POOL_ROLE_COORDINATOR));
   const host::LmEvalSettings lm_eval{
       .program = host::find_lm_eval(),
       .data_dir = expanded(options.data.data_dir),
@@ -52,7 +52,7 @@ Status coordinate(const CoordinatorOptions& options) {
       .stock_only = true,
       .is_stopped = [&data] { return data.is_stopped(); },
       .reply_cache = options.caches_replies ? host::user_reply_cache() : Path()};
-  io::PagesClient pages(server, node->credentials());
+  io::PagesClient pages(node->membership());
   io::Freezer freezer(node->loop(), pages, data, lm_eval);
   const io::StopSignal::Ending ending_freezer(node->signal(), "a job's requests to be built");
   io::ModelLookup lookup(node->loop(), hub, data, lm_eval);
@@ -61,8 +61,7 @@ Status coordinate(const CoordinatorOptions& options) {
   std::vector<Node::Hosted> roles;
   roles.push_back({pb::ROLE_COORDINATOR, std::make_unique<roles::coordinator::Coordinator>(
                                              node->keys(), io::random_seed())});
-  Status ended = node->run(server,
-                           {.role_flag = pb::ROLE_FLAG_COORDINATOR,
+  Status ended = node->run({.role_flag = pb::ROLE_FLAG_COORDINATOR,
                             .version = MUSTER_VERSION,
                             .hardware = this_hardware(),
                             .missing_features = missing_coordinator_features(lm_eval)},

@@ -158,7 +158,8 @@ Status work(WorkerOptions options) {
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
-  MUSTER_TRY(const auto node, Node::begin(options.daemon, "worker"));
+  MUSTER_TRY(const auto node,
+             Node::begin(options.daemon, server, pb::POOL_ROLE_WORKER, options.owner));
   if (options.is_local) spdlog::set_pattern(std::string(cli::erase_progress()) + "muster: %v");
   MUSTER_TRY(auto engine_settings, engine_options(options));
   pb::Abilities abilities = engine_settings.abilities;
@@ -167,7 +168,7 @@ Status work(WorkerOptions options) {
   engine_settings.is_paused = [&report] { return report.is_paused(); };
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of the record store");
   io::Models own_models(expanded(options.model_dir), hub);
-  io::WeightsClient weights(server, node->credentials(), node->machine());
+  io::WeightsClient weights(node->membership(), node->machine());
   io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
   std::optional<io::DiskBudget> budget;
   if (options.disk_bytes > 0) {
@@ -193,7 +194,7 @@ Status work(WorkerOptions options) {
   if (limits.any()) watch_lifetime(*node, limits);
   // A disk budget may have room for only one model.
   return node->run(
-      server, identity,
+      identity,
       {.engine = &engine, .records = store.get(), .prefetcher = budget ? nullptr : &prefetcher},
       roles_of(options, *node, store.get(), report), options.role, options.drain.at_most());
 }

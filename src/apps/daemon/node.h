@@ -9,7 +9,6 @@
 #include "apps/daemon/daemon.h"
 #include "identity/access.h"
 #include "io/mesh/mesh_client.h"
-#include "io/mesh/weights_client.h"
 #include "io/records/machine_keys.h"
 
 namespace muster::apps {
@@ -21,8 +20,10 @@ namespace muster::apps {
 // and are gone before it.
 class Node {
  public:
-  // `kind` names its folder and its log: "worker".
-  static Result<std::unique_ptr<Node>> begin(const DaemonFlags& flags, const std::string& kind);
+  // `role` is that of a worker or a coordinator, and `owner` is as in io::Membership.
+  static Result<std::unique_ptr<Node>> begin(const DaemonFlags& flags,
+                                             const identity::Access& server, pb::PoolRole role,
+                                             const std::string& owner = "");
 
   Daemon& daemon() { return *daemon_; }
   io::Loop& loop() { return daemon_->loop(); }
@@ -30,8 +31,7 @@ class Node {
   [[nodiscard]] const Path& folder() const { return daemon_->folder(); }
   [[nodiscard]] const io::MachineKeys& keys() const { return *keys_; }
   [[nodiscard]] const std::string& machine() const { return machine_; }
-  // Set while run() connects to the server.
-  [[nodiscard]] const io::NodeCredentials& credentials() const { return credentials_; }
+  io::Membership& membership() { return *membership_; }
 
   // If set, run() calls it on the loop's thread four times a second. An error ends run().
   std::function<Status(const roles::Gauges& gauges, bool is_connected)> on_poll;
@@ -46,15 +46,15 @@ class Node {
   // off and handed over what it has, which may take `drain`. `ports` are those
   // of the roles; the line and the console are its own. `title` says to a person what it is.
   // kPermission: the server does not let it in.
-  Status run(const identity::Access& server, const io::NodeIdentity& identity, host::Ports ports,
-             std::vector<Hosted> roles, const std::string& title, std::chrono::seconds drain);
+  Status run(const io::NodeIdentity& identity, host::Ports ports, std::vector<Hosted> roles,
+             const std::string& title, std::chrono::seconds drain);
 
  private:
   Node() = default;
   std::unique_ptr<Daemon> daemon_;
   std::optional<io::MachineKeys> keys_;
   std::string machine_;
-  io::NodeCredentials credentials_;
+  std::optional<io::Membership> membership_;
 };
 
 }  // namespace muster::apps

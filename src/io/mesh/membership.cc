@@ -1,5 +1,6 @@
 #include "io/mesh/membership.h"
 
+#include <cstdlib>
 #include <ctime>
 #include <utility>
 
@@ -13,6 +14,8 @@ namespace {
 
 constexpr size_t kMostFileBytes = 32u << 10;
 constexpr std::chrono::hours kForGood{1};
+constexpr int64_t kRenewalIntervalSeconds =
+    60;  // Between attempts, while the certificate is valid.
 constexpr std::string_view kEnd = "-----END CERTIFICATE-----\n";
 
 }  // namespace
@@ -26,16 +29,36 @@ Membership::Membership(identity::Access access, const Path& folder, const Machin
       role_(role),
       owner_(std::move(owner)) {}
 
-Result<std::shared_ptr<grpc::ChannelCredentials>> Membership::credentials() {
+Result<Membership::Credentials> Membership::credentials() {
+  const std::scoped_lock lock(mutex_);
+  auto obtained = obtain();
+  const std::scoped_lock problem_lock(problem_mutex_);
+  problem_ = obtained ? "" : obtained.error().message;
+  return obtained;
+}
+
+std::string Membership::problem() const {
+  const std::scoped_lock lock(problem_mutex_);
+  return problem_;
+}
+
+Result<Membership::Credentials> Membership::obtain() {
   if (access_.insecure) return identity::insecure_client_credentials();
   load();
   leave_another_pool();
   MUSTER_TRY_STATUS(check_pool());
   try_another_token();
   MUSTER_TRY_STATUS(pass_ ? renew_if_due() : join());
+  return credentials_;
+}
+
+Status Membership::adopt(identity::Pass pass) {
   MUSTER_TRY(const auto key, identity::openssl::machine_key(keys_.secret_key()));
-  return identity::client_credentials(pass_->authority,
-                                      {pass_->certificate, identity::openssl::to_pem(key.get())});
+  MUSTER_TRY(certificate_, identity::read_certificate(pass.certificate));
+  credentials_ = identity::client_credentials(
+      pass.authority, {pass.certificate, identity::openssl::to_pem(key.get())});
+  pass_ = std::move(pass);
+  return {};
 }
 
 // One that cannot be read, or is of another key or role, is as none.
@@ -49,7 +72,7 @@ void Membership::load() {
   const bool is_mine = certificate && certificate->public_key == keys_.public_key() &&
                        certificate->holder.role() == role_ &&
                        identity::check_issuer(pass.certificate, pass.authority);
-  if (is_mine) pass_ = std::move(pass);
+  if (is_mine) (void)adopt(std::move(pass));
 }
 
 // A token that was given says which pool is meant; so does that of a server here, which may have
@@ -86,11 +109,9 @@ Status Membership::unless_brief(Status checked) {
 // What it has may be worth nothing any more; if it is not, it serves on.
 void Membership::try_another_token() {
   if (!pass_ || tried_token_) return;
-  const auto certificate = identity::read_certificate(pass_->certificate);
-  if (!certificate) return;
-  const bool is_other = access_.token ? access_.token->id != certificate->holder.token()
+  const bool is_other = access_.token ? access_.token->id != certificate_.holder.token()
                                       : access_.local_port != 0 && !owner_.empty() &&
-                                            owner_ != certificate->holder.owner();
+                                            owner_ != certificate_.holder.owner();
   const Status joined = is_other ? join() : Status();
   tried_token_ = joined || joined.error().code == Code::kPermission;
 }
@@ -101,9 +122,10 @@ Status Membership::join() {
   MUSTER_TRY(auto request, identity::make_join_request(keys_.secret_key(), role_));
   request.set_owner(owner_);
   request.set_token(token.word());
-  const dial::Patience patience(identity::kKnockWait, given_up_);
-  MUSTER_TRY(auto socket, reach(patience));
-  return unless_stale(enter(std::move(socket), request, token.authority, patience));
+  auto pass = request_pass(request, token.authority);
+  if (!pass) return unless_stale(fail(pass.error()));
+  MUSTER_TRY_STATUS(write_file_atomically(file_, pass->certificate + pass->authority));
+  return adopt(*std::move(pass));
 }
 
 // What a server here says no to may have been left by the one before: soon there is another token.
@@ -115,34 +137,34 @@ Status Membership::unless_stale(Status answered) const {
 }
 
 Status Membership::renew_if_due() {
-  MUSTER_TRY(const auto certificate, identity::read_certificate(pass_->certificate));
   const int64_t now = std::time(nullptr);
-  if (!identity::is_renewal_due(certificate, now)) return {};
+  if (!identity::is_renewal_due(certificate_, now)) return {};
+  const bool is_valid = identity::check_time(certificate_, now).has_value();
+  if (is_valid && std::abs(now - renewal_tried_at_) < kRenewalIntervalSeconds) return {};
   MUSTER_TRY(const Digest authority, identity::fingerprint(pass_->authority));
   MUSTER_TRY(auto request, identity::make_join_request(keys_.secret_key(), role_));
   request.set_certificate(pass_->certificate);
-  // A server that is just starting could miss the renewal and then accept the old certificate for
-  // a connection that lasts months. So it must be reachable, and a failed request is repeated once.
-  Status renewed;
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    const dial::Patience patience(identity::kKnockWait, given_up_);
-    MUSTER_TRY(auto socket, reach(patience));
-    renewed = enter(std::move(socket), request, authority, patience);
-    if (renewed || renewed.error().code == Code::kPermission) break;
+  auto pass = request_pass(request, authority);
+  if (!pass && (!is_valid || dialer_.trouble())) return fail(pass.error());
+  renewal_tried_at_ = now;
+  if (!pass) {
+    on_warning("cannot renew this machine's certificate: " + pass.error().message);
+    return {};
   }
-  return identity::check_time(certificate, now) ? Status() : renewed;
+  // A full disk must not stop the node. The old file still allows a renewal after a restart.
+  (void)write_file_atomically(file_, pass->certificate + pass->authority);
+  return adopt(*std::move(pass));
 }
 
-Status Membership::enter(Descriptor socket, const pb::JoinRequest& request, const Digest& authority,
-                         const dial::Patience& patience) {
+Result<identity::Pass> Membership::request_pass(const pb::JoinRequest& request,
+                                                const Digest& authority) {
+  const dial::Patience patience(identity::kKnockWait, given_up_);
+  MUSTER_TRY(auto socket, reach(patience));
   MUSTER_TRY(auto pass,
              identity::knock_on(std::move(socket), access_.address, request, authority, patience));
-  MUSTER_TRY_STATUS(write_file_atomically(file_, pass.certificate + pass.authority));
-  if (const auto fresh = identity::read_certificate(pass.certificate)) {
-    clock_warning_ = identity::clock_warning(*fresh, std::time(nullptr));
-  }
-  pass_ = std::move(pass);
-  return {};
+  MUSTER_TRY(const auto fresh, identity::read_certificate(pass.certificate));
+  if (const auto warning = identity::clock_warning(fresh, std::time(nullptr))) on_warning(*warning);
+  return pass;
 }
 
 // A proxy's no is not the pool's, and proxies change.

@@ -320,8 +320,6 @@ void MeshClient::on_refused(const pb::Refused& refused) {
 
 Result<std::shared_ptr<MeshClient::Line>> MeshClient::make_line() {
   MUSTER_TRY(const auto credentials, membership_.credentials());
-  on_credentials(credentials);
-  if (const auto warning = membership_.take_clock_warning()) on_trouble(*warning);
   std::unique_ptr<dial::Tunnel> tunnel;
   if (membership_.dialer().route().proxy) {
     MUSTER_TRY(tunnel, dial::Tunnel::open(membership_.dialer()));

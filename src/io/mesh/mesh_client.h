@@ -58,9 +58,6 @@ class MeshClient final : public host::Net {
   std::function<void(const std::string&)> on_trouble = [](const std::string&) {};
   // The server does not let this node in, and never will: nothing is tried any more.
   std::function<void(const Error&)> on_denied = [](const Error&) {};
-  // The credentials of each new connection, for other connections of this node to the server.
-  std::function<void(const std::shared_ptr<grpc::ChannelCredentials>&)> on_credentials =
-      [](const auto&) {};
   void start();
   // The server has let this node in, on the line that there is. Safe from any thread.
   [[nodiscard]] bool is_up() const { return up_; }

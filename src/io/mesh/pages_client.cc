@@ -1,5 +1,8 @@
 #include "io/mesh/pages_client.h"
 
+#include <cstdlib>
+#include <ctime>
+
 #include "io/mesh/side_channel.h"
 #include "muster/v1/pages.grpc.pb.h"
 #include "wire/failure.h"
@@ -8,31 +11,28 @@ namespace muster::io {
 namespace {
 
 constexpr std::chrono::seconds kPageTimeout{45};
+constexpr int64_t kMaxConnectionSeconds = 3600;
 
 }  // namespace
 
 struct PagesClient::Connection {
-  explicit Connection(const identity::Access& server) : dialer(server.route()) {}
-
-  dial::Dialer dialer;
-  NodeCredentials::Pointer credentials;
+  int64_t opened_at = std::time(nullptr);
   SideChannel side;
   std::unique_ptr<pb::Pages::Stub> stub;
 };
 
-PagesClient::PagesClient(identity::Access server, const NodeCredentials& credentials)
-    : server_(std::move(server)), credentials_(credentials) {}
+PagesClient::PagesClient(Membership& membership) : membership_(membership) {}
 
 PagesClient::~PagesClient() = default;
 
 Result<std::shared_ptr<PagesClient::Connection>> PagesClient::connect() {
   if (stopped_) return fail(Code::kUnavailable, "the coordinator is stopping");
-  auto credentials = credentials_.get();
   std::lock_guard lock(mutex_);
-  if (connection_ && connection_->credentials == credentials) return connection_;
-  auto connection = std::make_shared<Connection>(server_);
-  MUSTER_TRY(connection->side, SideChannel::open(server_.address, connection->dialer, credentials));
-  connection->credentials = std::move(credentials);
+  // An idle channel reconnects with the certificate that it was opened with.
+  if (connection_ && std::abs(std::time(nullptr) - connection_->opened_at) < kMaxConnectionSeconds)
+    return connection_;
+  auto connection = std::make_shared<Connection>();
+  MUSTER_TRY(connection->side, SideChannel::open(membership_));
   connection->stub = pb::Pages::NewStub(connection->side.channel);
   connection_ = connection;
   return connection;

@@ -5,19 +5,19 @@
 #include <memory>
 #include <mutex>
 
-#include "identity/access.h"
-#include "io/mesh/weights_client.h"
 #include "io/tasks/page_server.h"
 
 namespace muster::io {
 
+class Membership;
+
 // A coordinator's side of the Pages service. It uses a connection of its own, with the node's
-// certificate and proxy. The connection is opened on demand, and replaced after a failure or when
-// the certificate is renewed.
+// certificate and proxy. The connection is opened on demand, and replaced after a failure or an
+// hour.
 class PagesClient final : public PageServer {
  public:
-  // `credentials` outlives the object.
-  PagesClient(identity::Access server, const NodeCredentials& credentials);
+  // `membership` outlives the object.
+  explicit PagesClient(Membership& membership);
   ~PagesClient() override;
 
   Result<pb::MissingPagesReply> missing(const pb::MissingPages& asked) override;
@@ -35,8 +35,7 @@ class PagesClient final : public PageServer {
   template <typename Reply, typename Start>
   Result<Reply> call(std::chrono::seconds timeout, const Start& start);
 
-  const identity::Access server_;
-  const NodeCredentials& credentials_;
+  Membership& membership_;
   std::atomic<bool> stopped_ = false;
   std::mutex mutex_;
   std::shared_ptr<Connection> connection_;  // Guarded.

@@ -19,16 +19,15 @@ grpc::ChannelArguments side_channel_arguments() {
 
 }  // namespace
 
-Result<SideChannel> SideChannel::open(
-    const std::string& address, dial::Dialer& dialer,
-    const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
-  if (!credentials) return fail(Code::kUnavailable, "this machine has not joined the pool yet");
+Result<SideChannel> SideChannel::open(Membership& membership) {
+  const auto credentials = membership.credentials();
+  if (!credentials) return fail(Code::kUnavailable, credentials.error().message);
   SideChannel side;
-  if (dialer.route().proxy) {
-    MUSTER_TRY(side.tunnel, dial::Tunnel::open(dialer));
+  if (membership.dialer().route().proxy) {
+    MUSTER_TRY(side.tunnel, dial::Tunnel::open(membership.dialer()));
   }
-  const std::string target = side.tunnel ? side.tunnel->target() : address;
-  side.channel = grpc::CreateCustomChannel(target, credentials, side_channel_arguments());
+  const std::string target = side.tunnel ? side.tunnel->target() : membership.address();
+  side.channel = grpc::CreateCustomChannel(target, *credentials, side_channel_arguments());
   return side;
 }
 

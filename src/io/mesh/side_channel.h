@@ -4,20 +4,19 @@
 
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "base/result.h"
-#include "dial/dialer.h"
 #include "dial/tunnel.h"
+#include "io/mesh/membership.h"
 
 namespace muster::io {
 
 // A node's additional connection to the server, for the Weights or the Pages service. No heartbeat
 // or lease waits behind what it carries.
 struct SideChannel {
-  // It connects on first use. `dialer` outlives the object. kUnavailable if `credentials` is null.
-  static Result<SideChannel> open(const std::string& address, dial::Dialer& dialer,
-                                  const std::shared_ptr<grpc::ChannelCredentials>& credentials);
+  // It connects on first use. `membership` outlives the object. Every error is kUnavailable,
+  // because the node's main connection decides whether a refusal is final.
+  static Result<SideChannel> open(Membership& membership);
 
   std::unique_ptr<dial::Tunnel> tunnel;  // Null without a proxy. It outlives the channel.
   std::shared_ptr<grpc::Channel> channel;

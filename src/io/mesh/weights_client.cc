@@ -40,18 +40,14 @@ struct WeightsClient::Connection {
   std::deque<Call> calls;  // For consecutive chunks of one file.
 };
 
-WeightsClient::WeightsClient(const identity::Access& server, const NodeCredentials& credentials,
-                             std::string machine)
-    : address_(server.address),
-      machine_(std::move(machine)),
-      credentials_(credentials),
-      dialer_(server.route()) {}
+WeightsClient::WeightsClient(Membership& membership, std::string machine)
+    : membership_(membership), machine_(std::move(machine)) {}
 
 WeightsClient::~WeightsClient() = default;
 
 Status WeightsClient::connect() {
   auto connection = std::make_unique<Connection>();
-  MUSTER_TRY(connection->side, SideChannel::open(address_, dialer_, credentials_.get()));
+  MUSTER_TRY(connection->side, SideChannel::open(membership_));
   connection->stub = pb::Weights::NewStub(connection->side.channel);
   connection_ = std::move(connection);
   return {};
