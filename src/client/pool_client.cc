@@ -265,6 +265,8 @@ std::unique_ptr<PoolClient> PoolClient::clone() const {
   return other;
 }
 
+Status PoolClient::log_in_now() { return line_->open(); }
+
 bool PoolClient::is_refused_by_proxy() const {
   const auto trouble = line_->dialer.trouble();
   return trouble && trouble->code == Code::kPermission;

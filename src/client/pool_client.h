@@ -42,6 +42,8 @@ class PoolClient {
   explicit PoolClient(identity::Access access);
   ~PoolClient();
 
+  // Gets or renews the certificate, as each call does first.
+  Status log_in_now();
   // A client for another thread. It has this one's certificate, and a connection of its own.
   [[nodiscard]] std::unique_ptr<PoolClient> clone() const;
 

@@ -1,7 +1,8 @@
 #pragma once
 
 #include <functional>
-#include <optional>
+#include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 
@@ -10,52 +11,51 @@
 
 namespace muster::apps {
 
-// The pool's server, for a process that goes on for months. It is looked for, and its token read,
-// when something is asked first: in Kubernetes a server makes that while the pages are there
-// already. And again when it says no: one that was started anew has left another token, and an
-// operator may have given another one. Of one thread.
+// The one login of a process that runs for months, from which all its calls to the server take
+// their certificate. The token is needed only once, so it may expire afterwards.
+//
+// The token is read at the first call, because in Kubernetes it is created after the website has
+// started. It is read again after a refusal, because a restarted server or an operator may have
+// replaced it. Thread-safe.
 class LateServer {
  public:
   // `on_news` as of PoolClient.
   LateServer(cli::ServerAddress address, std::function<void(const std::string&)> on_news)
       : address_(std::move(address)), on_news_(std::move(on_news)) {}
 
-  // Anything but a token that is not there yet.
-  Status check() {
-    auto connected = connect();
-    if (connected || connected.error().code == Code::kNotFound) return {};
-    return connected;
-  }
+  // Fails for any problem other than a token that does not exist yet.
+  Status check();
 
-  // `call` gets the client, and returns a Result of any kind; what is refused may be asked twice.
+  // The pool's status with all machines, on a connection that stays open.
+  Result<pb::PoolStatus> status();
+
+  // `call` gets a client with a connection of its own, and returns a Result of any kind. A refused
+  // call is repeated if there is a new token.
   template <typename Call>
   auto ask(const Call& call) -> decltype(call(std::declval<client::PoolClient&>())) {
-    const bool was_there = pool_.has_value();
-    MUSTER_TRY_STATUS(connect());
-    auto reply = call(*pool_);
+    MUSTER_TRY(const auto pool, new_client());
+    auto reply = call(*pool);
     if (reply || reply.error().code != Code::kPermission) return reply;
-    if (pool_->is_refused_by_proxy()) return reply;
-    pool_.reset();
-    return was_there ? ask(call) : std::move(reply);
+    if (const std::scoped_lock lock(mutex_); !take_new_token()) return reply;
+    MUSTER_TRY(const auto other, new_client());
+    return call(*other);
   }
 
   // HOST:PORT, once something was asked.
-  [[nodiscard]] const std::string& found_at() const { return found_at_; }
+  [[nodiscard]] std::string found_at() const;
 
  private:
-  Status connect() {
-    if (pool_) return {};
-    MUSTER_TRY(const auto access, address_.access_of_person());
-    found_at_ = access.address;
-    pool_.emplace(access);
-    pool_->on_news = on_news_;
-    return {};
-  }
+  Result<std::unique_ptr<client::PoolClient>> new_client();
+  // The caller of these holds the mutex.
+  Status connect();
+  bool take_new_token();
+  void use(const identity::Access& access);
 
   const cli::ServerAddress address_;
   const std::function<void(const std::string&)> on_news_;
-  std::string found_at_;
-  std::optional<client::PoolClient> pool_;
+  mutable std::mutex mutex_;  // Guards the members below.
+  std::string found_at_, credential_;
+  std::unique_ptr<client::PoolClient> pool_;
 };
 
 }  // namespace muster::apps

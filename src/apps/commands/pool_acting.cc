@@ -13,7 +13,10 @@ web::PoolActs PoolActing::acts() {
           [this](const std::string& id) {
             return ask([&](client::PoolClient& pool) { return pool.revoke_token(id); });
           },
-      .submit = [this](const pb::Submit& asked) { return submit(asked); },
+      .submit =
+          [this](const pb::Submit& asked) {
+            return server_.ask([&](client::PoolClient& pool) { return pool.submit(asked); });
+          },
       .cancel =
           [this](const pb::CancelJob& asked) {
             return ask([&](client::PoolClient& pool) { return pool.cancel(asked); });
@@ -29,7 +32,6 @@ web::PoolActs PoolActing::acts() {
       .without_default_examples = client::without_default_examples,
       .change_job =
           [this](const pb::ChangeJob& asked) {
-            const std::lock_guard lock(mutex_);
             return server_.ask([&](client::PoolClient& pool) { return pool.change_job(asked); });
           },
   };
@@ -37,14 +39,12 @@ web::PoolActs PoolActing::acts() {
 
 template <typename Call>
 Status PoolActing::ask(Call call) {
-  const std::lock_guard lock(mutex_);
   MUSTER_TRY([[maybe_unused]] const auto reply, server_.ask(call));
   return {};
 }
 
 Result<web::MadeToken> PoolActing::make_token(const pb::CreateToken& asked,
                                               std::string_view asked_at) {
-  const std::lock_guard lock(mutex_);
   MUSTER_TRY(auto made, server_.ask([&](auto& pool) { return pool.create_token(asked); }));
   web::MadeToken token{made.row, made.token.word(), {}};
   const pb::PoolRole role = made.row.role();
@@ -53,11 +53,6 @@ Result<web::MadeToken> PoolActing::make_token(const pb::CreateToken& asked,
   token.commands = {{"docker", cli::docker_command(role, made.token, address)},
                     {"program", cli::join_command(role, made.token, address)}};
   return token;
-}
-
-Result<pb::SubmitReply> PoolActing::submit(const pb::Submit& asked) {
-  MUSTER_TRY(const auto access, address_.access_of_person());
-  return client::PoolClient(access).submit(asked);
 }
 
 Result<Address> PoolActing::address_in_commands(std::string_view asked_at) const {

@@ -1,5 +1,7 @@
 #include <spdlog/spdlog.h>
 
+#include <optional>
+
 #include "apps/commands/commands.h"
 #include "apps/commands/late_server.h"
 #include "apps/commands/pool_acting.h"
@@ -13,6 +15,7 @@
 #include "cli/flags/flag_checks.h"
 #include "client/rescoring.h"
 #include "eval/bundle.h"
+#include "io/mesh/ticker.h"
 #include "web/website.h"
 
 namespace muster::apps {
@@ -81,20 +84,18 @@ Status serve_pages(const WebsiteOptions& options) {
   MUSTER_TRY_STATUS(server.check());
   MUSTER_TRY(const Address address, address_of_pages(options));
   MUSTER_TRY(auto tls, tls_of(options));
+  web::TlsFiles* const certificate = tls.get();
   const bool is_over_tls = tls != nullptr;
   MUSTER_TRY(auto downloads, folder_of_downloads(options));
   MUSTER_TRY(const auto daemon, Daemon::begin(options.daemon, "website"));
   MUSTER_TRY(const auto database, options.state.address(default_state_dir("server")));
-  PoolActing acting(options.server, options.machines_reach, warn);
+  PoolActing acting(server, options.machines_reach);
   const io::StopSignal::Ending ending_pool(daemon->signal(), "the connection to the server");
-  const auto status = [&server] {
-    return server.ask([](client::PoolClient& pool) { return pool.status(true); });
-  };
   MUSTER_TRY(const auto website,
              web::Website::open({.address = address,
                                  .tls = std::move(tls),
                                  .database = database,
-                                 .status = status,
+                                 .status = [&server] { return server.status(); },
                                  .acts = acting.acts(),
                                  .trusted_proxies = options.trusted_proxies,
                                  .downloads = std::move(downloads),
@@ -107,7 +108,13 @@ Status serve_pages(const WebsiteOptions& options) {
   spdlog::info("the website is at {}://{}", is_over_tls ? "https" : "http",
                Address{address.host, website->port()}.text());
   host::Driver driver("", {});
-  daemon->run(driver, [&] { return website->silence(); });
+  std::optional<io::Ticker> expiry_check;
+  if (is_over_tls)
+    expiry_check.emplace(std::chrono::seconds(1), [&](auto now) { certificate->check(now); });
+  daemon->run(driver, [&] {
+    const bool has_expired = is_over_tls && certificate->has_expired();
+    return has_expired ? "the certificate in --tls_cert has expired" : website->silence();
+  });
   website->say_bye();
   return {};
 }

@@ -5,8 +5,12 @@
 #include <openssl/ssl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
+
+#include "wire/runs/waiting_words.h"
 
 namespace muster::web {
 namespace {
@@ -16,6 +20,11 @@ using boost::system::error_code;
 bool is_there(const std::string& file) {
   std::error_code error;
   return std::filesystem::is_regular_file(file, error);
+}
+
+int64_t unix_seconds_of(const ASN1_TIME* time) {
+  std::tm parts{};
+  return ASN1_TIME_to_tm(time, &parts) == 1 ? ::timegm(&parts) : 0;
 }
 
 // OpenSSL's passphrase callback. It gives none, and sets the bool that `asked` points to.
@@ -66,6 +75,7 @@ Result<std::unique_ptr<TlsFiles>> TlsFiles::open(std::string certificate, std::s
 }
 
 std::shared_ptr<TlsFiles::Context> TlsFiles::context(Time now) {
+  const std::scoped_lock lock(mutex_);
   if (now - looked_at_ < kLookedAtEvery) return context_;
   looked_at_ = now;
   const Times written = times();
@@ -78,6 +88,23 @@ std::shared_ptr<TlsFiles::Context> TlsFiles::context(Time now) {
              context.error().message);
   }
   return context_;
+}
+
+void TlsFiles::check(Time now, int64_t unix_seconds) {
+  constexpr int64_t kDay = 86'400, kWarningSeconds = 14 * kDay;
+  const std::shared_ptr<Context> current = context(now);
+  const X509* certificate = SSL_CTX_get0_certificate(current->native_handle());
+  const int64_t end = unix_seconds_of(X509_get0_notAfter(certificate));
+  const int64_t life = end - unix_seconds_of(X509_get0_notBefore(certificate));
+  const int64_t left = end - unix_seconds;
+  const bool had_expired = has_expired_.exchange(left <= 0);
+  const std::scoped_lock lock(mutex_);
+  if (left > std::min(kWarningSeconds, life / 6)) return;
+  if (std::abs(unix_seconds - warned_at_) < kDay && had_expired == has_expired_) return;
+  warned_at_ = unix_seconds;
+  on_news_("the certificate in " + certificate_ +
+           (left > 0 ? " expires in " + wire::time_span_text(left * 1000) : " has expired") +
+           "; replace the file and its key, which needs no restart");
 }
 
 Result<std::shared_ptr<TlsFiles::Context>> TlsFiles::read() const {

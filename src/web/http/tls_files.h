@@ -1,10 +1,13 @@
 #pragma once
 
+#include <atomic>
 #include <boost/asio/ssl/context.hpp>
 #include <chrono>
+#include <ctime>
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "base/result.h"
@@ -25,9 +28,13 @@ class TlsFiles {
   static Result<std::unique_ptr<TlsFiles>> open(std::string certificate, std::string key,
                                                 std::function<void(const std::string&)> on_news);
 
-  // For a connection that begins now: TLS 1.2 and above. Of one thread.
+  // For a connection that begins now: TLS 1.2 and above. Thread-safe, like the methods below.
   using Time = std::chrono::steady_clock::time_point;
   std::shared_ptr<Context> context(Time now = std::chrono::steady_clock::now());
+  // Loads renewed files, as context() does. It warns once a day during the certificate's last 14
+  // days, or the last sixth of its life if that is shorter, and afterwards.
+  void check(Time now, int64_t unix_seconds = std::time(nullptr));
+  [[nodiscard]] bool has_expired() const { return has_expired_; }
 
  private:
   using Times = std::pair<std::filesystem::file_time_type, std::filesystem::file_time_type>;
@@ -38,6 +45,9 @@ class TlsFiles {
 
   const std::string certificate_, key_;
   const std::function<void(const std::string&)> on_news_;
+  std::atomic<bool> has_expired_ = false;
+  std::mutex mutex_;       // Guards the members below.
+  int64_t warned_at_ = 0;  // Unix time.
   std::shared_ptr<Context> context_;
   Times read_at_;  // When the files were written that were read last.
   Time looked_at_;
