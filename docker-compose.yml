@@ -7,6 +7,7 @@ x-muster: &muster
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  logging: {driver: json-file, options: {max-size: 20m, max-file: "5"}}  # Docker's default never rotates.
 
 x-worker: &worker
   <<: *muster

@@ -17,7 +17,8 @@ spec:
           image: muster:0.9.0
           imagePullPolicy: IfNotPresent
           args: [coordinator, --ip=server, --token_file=/run/secrets/muster/coordinator, --status_ip=0.0.0.0]
-          env: [{name: HF_DATASETS_CACHE, value: /tmp/datasets}]  # Unpacked data sets of lm-eval would fill the claim.
+          # Downloaded and unpacked data sets would fill the claim.
+          env: [{name: HF_HUB_CACHE, value: /tmp/hub}, {name: HF_DATASETS_CACHE, value: /tmp/datasets}]
           ports: [{name: status, containerPort: 8787}]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           livenessProbe: {httpGet: {path: /livez, port: status}, periodSeconds: 10, timeoutSeconds: 5}

@@ -7,6 +7,7 @@ import os
 import re
 import threading
 import urllib.parse
+from pathlib import Path
 
 from .programs import NEOX
 
@@ -35,6 +36,11 @@ def sha256_of(content):
     return hashlib.sha256(content).hexdigest()
 
 
+def files_in(folder):
+    """A model's directory as the files of a repository."""
+    return {path.name: path.read_bytes() for path in Path(folder).iterdir()}
+
+
 class FakeHub:
     """Serves lab/tiny, which is also called tiny, with redirects for its large files.
 
@@ -45,6 +51,8 @@ class FakeHub:
     token         the only valid token; lab/tiny then requires it
     access        how lab/tiny requires it: "private", "gated", "awaiting review" (gated even with it), or None for not at all
     rate_limits   the waits, in seconds, that the next requests are refused with
+    errors        the status and the headers that the next requests for models get
+    file_error    the same for every download of LARGE
     page_size     entries per page of a listing
     trouble       "cut", "wrong bytes" or "dribble" for LARGE, or "down" for everything
     downloads     the paths that were requested to their end
@@ -60,6 +68,7 @@ class FakeHub:
         self.main, self.files, self.others, self.commits = COMMIT, {}, {}, {}
         self.data_sets, self.data_trouble, self.data_requests = {}, None, []
         self.revisions, self.rate_limits, self.page_size = {"step1000", "refs/pr/3"}, [], 1000
+        self.errors, self.file_error = [], None
         for name in ("config.json", "tokenizer.json", "tokenizer_config.json", LARGE):
             self.files[name] = model_file(name)
         hub = self
@@ -93,6 +102,11 @@ class FakeHub:
         if self.trouble == "down" or not asked:
             return self.reply(request, 503 if asked else 404)
         name, kind = asked["name"], asked["kind"]
+        is_download = asked["path"] == LARGE and "Range" not in request.headers
+        if self.errors or (self.file_error and is_download):
+            self.downloads += [LARGE] * is_download
+            status, headers = self.errors.pop(0) if self.errors else self.file_error
+            return self.reply(request, status, headers=headers)
         revision, path = urllib.parse.unquote(asked["revision"]), urllib.parse.unquote(asked["path"] or "")
         if self.rate_limits:
             return self.reply(request, 429, b"slow down", {"RateLimit": f'"api";r=0;t={self.rate_limits.pop(0)}'})
@@ -124,12 +138,14 @@ class FakeHub:
 
     def describe_file(self, request):
         """huggingface_hub asks for this before it downloads a file. Only `others` are known."""
+        if self.trouble == "down":
+            return self.reply(request, 503)
         path = request.path.replace("/resolve/main/", f"/resolve/{COMMIT}/")
         asked = RESOLVE.fullmatch(path)
         content = self.others.get(asked["name"], {}).get(asked["path"], b"") if asked else b""
         headers = {"ETag": hashlib.sha1(content).hexdigest()} if content else {"X-Error-Code": "EntryNotFound"}
         headers |= {"X-Repo-Commit": COMMIT, "Location": self.url + path}
-        self.reply(request, 200 if content else 404, content, headers, sent=0)
+        return self.reply(request, 200 if content else 404, content, headers, sent=0)
 
     def answer_for_data_set(self, request, asked, url):
         kind, files = asked["kind"], self.data_sets.get(asked["name"])

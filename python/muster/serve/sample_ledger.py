@@ -10,6 +10,7 @@ from pathlib import Path
 from muster.serve.terminal import say
 
 _LOCK_SECONDS = 10
+_MAX_REMEMBERED_KEYS = 100_000
 _MAX_REPEAT = (1 << 32) - 1
 
 
@@ -39,6 +40,8 @@ class SampleLedger:
             database.executemany("INSERT OR IGNORE INTO taken VALUES (?, ?)", [(key, one) for one in repeats])
         if self._is_broken and not self.replays:
             return [secrets.randbelow(_MAX_REPEAT) for _ in repeats]
+        if len(self._next) >= _MAX_REMEMBERED_KEYS and not self.replays:
+            self._next.clear()  # The file has every repeat that is still taken.
         self._next[key] = repeats[-1] + 1
         return repeats
 

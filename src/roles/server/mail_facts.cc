@@ -7,10 +7,13 @@
 #include "roles/server/state/standings.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/pool_role.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/leading_metric.h"
 #include "wire/results/result_table.h"
 #include "wire/route.h"
+#include "wire/runs/waiting_words.h"
+#include "wire/short_id.h"
 #include "wire/task_selection.h"
 #include "wire/visibility.h"
 
@@ -142,6 +145,22 @@ PostMail mail_of_disk(uint32_t percent, int64_t now_ms) {
                {"text", needs + ". This disk holds the server's state. When it is full, no job "
                                 "can be accepted or finished."},
                {"link", "/operator/health"}},
+              now_ms);
+}
+
+std::string expiry_warning(const pb::TokenRow& token, int64_t now_ms) {
+  return "the " + std::string(wire::to_word(token.role())) + " token " +
+         wire::short_id(token.id()) + " expires in " +
+         wire::time_span_text(token.expires_at_ms() - now_ms) +
+         ". Those who have joined keep their access. Where new pods or machines still use it, "
+         "replace it with one from 'muster token create'.";
+}
+
+PostMail mail_of_expiry(const pb::TokenRow& token, int64_t now_ms) {
+  return post("operator_attention", "token." + token.id(), "operators",
+              {{"needs", "token " + wire::short_id(token.id()) + " expires soon"},
+               {"text", expiry_warning(token, now_ms)},
+               {"link", "/operator/tokens"}},
               now_ms);
 }
 

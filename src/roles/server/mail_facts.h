@@ -32,5 +32,8 @@ PostMail mail_of_coordinator(const std::string& machine, int64_t now_ms);
 // To operators: one a day.
 PostMail mail_of_copies(size_t copies, size_t wanted, int64_t now_ms);
 PostMail mail_of_disk(uint32_t percent, int64_t now_ms);
+// To operators: one for each token. The log has the same text.
+PostMail mail_of_expiry(const pb::TokenRow& token, int64_t now_ms);
+std::string expiry_warning(const pb::TokenRow& token, int64_t now_ms);
 
 }  // namespace muster::roles::server

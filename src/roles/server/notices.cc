@@ -1,5 +1,7 @@
 #include "roles/server/notices.h"
 
+#include <cstdlib>
+
 #include "base/check.h"
 #include "base/overloaded.h"
 #include "wire/full_disk.h"
@@ -88,6 +90,15 @@ void Notices::note_disk(Instant now, int64_t now_ms, uint32_t percent, Effects& 
   if (percent < kFullDisk || now < disk_due_) return;
   post(mail_of_disk(percent, now_ms), effects);
   disk_due_ = now + kDay;
+}
+
+void Notices::note_tokens(int64_t now_ms, const Tokens& tokens, Effects& effects) {
+  if (std::chrono::milliseconds(std::abs(now_ms - tokens_checked_ms_)) < kDay) return;
+  tokens_checked_ms_ = now_ms;
+  for (const pb::TokenRow& token : tokens.expiring(now_ms)) {
+    effects.warn(expiry_warning(token, now_ms));
+    post(mail_of_expiry(token, now_ms), effects);
+  }
 }
 
 void Notices::keep(Instant now, int64_t now_ms, Effects& effects) {

@@ -10,6 +10,7 @@
 #include "roles/server/state/nodes.h"
 #include "roles/server/state/pending.h"
 #include "roles/server/state/standings.h"
+#include "roles/server/state/tokens.h"
 
 namespace muster::roles::server {
 
@@ -49,6 +50,8 @@ class Notices {
   void note_copies(Instant now, int64_t now_ms, size_t copies, size_t wanted, Effects& effects);
   // How full the disk is that the server's state is on.
   void note_disk(Instant now, int64_t now_ms, uint32_t percent, Effects& effects);
+  // Warns once a day of the tokens that are about to expire.
+  void note_tokens(int64_t now_ms, const Tokens& tokens, Effects& effects);
 
   // ---- What is posted.
 
@@ -85,6 +88,7 @@ class Notices {
   std::map<std::string, Instant> coordinators_left_;  // Within kBlip.
   std::optional<Instant> short_since_;                // Of copies.
   Instant disk_due_{};                                // Before it nobody is told of that again.
+  int64_t tokens_checked_ms_ = 0;
 };
 
 }  // namespace muster::roles::server

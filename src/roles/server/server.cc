@@ -335,6 +335,7 @@ void Server::tell_by_mail(Instant now, Effects& effects) {
     const auto copies = static_cast<size_t>(view_.view().members_size());
     notices_.note_copies(now, now_ms, copies, options_.storage_nodes, effects);
   }
+  notices_.note_tokens(now_ms, tokens_, effects);
   notices_.keep(now, now_ms, effects);
   Notices::add_to(effects.commits, standings_, nodes_, now_ms);
 }

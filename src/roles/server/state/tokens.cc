@@ -269,6 +269,19 @@ bool Tokens::is_trusted(const std::string& id) const {
   return found != rows_.end() && found->second.trusted();
 }
 
+std::vector<pb::TokenRow> Tokens::expiring(int64_t now_ms) const {
+  constexpr int64_t kWarningMs = int64_t{14} * 86'400'000;
+  std::vector<pb::TokenRow> found;
+  for (const auto& [id, row] : rows_) {
+    const bool is_standing = row.role() != pb::POOL_ROLE_RESEARCHER && row.uses() == 0 &&
+                             row.used() > 0 &&
+                             row.expires_at_ms() - row.created_at_ms() >= 2 * kWarningMs;
+    if (is_standing && !is_over(row, now_ms) && row.expires_at_ms() - now_ms <= kWarningMs)
+      found.push_back(row);
+  }
+  return found;
+}
+
 void Tokens::revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects) {
   const std::string& named = call.revoke_token().id();
   const std::string dropped = add_unknown(now_ms, named);

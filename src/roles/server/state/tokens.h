@@ -68,6 +68,9 @@ class Tokens {
 
   // kPermission: by this token nobody is in any more.
   [[nodiscard]] Status may_be_here(const pb::Holder& holder) const;
+  // The tokens that expire within 14 days, and that a deployment probably keeps in a file: those of
+  // nodes and operators that have been used, have no limit of uses and last at least 28 days.
+  [[nodiscard]] std::vector<pb::TokenRow> expiring(int64_t now_ms) const;
   [[nodiscard]] bool is_trusted(const std::string& id) const;
   // Looks at all of it (checked).
   void check() const;
