@@ -80,6 +80,8 @@ std::string to_string(Cause cause) {
       return "saving answers";
     case Cause::kNoStorage:
       return "no storage";
+    case Cause::kHubAllowance:
+      return "hub allowance";
     case Cause::kCommandRunning:
       return "command running";
     case Cause::kCommandInterrupted:

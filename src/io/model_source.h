@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/file.h"
 #include "base/result.h"
+#include "io/disk_room.h"
 #include "wire/pb.h"
 
 namespace muster::io {
@@ -14,6 +16,10 @@ namespace muster::io {
 struct Fetch {
   std::function<void(const std::string&)> say;  // Words about the progress.
   std::function<bool()> stopped;  // Asked every second or so: nobody wants the model any more.
+  // Called before each download with the bytes that it will add below `folder`, even if that is 0.
+  // An error ends it.
+  std::function<Status(const Path& folder, uint64_t bytes)> make_room = check_room;
+  std::vector<Path> in_use{};  // Folders of loaded models, which must not be deleted for room.
 };
 
 // Finds a pinned model on this machine, and fetches it when it is not here. Blocks; may be slow.

@@ -1,6 +1,7 @@
 """The pool of a test: begun with nothing in it, and ended whatever becomes of the test."""
 import json
 import os
+import subprocess
 import unittest
 import urllib.error
 import urllib.request
@@ -48,6 +49,16 @@ class PoolTest(unittest.TestCase, Pool):
     def json_lines(self, *words: str) -> list[Any]:
         """What the command prints with --json."""
         return [json.loads(line) for line in self.out(*words, "--json").splitlines()]
+
+    def small_disk(self, size: str = "8m") -> str:
+        """Mounts a file system of that size. The test is skipped where it cannot."""
+        folder = self.path("small")
+        os.mkdir(folder)
+        mount = ["mount", "-t", "tmpfs", "-o", f"size={size}", "muster-test", folder]
+        if subprocess.run(mount, capture_output=True, check=False).returncode != 0:
+            self.skipTest("no small disk can be mounted here")
+        self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=True)
+        return folder
 
     def start_stand_in_pool(self, engine: str, **env: str) -> None:
         """Starts two storage nodes, and two workers whose engine, tests/support/ENGINE.py, reads the pool's folder."""

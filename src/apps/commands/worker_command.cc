@@ -170,14 +170,11 @@ Status work(WorkerOptions options) {
   io::Models own_models(expanded(options.model_dir), hub);
   io::WeightsClient weights(node->membership(), node->machine());
   io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
-  std::optional<io::DiskBudget> budget;
-  if (options.disk_bytes > 0) {
-    const Path downloads = node->folder() / "downloads";
-    budget.emplace(options.disk_bytes, downloads, hub, models, own_models);
-    engine_settings.children.limits.cache_folder = downloads;
-  }
-  io::EngineProcess engine(std::move(engine_settings),
-                           budget ? static_cast<io::ModelSource&>(*budget) : models, node->loop());
+  const bool has_disk_limit = options.disk_bytes > 0;
+  const Path downloads = node->folder() / "downloads";
+  io::DiskBudget budget(options.disk_bytes, downloads, hub, models);
+  if (has_disk_limit) engine_settings.children.limits.cache_folder = downloads;
+  io::EngineProcess engine(std::move(engine_settings), budget, node->loop());
   const cli::HintReceiver expected_model([&engine](const std::string& hint) {
     if (pb::ModelPin model; model.ParseFromString(hint)) engine.preload(model);
   });
@@ -193,10 +190,12 @@ Status work(WorkerOptions options) {
   identity.short_lived = limits.any();
   if (limits.any()) watch_lifetime(*node, limits);
   // A disk budget may have room for only one model.
-  return node->run(
-      identity,
-      {.engine = &engine, .records = store.get(), .prefetcher = budget ? nullptr : &prefetcher},
-      roles_of(options, *node, store.get(), report), options.role, options.drain.at_most());
+  return node->run(identity,
+                   {.engine = &engine,
+                    .records = store.get(),
+                    .prefetcher = has_disk_limit ? nullptr : &prefetcher},
+                   roles_of(options, *node, store.get(), report), options.role,
+                   options.drain.at_most());
 }
 
 }  // namespace

@@ -275,7 +275,12 @@ void EngineProcess::do_load(const pb::ModelPin& pin, bool is_preload) {
   const Status started = guarded([&]() -> Status {
     MUSTER_TRY_STATUS(options_.check_available());
     MUSTER_TRY_STATUS(check_abilities());
-    MUSTER_TRY_STATUS(obtain_files());
+    Status obtained = obtain_files();
+    if (!obtained && obtained.error().code == Code::kDisk && !parked_.empty()) {
+      parked_.clear();  // Their files can then make room.
+      obtained = obtain_files();
+    }
+    MUSTER_TRY_STATUS(obtained);
     inbox_.post(owner_, roles::ModelLoading{model_->key, "loading into memory"});
     MUSTER_TRY_STATUS(check_abilities());  // A download can take long.
     model_->plan.emplace(abilities_.current(), pin, options_.children.limits.memory_bytes);
@@ -290,11 +295,15 @@ void EngineProcess::do_load(const pb::ModelPin& pin, bool is_preload) {
 }
 
 Status EngineProcess::obtain_files() {
-  const Fetch fetch{[&](const std::string& what) {
-                      inbox_.post(owner_, roles::ModelLoading{model_->key, printable(what)});
-                      release_files();  // This download may take hours.
-                    },
-                    [this] { return is_cancelled() || !options_.check_available(); }};
+  Fetch fetch{[&](const std::string& what) {
+                inbox_.post(owner_, roles::ModelLoading{model_->key, printable(what)});
+                release_files();  // This download may take hours.
+              },
+              [this] { return is_cancelled() || !options_.check_available(); }};
+  for (const ParkedModel& parked : parked_) {
+    const ModelFolders& used = parked.model.folders;
+    fetch.in_use.insert(fetch.in_use.end(), {used.model, used.tokenizer, used.adapter});
+  }
   const pb::ModelPin& pin = model_->pin;
   ModelFolders& folders = model_->folders;
   MUSTER_TRY(folders.model, models_.obtain(pin, fetch));

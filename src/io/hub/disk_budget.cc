@@ -20,7 +20,7 @@ namespace {
 constexpr size_t kCacheNameDigits = 32;
 
 // Only folders that DiskBudget or an engine has named, so that nothing else is ever deleted.
-std::vector<Path> caches_newest_first(const Path& folder) {
+std::vector<Path> caches_oldest_first(const Path& folder) {
   std::vector<std::pair<std::filesystem::file_time_type, Path>> found;
   std::error_code error, ignored;
   std::filesystem::directory_iterator entry(folder, error), end;
@@ -28,47 +28,61 @@ std::vector<Path> caches_newest_first(const Path& folder) {
     if (!is_hex(entry->path().filename().string(), kCacheNameDigits)) continue;
     found.emplace_back(entry->last_write_time(ignored), entry->path());
   }
-  std::sort(found.rbegin(), found.rend());
+  std::sort(found.begin(), found.end());
   std::vector<Path> caches;
   for (auto& [time, path] : found) caches.push_back(std::move(path));
   return caches;
 }
 
+bool holds_any(const Path& cache, const std::vector<Path>& folders) {
+  return std::ranges::any_of(folders, [&](const Path& folder) {
+    return folder.string().starts_with((cache / "").string());
+  });
+}
+
+uint64_t excess_over(uint64_t limit, uint64_t bytes) { return bytes - std::min(limit, bytes); }
+
 }  // namespace
 
-DiskBudget::DiskBudget(uint64_t max_bytes, Path folder, HubSettings hub, ModelSource& others,
-                       ModelSource& directories)
-    : max_bytes_(max_bytes),
-      folder_(std::move(folder)),
-      hub_(std::move(hub)),
-      others_(others),
-      directories_(directories) {
-  (void)make_room(0, {}, {});  // The limit may be lower than it was.
+DiskBudget::DiskBudget(uint64_t max_bytes, Path folder, HubSettings hub, ModelSource& others)
+    : max_bytes_(max_bytes), folder_(std::move(folder)), hub_(std::move(hub)), others_(others) {
+  (void)make_room({}, folder_, 0, {});  // The limit may be lower than it was.
 }
 
 Result<Path> DiskBudget::obtain(const pb::ModelPin& model, const Fetch& fetch) {
-  if (model.has_shared()) {
-    if (auto local = directories_.obtain(model, fetch)) return local;
-    MUSTER_TRY_STATUS(make_room(wire::shared_bytes_of(model), {}, model));
-  }
-  if (!model.path().empty() || hub_.offline) {
-    if (!model.has_shared()) MUSTER_TRY_STATUS(make_room(0, {}, model));  // For compiled kernels.
-    return others_.obtain(model, fetch);
-  }
-  MUSTER_TRY_STATUS(make_room(model.bytes(), cache_of(model), model));
-  return account(model, Hub(hub_for(model)).obtain(model, fetch));
+  // A directory needs no download, but vLLM may have compiled kernels since the last one.
+  if (!model.path().empty() && !model.has_shared())
+    (void)make_room(model, folder_, 0, fetch.in_use);
+  return obtain_within(
+      model, model.path().empty(), fetch,
+      [&](ModelSource& source, const Fetch& own) { return source.obtain(model, own); });
 }
 
 Result<Path> DiskBudget::obtain_part(const pb::ModelPin& model, Part part, const Fetch& fetch) {
   const pb::ModelOptions& options = model.options();
   const pb::ModelPart& pin = part == Part::kAdapter ? options.adapter() : options.tokenizer();
-  if (pin.path().empty() && !hub_.offline) {
-    return account(model, Hub(hub_for(model)).obtain_part(model, part, fetch));
-  }
-  if (auto local = directories_.obtain_part(model, part, fetch)) return local;
-  MUSTER_TRY_STATUS(make_room(wire::shared_bytes_of(model) + bytes_in_tree(cache_of(model)),
-                              cache_of(model), model));
-  return others_.obtain_part(model, part, fetch);
+  return obtain_within(
+      model, pin.path().empty(), fetch,
+      [&](ModelSource& source, const Fetch& own) { return source.obtain_part(model, part, own); });
+}
+
+Result<Path> DiskBudget::obtain_within(const pb::ModelPin& model, bool is_on_hub,
+                                       const Fetch& fetch, const Obtain& obtain) {
+  Fetch checked = fetch;
+  checked.make_room = [&](const Path& target, uint64_t missing) {
+    return make_room(model, target, missing, fetch.in_use);
+  };
+  if (max_bytes_ == 0 || !is_on_hub || hub_.offline) return obtain(others_, checked);
+  HubSettings settings = hub_;
+  const Path& cache = settings.cache = cache_of(model);
+  settings.no_links = false;  // Copies would double the size.
+  Hub hub(settings);
+  Result<Path> obtained = obtain(hub, checked);
+  std::error_code ignored;
+  std::filesystem::last_write_time(cache, std::filesystem::file_time_type::clock::now(), ignored);
+  if (!obtained && obtained.error().code == Code::kDisk && !holds_any(cache, fetch.in_use))
+    std::filesystem::remove_all(cache, ignored);
+  return obtained;
 }
 
 // The options decide which files of a repository are needed, and the dtype does not.
@@ -78,39 +92,42 @@ Path DiskBudget::cache_of(const pb::ModelPin& model) const {
   return folder_ / sha256(key).hex().substr(0, kCacheNameDigits);
 }
 
-HubSettings DiskBudget::hub_for(const pb::ModelPin& model) const {
-  HubSettings settings = hub_;
-  settings.cache = cache_of(model);
-  settings.no_links = false;  // Copies would double the size.
-  return settings;
-}
-
-// `bytes` includes whatever is in `kept`, and the shared files of `model`.
-Status DiskBudget::make_room(uint64_t bytes, const Path& kept, const pb::ModelPin& model) const {
-  if (bytes > max_bytes_) {
-    return fail(Code::kDisk, "the model needs " + format_bytes(bytes) +
-                                 " of disk space, and this machine lends " +
-                                 format_bytes(max_bytes_) + " (--disk)");
+// `missing` bytes of `model` are about to be written below `target`.
+Status DiskBudget::make_room(const pb::ModelPin& model, const Path& target, uint64_t missing,
+                             const std::vector<Path>& in_use) {
+  const Path own = cache_of(model);
+  const uint64_t shared = others_.trim_shared(model, UINT64_MAX);
+  uint64_t removable = shared;
+  uint64_t needed = wire::shared_bytes_of(model) + (target == own ? missing : 0), loaded = 0;
+  std::vector<std::pair<Path, uint64_t>> unused;
+  for (const Path& cache : max_bytes_ > 0 ? caches_oldest_first(folder_) : std::vector<Path>()) {
+    const uint64_t bytes = bytes_in_tree(cache);
+    if (cache == own) {
+      needed += bytes;
+    } else if (holds_any(cache, in_use)) {
+      loaded += bytes;
+    } else {
+      removable += unused.emplace_back(cache, bytes).second;
+    }
   }
-  bytes += others_.trim_shared(model, max_bytes_ - bytes);
-  for (const Path& cache : caches_newest_first(folder_)) {
-    if (cache == kept) continue;
-    bytes += bytes_in_tree(cache);
+  const uint64_t limit = max_bytes_ > 0 ? max_bytes_ : UINT64_MAX;
+  if (needed + loaded > limit) {
+    return fail(Code::kDisk, "the model needs " + format_bytes(needed) +
+                                 " of disk space, and this machine lends " + format_bytes(limit) +
+                                 " (--disk)");
+  }
+  const uint64_t room = room_for_downloads(target);
+  if (excess_over(room, missing) > removable) return fail(no_room_error(missing, room + removable));
+  uint64_t excess =
+      std::max(excess_over(room, missing), excess_over(limit, needed + loaded + removable));
+  for (const auto& [cache, bytes] : unused) {
+    if (excess == 0) break;
     std::error_code ignored;
-    if (bytes > max_bytes_) std::filesystem::remove_all(cache, ignored);
+    std::filesystem::remove_all(cache, ignored);
+    excess = excess_over(bytes, excess);
   }
+  others_.trim_shared(model, excess_over(excess, shared));
   return {};
-}
-
-// Marks the model as used now, and applies the limit to what has really arrived.
-Result<Path> DiskBudget::account(const pb::ModelPin& model, Result<Path> obtained) const {
-  const Path cache = cache_of(model);
-  std::error_code ignored;
-  std::filesystem::last_write_time(cache, std::filesystem::file_time_type::clock::now(), ignored);
-  const Status fits = make_room(bytes_in_tree(cache) + wire::shared_bytes_of(model), cache, model);
-  if (fits) return obtained;
-  std::filesystem::remove_all(cache, ignored);
-  return fail(fits.error());
 }
 
 }  // namespace muster::io

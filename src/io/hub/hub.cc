@@ -95,24 +95,36 @@ Status Hub::download_all(const Wanted& wanted, const HubListing& listing, const 
     return download_file(client_, cache_, wanted.at, file, count,
                          worker_call(own, kMaxRateLimitWait));
   };
-  const std::vector<std::string>& names = listing.layout.files;
-  for (const std::string& name : names) report.expect(listing.files.at(name).bytes);
-  for (size_t i = 0; i + 1 < names.size(); ++i) {
-    MUSTER_TRY_STATUS(download(listing.files.at(names[i]), progress, fetch));
-    report.finish_file(listing.files.at(names[i]).bytes);
+  const auto download_one = [&](const HubFile& file) -> Status {
+    MUSTER_TRY_STATUS(download(file, progress, fetch));
+    report.finish_file(file.bytes);
+    return {};
+  };
+  // Only the index tells which shards are needed, and so how much room.
+  const host::ModelLayout& layout = listing.layout;
+  if (layout.is_sharded()) {
+    const HubFile& index = listing.files.at(layout.weights);
+    MUSTER_TRY_STATUS(cache_.make_room(wanted.at, {index}, fetch));
+    MUSTER_TRY_STATUS(download(
+        index, [](uint64_t) {}, fetch));
   }
-  const auto used = used_shards(cache_.snapshot(wanted.at) / wanted.choice.folder, listing.layout);
+  const auto used = used_shards(cache_.snapshot(wanted.at) / wanted.choice.folder, layout);
   if (!used) return fail(used.error().in(wanted.at.name));
   std::vector<HubFile> shards;
-  for (const std::string& name : *used)
-    report.expect(shards.emplace_back(listing.files.at(name)).bytes);
+  for (const std::string& name : *used) shards.push_back(listing.files.at(name));
+  std::vector<HubFile> all = shards;
+  for (const std::string& name : layout.files) all.push_back(listing.files.at(name));
+  MUSTER_TRY_STATUS(cache_.make_room(wanted.at, all, fetch));
+  for (const HubFile& file : all) report.expect(file.bytes);
+  for (size_t i = shards.size(); i + 1 < all.size(); ++i) MUSTER_TRY_STATUS(download_one(all[i]));
   MUSTER_TRY_STATUS(download_in_parallel(shards, download, progress, fetch));
   for (const HubFile& shard : shards) report.finish_file(shard.bytes);
-  return download(listing.files.at(names.back()), progress, fetch);
+  return download_one(all.back());
 }
 
 // A failure is ignored, because this job does not need the files and the cache may be read-only.
 void Hub::download_extras(const Wanted& wanted, const HubListing& listing, const HubCall& call) {
+  if (!cache_.make_room(wanted.at, listing.extras, call.fetch)) return;
   for (const HubFile& file : listing.extras)
     (void)download_file(
         client_, cache_, wanted.at, file, [](uint64_t) {}, call);

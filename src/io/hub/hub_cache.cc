@@ -12,6 +12,7 @@
 #include "eval/model_name.h"
 #include "io/file_state.h"
 #include "io/hub/file_progress.h"
+#include "io/hub/partial_blob.h"
 
 namespace muster::io {
 namespace {
@@ -113,6 +114,21 @@ void HubCache::keep_tree(const HubCommit& at, const std::string& folder, const J
   std::error_code error;
   const Path file = tree_file(at, folder);
   if (!std::filesystem::exists(file, error)) write_if_possible(file, tree.dump());
+}
+
+Status HubCache::make_room(const HubCommit& at, const std::vector<HubFile>& files,
+                           const Fetch& fetch) const {
+  uint64_t missing = 0;
+  std::set<std::string> counted;  // Equal files share a blob.
+  for (const HubFile& file : files) {
+    std::error_code error;
+    if (std::filesystem::file_size(snapshot(at) / file.path, error) == file.bytes) continue;
+    if (no_links_) missing += file.bytes;
+    const Path own = blob(at.name, file);
+    if (counted.insert(file.hash).second && std::filesystem::file_size(own, error) != file.bytes)
+      missing += file.bytes - std::min(file.bytes, partial_bytes(own));
+  }
+  return fetch.make_room(root_, missing);
 }
 
 Status HubCache::prepare(const HubCommit& at, const HubFile& file) const {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/file.h"
 #include "base/json.h"
@@ -51,6 +52,9 @@ class HubCache {
   [[nodiscard]] std::optional<Json> kept_tree(const HubCommit& at, const std::string& folder) const;
   void keep_tree(const HubCommit& at, const std::string& folder, const Json& tree) const;
 
+  // Calls `fetch.make_room` with what the cache lacks of these files. It reads none of them.
+  [[nodiscard]] Status make_room(const HubCommit& at, const std::vector<HubFile>& files,
+                                 const Fetch& fetch) const;
   // Creates the folders for a file's blob, link and lock.
   [[nodiscard]] Status prepare(const HubCommit& at, const HubFile& file) const;
   // Points the snapshot's entry at the blob. Copies it on a file system without links.

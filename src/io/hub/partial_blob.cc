@@ -99,6 +99,7 @@ Status PartialBlob::write(uint64_t offset, std::string_view piece) {
     return fail(blob_error(path_));
   }
   size_ = offset;
+  MUSTER_TRY_STATUS(room_.take(piece.size()));
   while (!piece.empty()) {
     const ssize_t written = ::pwrite(fd_, piece.data(), piece.size(), static_cast<off_t>(size_));
     if (written < 0 && errno == EINTR) continue;

@@ -18,7 +18,7 @@ namespace muster::io {
 // it publishes it.
 class PartialBlob {
  public:
-  explicit PartialBlob(Path blob) : blob_(std::move(blob)) {}
+  explicit PartialBlob(Path blob) : blob_(std::move(blob)), room_(blob_.parent_path()) {}
   PartialBlob(const PartialBlob&) = delete;
   PartialBlob& operator=(const PartialBlob&) = delete;
   // Pauses a download that was neither published nor discarded.
@@ -42,6 +42,7 @@ class PartialBlob {
   void close();
 
   Path blob_, path_;
+  RoomWatch room_;
   int fd_ = -1;
   uint64_t size_ = 0;
 };

@@ -190,6 +190,7 @@ Result<DataSets::Snapshot> DataSets::download(const eval::Split& split) {
     return fail(Code::kUnsupported, split_title(split) + ": its files have " +
                                         std::to_string(bytes) + " bytes; the limit is 1 GiB");
   }
+  MUSTER_TRY_STATUS(cache_.make_room(at, files, hub_call(kMaxDataRateLimitWait).fetch));
   for (const HubFile& file : files) {
     MUSTER_TRY_STATUS(download_file(
         client_, cache_, at, file, [](uint64_t) {}, hub_call(kMaxDataRateLimitWait)));

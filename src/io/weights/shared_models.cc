@@ -6,7 +6,7 @@
 #include <cstring>
 #include <thread>
 
-#include "base/byte_size.h"
+#include "base/disk/file_system.h"
 #include "io/hub/file_progress.h"
 #include "io/hub/hub_cache.h"
 #include "io/weights/partial_file.h"
@@ -75,12 +75,7 @@ SharedModels::SharedModels(ModelSource& others, ChunkSource& server, Path folder
 }
 
 Result<Path> SharedModels::obtain(const pb::ModelPin& model, const Fetch& fetch) {
-  if (!model.has_shared()) {
-    auto obtained = others_.obtain(model, fetch);
-    if (obtained || obtained.error().code != Code::kDisk || downloads_.empty()) return obtained;
-    trim_shared(model, 0);  // The kept weights may have filled the disk.
-    return others_.obtain(model, fetch);
-  }
+  if (!model.has_shared()) return others_.obtain(model, fetch);
   MUSTER_TRY_STATUS(wire::check_shared(model));
   if (auto local = others_.obtain(model, fetch)) return local;
   MUSTER_TRY(const Path folder, download(model, wire::kSharedModel, fetch));
@@ -107,7 +102,7 @@ void SharedModels::release(const pb::ModelPin& model) {
   others_.release(model);
   const auto download = downloads_.extract(wire::shared_files_id(model));
   std::error_code ignored;
-  if (!download.empty()) std::filesystem::remove_all(download.mapped().folder, ignored);
+  if (!download.empty()) std::filesystem::remove_all(download.mapped(), ignored);
   if (downloads_.empty()) clear();
 }
 
@@ -116,12 +111,12 @@ uint64_t SharedModels::trim_shared(const pb::ModelPin& model, uint64_t max_bytes
   uint64_t left = 0;
   std::erase_if(downloads_, [&](const auto& entry) {
     if (entry.first == spared) return false;
-    if (entry.second.bytes <= max_bytes - left) {
-      left += entry.second.bytes;
+    if (const uint64_t bytes = bytes_in_tree(entry.second); bytes <= max_bytes - left) {
+      left += bytes;
       return false;
     }
     std::error_code ignored;
-    std::filesystem::remove_all(entry.second.folder, ignored);
+    std::filesystem::remove_all(entry.second, ignored);
     return true;
   });
   return left;
@@ -137,19 +132,8 @@ Result<Path> SharedModels::prepare_folder(const pb::ModelPin& model) {
   if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST) {
     return fail(worker_disk_error(std::strerror(errno)));
   }
-  const Download fresh{folder_ / random_suffix(), wire::shared_bytes_of(model)};
-  return downloads_.try_emplace(wire::shared_files_id(model), fresh).first->second.folder;
-}
-
-Status SharedModels::make_room(const pb::ModelPin& model, uint64_t bytes) {
-  for (uint64_t kept = trim_shared(model, UINT64_MAX);; kept = trim_shared(model, kept - 1)) {
-    std::error_code error;
-    const uint64_t available = std::filesystem::space(folder_, error).available;
-    if (error || bytes <= available) return {};
-    if (bytes - available <= kept) continue;
-    return fail(worker_disk_error("they need " + format_bytes(bytes) +
-                                  " of disk space, and it has " + format_bytes(available + kept)));
-  }
+  return downloads_.try_emplace(wire::shared_files_id(model), folder_ / random_suffix())
+      .first->second;
 }
 
 Result<Path> SharedModels::download(const pb::ModelPin& model, std::string_view part,
@@ -162,7 +146,7 @@ Result<Path> SharedModels::download(const pb::ModelPin& model, std::string_view 
     total += file.bytes();
     done += std::min(file.bytes(), size_or_zero(target) + size_or_zero(partial_path(target)));
   }
-  MUSTER_TRY_STATUS(make_room(model, total - done));
+  MUSTER_TRY_STATUS(fetch.make_room(folder, total - done));
   Meter meter(fetch, done, total);
   Status downloaded;
   for (const pb::SharedFile& file : model.shared().files()) {
@@ -191,9 +175,11 @@ Status SharedModels::download_file(const Path& folder, const pb::SharedFile& fil
     MUSTER_TRY_STATUS(resuming.at(partial.hashed()));
     is_hashed = *caught_up;
   }
+  RoomWatch room(folder);
   while (!partial.is_whole()) {
     MUSTER_TRY(const std::string data, read_patiently(file, partial.received(), fetch));
     if (data.empty()) break;
+    MUSTER_TRY_STATUS(room.take(data.size()));
     const Status appended = partial.append(data);
     if (!appended) return fail(worker_disk_error(appended.error().message));
     meter.add(data.size());

@@ -54,7 +54,6 @@ class SharedModels final : public ModelSource {
   class Meter;
   Result<Path> download(const pb::ModelPin& model, std::string_view part, const Fetch& fetch);
   Result<Path> prepare_folder(const pb::ModelPin& model);
-  Status make_room(const pb::ModelPin& model, uint64_t bytes);
   Status download_file(const Path& folder, const pb::SharedFile& file, Meter& meter,
                        const Fetch& fetch);
   Result<std::string> read_patiently(const pb::SharedFile& file, uint64_t offset,
@@ -65,11 +64,7 @@ class SharedModels final : public ModelSource {
   ChunkSource& server_;
   const Path folder_;
   const Retry retry_;
-  struct Download {
-    Path folder;
-    uint64_t bytes = 0;  // When it is complete.
-  };
-  std::map<std::string, Download> downloads_;  // By wire::shared_files_id().
+  std::map<std::string, Path> downloads_;  // By wire::shared_files_id().
 };
 
 }  // namespace muster::io

@@ -37,14 +37,6 @@ class FullDisk(PoolTest):
         self.assertEqual(status["copies"], 1)
         self.assertEqual([m["state"] for m in status["machines"] if "cannot store" in m["reason"]], ["idle"])
 
-    def small_disk(self, size="8m"):
-        state = self.path("small")
-        os.mkdir(state)
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "muster-test", state], capture_output=True).returncode != 0:
-            self.skipTest("no small disk can be mounted here")
-        self.addCleanup(subprocess.run, ["umount", "--lazy", state], check=True)
-        return state
-
     def fill(self, state):
         with self.assertRaises(OSError), open(os.path.join(state, "filler"), "wb", buffering=0) as filler:
             while True:

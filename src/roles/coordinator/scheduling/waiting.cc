@@ -121,10 +121,12 @@ const Error* nobody_has_the_model(const Situation& s) {
   for (const auto& [name, entry] : s.machines.backoffs().all()) {
     has_hope |= entry.why.cause == Cause::kYielding;
     if (entry.why.code == Code::kNotFound) missing = &entry.why;
+    const bool declines = entry.why.code == Code::kDisk || entry.why.cause == Cause::kHubAllowance;
     // Nor has whoever says that it has it, and answers nothing.
-    const bool is_final = entry.why.code == Code::kNotFound || entry.why.code == Code::kFailed;
+    const bool is_final =
+        declines || entry.why.code == Code::kNotFound || entry.why.code == Code::kFailed;
     has_hope |= !is_final && (entry.why.code == Code::kUnavailable || entry.times < kMostAttempts);
-    if (entry.times >= kMostAttempts) cannot = &entry.why;
+    if (declines || entry.times >= kMostAttempts) cannot = &entry.why;
   }
   if (has_hope) return nullptr;
   return missing != nullptr ? missing : cannot;
