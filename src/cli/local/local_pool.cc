@@ -99,7 +99,8 @@ Status LocalPool::start_part(const std::string& name, std::vector<std::string> a
 Status LocalPool::start_server() {
   MUSTER_TRY(const dial::ReservedPort reserved, dial::reserve_port());
   port_ = options_.listen.port > 0 ? options_.listen.port : reserved.number;
-  std::vector<std::string> arguments = {"server", "--storage_nodes=1", "--log_level=error"};
+  std::vector<std::string> arguments = {"server", "--of_local_run", "--storage_nodes=1",
+                                        "--log_level=error"};
   arguments.insert(arguments.end(), options_.server_flags.begin(), options_.server_flags.end());
   MUSTER_TRY_STATUS(start_part("server", std::move(arguments)));
   DaemonProcess& server = *parts_.back().process;

@@ -26,7 +26,9 @@ namespace muster::cli {
 class LocalPool {
  public:
   struct Options {
-    Path folder;  // Private to the user. If it holds an earlier pool, that pool's jobs continue.
+    // Private to the user. If it holds an earlier pool, a job of that continues when it is
+    // submitted.
+    Path folder;
     std::vector<std::string> server_flags, node_flags, coordinator_flags, worker_flags;
     std::map<std::string, std::string> variables, worker_variables;
     Address listen{"127.0.0.1", 0};  // It must include 127.0.0.1. Port 0 selects a free one.

@@ -321,7 +321,10 @@ void Calls::accept_as(Instant now, const pb::Envelope& call, const std::string& 
                       wire::is_submitter(researcher_of(acting_holder(call)), *latest);
   if (is_private && !submit.request().is_private() && !is_own)
     return accept_as(now, call, next_job_id(id), nullptr, effects);
-  if (job != nullptr) return attach(call, job->row, effects);
+  if (job != nullptr) {
+    if (!submit.check_only()) parts_.jobs.wake(id);
+    return attach(call, job->row, effects);
+  }
   if (latest != nullptr && (began(*latest, submit) || stands_for(pool_, *latest, submit.request())))
     return attach(call, *latest, effects);
   const pb::ModelPin pin = pin_for_tasks(submit.request());

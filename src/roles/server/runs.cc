@@ -68,7 +68,7 @@ void Runs::note_restart(Instant now, const std::optional<pb::Outage>& outage, Ef
 void Runs::assign(Instant now, Effects& effects) {
   for (const std::string& id : parts_.jobs.live()) {
     const JobTable::Job& job = parts_.jobs.at(id);
-    if (job.is_writing || job.is_queued()) continue;
+    if (job.is_writing || job.is_queued() || job.is_dormant) continue;
     if (!job.row.coordinator().empty()) {
       if (!job.tenure.is_heard()) say_again(now, job, effects);
       continue;

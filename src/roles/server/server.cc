@@ -69,7 +69,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
   for (pb::Sighting& row : state.sightings) sightings_.restore(std::move(row));
   for (CountedRun& run : state.counted) limits_.restore(std::move(run));
   for (pb::TokenRow& row : state.tokens) tokens_.restore(std::move(row));
-  for (pb::JobRow& row : state.live) jobs_.restore(std::move(row));
+  for (pb::JobRow& row : state.live) jobs_.restore(std::move(row), options_.serves_one_command);
   for (pb::Reason& reason : state.reasons) {
     if (jobs_.find(reason.job()) != nullptr) reasons_.restore(std::move(reason));
   }
@@ -302,6 +302,7 @@ void Server::on_clock_set(Instant now, int64_t now_ms) {
 void Server::advance_queue(Instant now, Effects& effects) {
   const bool is_due = std::ranges::any_of(jobs_.all(), [&](const auto& entry) {
     const JobTable::Job& job = entry.second;
+    if (job.is_dormant) return false;
     return job.is_queued() ? now >= queue_due_ : job.row.run() > 0 && !job.is_admitted();
   });
   if (!is_due) return;
@@ -309,7 +310,7 @@ void Server::advance_queue(Instant now, Effects& effects) {
   auto reasons = queued_jobs(situation());
   for (const std::string& id : jobs_.live()) {
     const JobTable::Job& job = jobs_.at(id);
-    if (job.is_admitted() || !jobs_.set_queued(id, reasons[id])) continue;
+    if (job.is_dormant || job.is_admitted() || !jobs_.set_queued(id, reasons[id])) continue;
     watchers_.tell(job.row, "", effects);
     const bool needs_mail = reasons[id].cause != Cause::kQueued;
     notices_.note_reason(now, start_.unix_ms(now), job.row, needs_mail ? job.row.reason() : "");

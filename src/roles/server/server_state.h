@@ -34,6 +34,8 @@ struct ServerOptions {
   // The pool came with one worker. Jobs wait for a second one only after another has joined.
   bool has_own_worker = false;
   std::optional<pb::Outage> outage{};  // The time since the previous server ended, if it is known.
+  // The pool serves one command. An earlier server's jobs go on only if they are submitted again.
+  bool serves_one_command = false;
 };
 
 // What the server had written when it stopped. A new pool starts with nothing.

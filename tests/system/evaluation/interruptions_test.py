@@ -90,6 +90,22 @@ class Interruptions(PoolTest):
         self.assertLessEqual(self.computed(), ITEMS - stored)
         self.assertEqual((self.states(), self.folders()), (["done"], []))
 
+    def test_an_edited_run_leaves_the_abandoned_job_alone_and_keeps_its_answers(self) -> None:
+        model = shutil.copytree(NEOX, self.path("model"))
+        self.job = ("--llm_name", model, *self.job[2:])
+        run, stored = self.run_partly("--local")
+        run.stop(signal.SIGINT)
+        self.release_engine()
+        config = Path(model, "config.json")
+        original = config.read_text()
+        config.write_text(original + "\n")
+        self.succeed("run", *self.job, "--local")
+        self.assertEqual((self.computed(), self.folders()), (ITEMS, []))
+        self.write("engine/scored", "")
+        config.write_text(original)
+        self.succeed("run", *self.job, "--local")
+        self.assertTrue(0 < self.computed() <= ITEMS - stored, self.computed())
+
     def test_an_added_task_reuses_the_answers_and_force_does_not(self) -> None:
         run, stored = self.run_partly("--local")
         run.stop(signal.SIGKILL)

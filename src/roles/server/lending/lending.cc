@@ -324,8 +324,8 @@ bool will_want_machines(const Situation& pool, const pb::JobRow& job) {
 std::map<std::string, JobRows> jobs_by_researcher(const Situation& pool) {
   std::map<std::string, JobRows> all;
   for (const std::string& id : pool.jobs.live()) {
-    const pb::JobRow& row = pool.jobs.at(id).row;
-    all[key_of(row.researcher())].push_back(&row);
+    const JobTable::Job& job = pool.jobs.at(id);
+    if (!job.is_dormant) all[key_of(job.row.researcher())].push_back(&job.row);
   }
   for (auto& [researcher, jobs] : all)
     std::ranges::stable_sort(jobs, {}, &pb::JobRow::accepted_at_ms);

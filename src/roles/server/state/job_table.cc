@@ -12,8 +12,9 @@
 
 namespace muster::roles::server {
 
-void JobTable::restore(pb::JobRow row) {
+void JobTable::restore(pb::JobRow row, bool is_dormant) {
   Job& job = jobs_[row.job()];
+  job.is_dormant = is_dormant;
   job.tenure = Tenure(row.coordinator());
   live_.insert(row.job());
   row.clear_coordinator();

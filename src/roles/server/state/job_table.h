@@ -51,6 +51,9 @@ class JobTable {
     Instant checkpoint_due{};  // Zero until the first timeline is reported.
     enum class Turn { kUndecided, kQueued, kAdmitted };
     Turn turn = Turn::kUndecided;
+    // It keeps its records, but gets neither a coordinator nor machines until it is submitted
+    // again.
+    bool is_dormant = false;
 
     // See lending/job_queue.h. A queued job's row has the reason, which is not written.
     [[nodiscard]] bool is_queued() const { return turn == Turn::kQueued; }
@@ -62,7 +65,8 @@ class JobTable {
   explicit JobTable(WriteIds& ids) : pending_(ids) {}
   // Goes on, as it was written by a server before. Whoever had the job starts again under a new
   // epoch.
-  void restore(pb::JobRow row);
+  void restore(pb::JobRow row, bool is_dormant = false);
+  void wake(const std::string& id) { jobs_.at(id).is_dormant = false; }
 
   // ---- What is there.
 
