@@ -1,16 +1,40 @@
 #include "apps/hub_download.h"
 
 #include <chrono>
+#include <mutex>
 
 #include "cli/jobs/arithmetic.h"
+#include "cli/local/local_run.h"
+#include "cli/output/run_note.h"
 #include "io/hub/hub.h"
 
 namespace muster::apps {
+namespace {
+
+Result<io::HubSettings> hub_settings_of_command(const std::string& proxy) {
+  MUSTER_TRY(auto settings, io::HubSettings::from_environment());
+  settings.proxy = proxy;
+  set_hub_outage_rule(cli::hub_outage_rule(), settings);
+  return settings;
+}
+
+}  // namespace
+
+void set_hub_outage_rule(const std::string& rule, io::HubSettings& settings) {
+  using OnOutage = io::HubSettings::OnOutage;
+  settings.on_outage = rule == cli::kUseHubCache    ? OnOutage::kUseCache
+                       : rule == cli::kNameHubCache ? OnOutage::kNameCache
+                                                    : OnOutage::kFail;
+  settings.on_warning = [](const std::string& warning) {
+    static std::mutex mutex;
+    const std::scoped_lock lock(mutex);
+    cli::print_run_note("warning: " + warning);
+  };
+}
 
 Result<client::LocalModel> download_from_hub(const pb::JobRequest& request,
                                              const std::string& proxy, const client::Say& say) {
-  MUSTER_TRY(auto settings, io::HubSettings::from_environment());
-  settings.proxy = proxy;
+  MUSTER_TRY(const auto settings, hub_settings_of_command(proxy));
   io::Hub hub(settings);
   std::chrono::steady_clock::time_point next_line;
   const auto say_now_and_then = [&](const std::string& progress) {
@@ -42,8 +66,8 @@ Result<client::LocalModel> download_from_hub(const pb::JobRequest& request,
 }
 
 Result<pb::ModelPin> pin_on_hub(const pb::JobRequest& request, const std::string& proxy) {
-  MUSTER_TRY(auto settings, io::HubSettings::from_environment());
-  settings.proxy = proxy;
+  MUSTER_TRY(auto settings, hub_settings_of_command(proxy));
+  settings.on_warning = [](const std::string&) {};  // The coordinator pins it again, and warns.
   io::Hub hub(settings);
   return hub.pin(request, [] { return false; });
 }

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include "client/weights_sharing.h"
+#include "io/hub/hub_settings.h"
 
 namespace muster::apps {
 
@@ -17,5 +18,8 @@ Result<pb::ModelPin> pin_on_hub(const pb::JobRequest& request, const std::string
 // Lets the commands of `app` find a repository's only GGUF model, with the same settings and the
 // command's --proxy. `app` must outlive them.
 void find_gguf_models_on_hub(const CLI::App& app);
+
+// `rule` is a value of cli::hub_outage_rule(). Warnings go to stderr, each once.
+void set_hub_outage_rule(const std::string& rule, io::HubSettings& settings);
 
 }  // namespace muster::apps

@@ -5,6 +5,7 @@
 #include "apps/daemon/data_source.h"
 #include "apps/daemon/hardware.h"
 #include "apps/daemon/node.h"
+#include "apps/hub_download.h"
 #include "cli/flags/server_address.h"
 #include "eval/bundle.h"
 #include "host/lm_eval/lm_eval.h"
@@ -23,6 +24,7 @@ struct CoordinatorOptions {
   DrainFlag drain;
   cli::DataFlags data;
   bool caches_replies = false;
+  std::string hub_outage;
 };
 
 std::vector<pb::Feature> missing_coordinator_features(const host::LmEvalSettings& lm_eval) {
@@ -39,6 +41,7 @@ Status coordinate(const CoordinatorOptions& options) {
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
+  set_hub_outage_rule(options.hub_outage, hub);
   MUSTER_TRY(auto local_data, data_settings(options.data));
   io::DataSets data(hub, std::move(local_data));
   if (!options.data.irt_file.empty()) {  // Later, a wrong file would only cost jobs their estimate.
@@ -84,6 +87,7 @@ void add_coordinator_command(CLI::App& app, cli::Commands& commands) {
   cli::add_irt_file_flag(*command, options->data);
   add_daemon_flags(*command, options->daemon);
   command->add_flag("--cache_replies", options->caches_replies)->group("");
+  command->add_option("--hub_outage", options->hub_outage)->group("");
   command->footer("Example:\n  muster coordinator --ip 127.0.0.1 --port 30000");
   commands["coordinator"] = [options] {
     return told_in_log(options->daemon, "coordinator", coordinate(*options));

@@ -158,6 +158,8 @@ Status work(WorkerOptions options) {
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
+  // The job has its commit by then, so no warning is due.
+  if (options.is_local) hub.on_outage = io::HubSettings::OnOutage::kUseCache;
   MUSTER_TRY(const auto node,
              Node::begin(options.daemon, server, pb::POOL_ROLE_WORKER, options.owner));
   if (options.is_local) spdlog::set_pattern(std::string(cli::erase_progress()) + "muster: %v");

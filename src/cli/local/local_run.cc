@@ -139,6 +139,7 @@ Status submit_to_own_pool(LocalPool::Options options,
     options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
     options.coordinator_flags.emplace_back("--cache_replies");
   }
+  options.coordinator_flags.push_back("--hub_outage=" + hub_outage_rule());
   // vLLM then runs a model that is too noisy to vote with.
   if (computes_alone()) options.worker_variables["MUSTER_NO_CROSS_CHECK"] = "1";
   const bool uses_slurm = options.uses_slurm;
@@ -391,6 +392,11 @@ bool runs_are_kept() {
 bool computes_alone() { return own_pool.kind == kLocalKind || own_pool.kind == kOneSlurmJobKind; }
 
 bool runs_locally() { return !own_pool.kind.empty(); }
+
+std::string hub_outage_rule() {
+  if (!runs_locally()) return "";
+  return is_interactive() && ::isatty(STDERR_FILENO) == 1 ? kUseHubCache : kNameHubCache;
+}
 
 const std::string& own_pool_device() { return own_pool.device; }
 

@@ -79,6 +79,10 @@ bool runs_are_kept();
 bool computes_alone();
 // Whether this process submits to its own pool, whose jobs stop when it exits.
 bool runs_locally();
+// What this command does with a cached revision that the Hub cannot confirm. Only a person sees a
+// warning, so a pipe or CI gets an error that names the cache. Empty for a shared pool.
+std::string hub_outage_rule();
+constexpr const char *kUseHubCache = "use_cache", *kNameHubCache = "name_cache";
 // The kind of device that the workers of that pool have: "auto", "cpu" or "cuda".
 const std::string& own_pool_device();
 // Fails for a job that waits for a better machine, since none can join this process's own pool.

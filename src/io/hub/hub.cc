@@ -8,6 +8,7 @@
 #include "eval/model_name.h"
 #include "host/model/model_directory.h"
 #include "io/hub/hub_download.h"
+#include "io/hub/hub_response.h"
 #include "io/hub/parallel_download.h"
 
 namespace muster::io {
@@ -70,7 +71,7 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
     return fail(Code::kUnsupported,
                 printable(at.name + "@" + at.commit, 200) + ": not a valid Hub name and commit");
   }
-  if (offline_) {
+  if (settings_.offline) {
     MUSTER_TRY_STATUS(check_offline(wanted, fetch));
     return cache_.snapshot(at);
   }
@@ -78,6 +79,10 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
   const auto max_wait = was_complete ? std::chrono::minutes(0) : kMaxRateLimitWait;
   const auto tree = client_.tree(at, wanted.choice.folder, worker_call(fetch, max_wait));
   if (!tree && tree.error().code == Code::kTryLater && was_complete) return cache_.snapshot(at);
+  // Another tool may have filled the cache, and then there is no listing to compare it with.
+  if (!tree && is_hub_outage(tree.error()) &&
+      settings_.on_outage == HubSettings::OnOutage::kUseCache && check_offline(wanted, fetch))
+    return cache_.snapshot(at);
   if (!tree) return fail(tree.error());
   MUSTER_TRY(const HubListing listing, client_.listing_of(at, *tree, wanted.choice));
   MUSTER_TRY_STATUS(download_all(wanted, listing, fetch));

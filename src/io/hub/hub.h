@@ -22,14 +22,15 @@ namespace muster::io {
 class Hub final : public ModelSource {
  public:
   explicit Hub(const HubSettings& settings)
-      : offline_(settings.offline),
+      : settings_(settings),
         client_(settings),
         cache_(settings.cache, settings.no_links),
-        pinner_(client_, cache_, settings.offline) {}
+        pinner_(client_, cache_, settings_) {}
 
   // Pins the model of a request, and the tokenizer and the adapter if they are on the Hub. For a
   // request with a directory_pin, returns that pin with those parts pinned. While the Hub is
   // unavailable, a commit that was pinned before or is in the cache can still be pinned.
+  // HubSettings::on_outage decides about a branch or a tag.
   //
   // kUnsupported or kDataLoss: there is no such model, or it cannot work on any machine.
   // kPermission: it is gated, or the token was rejected. kTryLater: the Hub is unavailable or
@@ -69,7 +70,7 @@ class Hub final : public ModelSource {
   void download_extras(const Wanted& wanted, const HubListing& listing, const HubCall& call);
   void record_revision(const Wanted& wanted, const HubCall& call) const;
 
-  const bool offline_;
+  const HubSettings settings_;
   HubClient client_;
   HubCache cache_;
   HubPinner pinner_;

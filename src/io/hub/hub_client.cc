@@ -13,6 +13,7 @@ namespace {
 
 constexpr size_t kMaxListedEntries = 100'000;
 constexpr int kMaxListingPages = 200;
+constexpr std::chrono::milliseconds kFirstLookupPause{250}, kLastLookupPause{2250};
 
 bool has_content(const HttpHead& head) { return head.status == 200 || head.status == 206; }
 
@@ -57,7 +58,7 @@ Result<HttpHead> HubClient::send(const Request& request, const std::string& toke
 Result<HttpHead> HubClient::get(const Request& request, const HubCall& call) const {
   RefusalContext context{.is_pinned = call.is_pinned,
                          .is_data_set = type_ == RepositoryType::kDataSet};
-  while (true) {
+  for (auto pause = kFirstLookupPause;;) {
     const std::string token = context.token_rejection ? "" : settings_.current_token();
     MUSTER_TRY(HttpHead head, send(request, token, call));
     if (has_content(head)) return head;
@@ -65,19 +66,22 @@ Result<HttpHead> HubClient::get(const Request& request, const HubCall& call) con
       context.token_rejection = printable(head.value("x-error-message"), 150);
       continue;
     }
+    // A download has its own retries, which go on while it makes progress.
+    if (head.status >= 500 && request.is_lookup && pause <= kLastLookupPause &&
+        std::chrono::steady_clock::now() + pause < call.wait_until) {
+      MUSTER_TRY_STATUS(wait_reporting(pause, "retrying after an error of the Hub", call.fetch));
+      pause *= 3;
+      continue;
+    }
     if (head.status != 429) {
+      context.is_anonymous = token.empty();
       const Error refusal = hub_refusal(head, request.what, context);
       const bool has_expired = refusal.code == Code::kPermission && settings_.has_expired_token();
       return fail(has_expired ? expired_token_error(request.what) : refusal);
     }
     const std::chrono::seconds delay = rate_limit_delay(head);
-    if (std::chrono::steady_clock::now() + delay > call.wait_until) {
-      return fail(
-          Error{.code = Code::kTryLater,
-                .message = request.what + ": the Hub's rate limit is reached; retry in " +
-                           std::to_string(delay.count()) + " s",
-                .retry_after_s = static_cast<uint32_t>(std::max<int64_t>(delay.count(), 1))});
-    }
+    if (std::chrono::steady_clock::now() + delay > call.wait_until)
+      return fail(rate_limit_error(head, request.what, /*is_anonymous=*/token.empty()));
     MUSTER_TRY_STATUS(wait_reporting(delay, "waiting for the Hub's rate limit", call.fetch));
   }
 }

@@ -15,10 +15,14 @@
 
 namespace muster::io {
 
+// A HubCall that may wait this long has time for all repetitions of a look-up after a 5xx.
+constexpr std::chrono::seconds kLookupRetryTime{5};
+
 // The circumstances of a request.
 struct HubCall {
   Fetch fetch;  // While the client waits, `say` gets a different text every second.
   // A rate limit that ends by this time is waited out. A longer one sets Error::retry_after_s.
+  // Until then, a look-up is also repeated up to 3 times after a 5xx.
   std::chrono::steady_clock::time_point wait_until;
   bool is_pinned = false;  // See RefusalContext.
 };

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <thread>
 
+#include "io/hub/hub_response.h"
 #include "io/hub/partial_blob.h"
 
 namespace muster::io {
@@ -89,8 +90,7 @@ struct BlobDownload {
     for (int fruitless = 0; partial.size() < file.bytes;) {
       Status attempt = request_rest(partial, renewed);
       if (attempt) continue;
-      if (attempt.error().code != Code::kTryLater) return attempt;
-      if (attempt.error().retry_after_s > 0) return attempt;  // Too long to wait out.
+      if (!is_hub_outage(attempt.error())) return attempt;
       fruitless = partial.size() > furthest ? 0 : fruitless + 1;
       if (fruitless == 0) renewed.wait_until = std::chrono::steady_clock::now() + max_wait;
       furthest = std::max(furthest, partial.size());

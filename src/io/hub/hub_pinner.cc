@@ -7,6 +7,7 @@
 #include "base/disk/digest_cache.h"
 #include "eval/gguf_name.h"
 #include "host/model/model_directory.h"
+#include "io/hub/hub_response.h"
 #include "wire/model/model_needs.h"
 
 namespace muster::io {
@@ -112,9 +113,9 @@ std::optional<HubPinner::Found> HubPinner::remembered(const HubCommit& at,
 }
 
 Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
+                                                const HubRevision& revision,
                                                 host::FileChoice choice,
                                                 const HubCall& call) const {
-  MUSTER_TRY(const HubRevision revision, client_.revision(asked.name, asked.revision, call));
   const HubCommit at{asked.name, revision.commit};
   // A GGUF header has up to 16 MB, and never changes within a commit.
   const auto known = choice.gguf.empty() ? std::nullopt : remembered(at, choice);
@@ -192,7 +193,7 @@ std::optional<std::string> HubPinner::cached_commit(const eval::ModelName& asked
 }
 
 std::optional<Json> HubPinner::whole_listing(const eval::ModelName& asked) const {
-  if (offline_) {
+  if (settings_.offline) {
     const std::optional<std::string> commit = cached_commit(asked);
     return commit ? cache_.kept_tree({asked.name, *commit}, kWholeTree) : std::nullopt;
   }
@@ -233,10 +234,30 @@ Result<HubPinner::Found> HubPinner::find_offline(const eval::ModelName& asked,
   return found;
 }
 
+Result<HubPinner::Found> HubPinner::find_unconfirmed(const eval::ModelName& asked,
+                                                     const host::FileChoice& choice,
+                                                     Error outage) const {
+  const std::optional<std::string> commit = cached_commit(asked);
+  if (settings_.on_outage == HubSettings::OnOutage::kFail || !is_hub_outage(outage) || !commit)
+    return fail(outage);
+  Result<Found> cached = find_in_cache({asked.name, *commit}, choice);
+  if (!cached) return fail(outage);
+  if (settings_.on_outage == HubSettings::OnOutage::kNameCache) {
+    outage.message +=
+        "; to use the cached revision " + *commit + ", which may be outdated, set HF_HUB_OFFLINE=1";
+    return fail(outage);
+  }
+  settings_.on_warning("the Hub is unavailable, so " + asked.name + "@" + asked.revision +
+                       " is the cached revision " + *commit + ", which may be outdated");
+  return cached;
+}
+
 Result<HubPinner::Found> HubPinner::find(const eval::ModelName& asked,
                                          const host::FileChoice& choice, const HubCall& call) {
-  if (offline_) return find_offline(asked, choice);
-  Result<Found> found = find_online(asked, choice, call);
+  if (settings_.offline) return find_offline(asked, choice);
+  const auto revision = client_.revision(asked.name, asked.revision, call);
+  Result<Found> found =
+      revision ? find_online(asked, *revision, choice, call) : fail(revision.error());
   if (found) {
     const std::lock_guard lock(mutex_);
     if (remembered_.size() >= kMaxRememberedPins) remembered_.erase(remembered_.begin());
@@ -244,8 +265,13 @@ Result<HubPinner::Found> HubPinner::find(const eval::ModelName& asked,
     kept.summary.gguf_header.reset();
     return found;
   }
+  if (found.error().code != Code::kTryLater) return found;
   // A branch may have moved, but a commit's files never change.
-  if (found.error().code != Code::kTryLater || !eval::is_commit(asked.revision)) return found;
+  if (!eval::is_commit(asked.revision)) {
+    // The cache is known to be outdated if the Hub has just named another commit.
+    const bool is_outdated = revision && revision->commit != cached_commit(asked);
+    return is_outdated ? found : find_unconfirmed(asked, choice, found.error());
+  }
   const HubCommit at{asked.name, asked.revision};
   if (auto known = remembered(at, choice)) return *std::move(known);
   Result<Found> cached = find_in_cache(at, choice);

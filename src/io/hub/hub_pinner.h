@@ -27,9 +27,9 @@ class HubPinner {
     std::string tagged_file;       // The GGUF file that a tag selected, relative to the subfolder.
   };
 
-  // `client` and `cache` outlive the object.
-  HubPinner(const HubClient& client, const HubCache& cache, bool offline)
-      : client_(client), cache_(cache), offline_(offline) {}
+  // The arguments outlive the object.
+  HubPinner(const HubClient& client, const HubCache& cache, const HubSettings& settings)
+      : client_(client), cache_(cache), settings_(settings) {}
 
   Result<pb::ModelPin> pin(const pb::JobRequest& request, const std::function<bool()>& stopped);
   // A summary that is found a second time lacks its gguf_header.
@@ -45,8 +45,10 @@ class HubPinner {
                   const HubCall& call);
   Result<Found> find(const eval::ModelName& asked, const host::FileChoice& choice,
                      const HubCall& call);
-  Result<Found> find_online(const eval::ModelName& asked, host::FileChoice choice,
-                            const HubCall& call) const;
+  Result<Found> find_online(const eval::ModelName& asked, const HubRevision& revision,
+                            host::FileChoice choice, const HubCall& call) const;
+  Result<Found> find_unconfirmed(const eval::ModelName& asked, const host::FileChoice& choice,
+                                 Error outage) const;
   [[nodiscard]] std::optional<Found> remembered(const HubCommit& at,
                                                 const host::FileChoice& choice) const;
   [[nodiscard]] std::optional<std::string> cached_commit(const eval::ModelName& asked) const;
@@ -56,7 +58,7 @@ class HubPinner {
 
   const HubClient& client_;
   const HubCache& cache_;
-  const bool offline_;
+  const HubSettings& settings_;
   mutable std::mutex mutex_;
   std::map<std::string, Found>
       remembered_;  // Bounded. It saves GGUF headers, and outlasts outages.

@@ -32,13 +32,25 @@ bool is_repository_unknown(const HttpHead& head) {
          head.value("x-error-message").starts_with("Invalid username or password");
 }
 
-// The data sets of built-in tasks are public, so no advice about tokens applies.
-Error data_set_refusal(const HttpHead& head, const std::string& what) {
-  const bool is_lasting = head.status == 401 || head.status == 403 || head.status == 404;
-  const std::string reason = printable(head.value("x-error-message"), 150);
-  return {is_lasting ? Code::kUnsupported : Code::kTryLater,
-          what + ": the Hub answered " + std::to_string(head.status) +
-              (reason.empty() ? "" : ", " + reason)};
+constexpr size_t kMaxExplanationBytes = 300;
+constexpr char kTokenAdvice[] = "set HF_TOKEN, which has a higher limit";
+
+// Such as "503, Service under maintenance".
+std::string status_with_explanation(const HttpHead& head) {
+  const std::string explanation = printable(head.value("x-error-message"), kMaxExplanationBytes);
+  return std::to_string(head.status) + (explanation.empty() ? "" : ", " + explanation);
+}
+
+// For a status without advice of its own.
+Error plain_refusal(Code code, const HttpHead& head, const std::string& what) {
+  return {code, what + ": the Hub answered " + status_with_explanation(head)};
+}
+
+Error allowance_error(const HttpHead& head, const std::string& what, bool is_anonymous) {
+  return {Code::kTryLater,
+          what + ": the Hub's download allowance is used up (" + status_with_explanation(head) +
+              ")" + (is_anonymous ? std::string("; ") + kTokenAdvice : ""),
+          Cause::kHubAllowance};
 }
 
 }  // namespace
@@ -46,10 +58,27 @@ Error data_set_refusal(const HttpHead& head, const std::string& what) {
 std::chrono::seconds rate_limit_delay(const HttpHead& head) {
   std::string limit = head.value("ratelimit");
   std::erase(limit, ' ');
-  std::optional<uint64_t> seconds = number_after(limit, ";t=");
+  std::optional<uint64_t> seconds;
+  if (number_after(limit, ";r=").value_or(0) == 0) seconds = number_after(limit, ";t=");
   if (!seconds) seconds = number_after(head.value("retry-after"), "");
   return std::chrono::seconds(
       std::clamp<uint64_t>(seconds.value_or(kDefaultDelaySeconds), 1, kMaxDelaySeconds));
+}
+
+Error rate_limit_error(const HttpHead& head, const std::string& what, bool is_anonymous) {
+  const auto delay = static_cast<uint32_t>(rate_limit_delay(head).count());
+  const std::string explanation = printable(head.value("x-error-message"), kMaxExplanationBytes);
+  return {.code = Code::kTryLater,
+          .message = what + ": the Hub's rate limit is reached" +
+                     (explanation.empty() ? "" : " (" + explanation + ")") + "; " +
+                     (is_anonymous ? std::string(kTokenAdvice) + ", or " : "") + "retry in " +
+                     std::to_string(delay) + " s",
+          .retry_after_s = delay};
+}
+
+bool is_hub_outage(const Error& error) {
+  return error.code == Code::kTryLater && error.retry_after_s == 0 &&
+         error.cause != Cause::kHubAllowance;
 }
 
 std::string next_page_query(const HttpHead& head) {
@@ -91,10 +120,14 @@ Error expired_token_error(const std::string& what) {
 }
 
 Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalContext& context) {
-  if (context.is_data_set) return data_set_refusal(head, what);
-  const std::string code = head.value("x-error-code"), status = std::to_string(head.status);
-  const std::string reason = printable(head.value("x-error-message"), 150);
+  if (head.status == 402) return allowance_error(head, what, context.is_anonymous);
+  const std::string code = head.value("x-error-code");
   const bool is_denied = head.status == 401 || head.status == 403;
+  // The data sets of built-in tasks are public, so no advice about tokens applies.
+  if (context.is_data_set) {
+    const bool is_lasting = is_denied || head.status == 404;
+    return plain_refusal(is_lasting ? Code::kUnsupported : Code::kTryLater, head, what);
+  }
   if (is_denied && context.token_rejection) {
     const std::string& why = *context.token_rejection;
     return {Code::kPermission,
@@ -113,11 +146,10 @@ Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalCo
                 kAccessAdvice};
   }
   if (is_denied || is_repository_unknown(head)) {
-    return {Code::kPermission, what + ": the Hub denies access (" + status +
-                                   (reason.empty() ? "" : ", " + reason) +
+    return {Code::kPermission, what + ": the Hub denies access (" + status_with_explanation(head) +
                                    "); for a private or gated model, " + kAccessAdvice};
   }
-  if (head.status != 404) return {Code::kTryLater, what + ": the Hub answered " + status};
+  if (head.status != 404) return plain_refusal(Code::kTryLater, head, what);
   const char* missing = code == "RevisionNotFound" ? "revision"
                         : code == "EntryNotFound"  ? "file or folder"
                                                    : "model or revision";

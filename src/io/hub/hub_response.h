@@ -12,8 +12,13 @@
 namespace muster::io {
 
 // How long to wait after a 429: from RateLimit ("api";r=0;t=55), else Retry-After in seconds, else
-// 10 s. Between 1 s and one hour.
+// 10 s. RateLimit's window counts only if it has no requests left. Between 1 s and one hour.
 std::chrono::seconds rate_limit_delay(const HttpHead& head);
+// kTryLater, with that delay.
+Error rate_limit_error(const HttpHead& head, const std::string& what, bool is_anonymous);
+
+// Whether the Hub could not be reached or has failed, rather than refused or limited the request.
+bool is_hub_outage(const Error& error);
 
 // The query of the next page, such as "?cursor=x"; empty on the last page. The link's host is
 // ignored, so that a mirror's listing stays on the mirror and the token goes nowhere else.
@@ -28,6 +33,7 @@ struct RefusalContext {
   // The Hub's reason for rejecting this machine's token, if the request was repeated without it.
   std::optional<std::string> token_rejection;
   bool is_data_set = false;
+  bool is_anonymous = false;
 };
 
 // The error for a status other than 200 and 206. kUnsupported: no such model, revision or file.

@@ -13,6 +13,7 @@ TEST(HubResponse, ARateLimitStatesItsEnd) {
       {{429, {{"ratelimit", R"("api";r=0;t=255)"}, {"retry-after", "7"}}}, 255},
       {{429, {{"ratelimit", R"("resolvers"; r=0; t=0)"}}}, 1},
       {{429, {{"retry-after", "7"}}}, 7},
+      {{429, {{"ratelimit", R"("api";r=41;t=255)"}, {"retry-after", "7"}}}, 7},
       {{429, {{"retry-after", "99999999"}}}, 3600},
       {{429, {{"retry-after", "Wed, 21 Oct 2026 07:28:00 GMT"}}}, 10},
       {{429, {}}, 10}};

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/file.h"
@@ -28,6 +30,15 @@ struct HubSettings {
   bool no_links = false;           // HF_HUB_DISABLE_SYMLINKS: snapshots hold copies.
   std::chrono::milliseconds lookup_deadline{
       20'000};  // For one answer about a model, not its files.
+  // What happens to a branch or a tag that is in the cache, while the Hub cannot confirm it.
+  enum class OnOutage : uint8_t {
+    kFail,       // A pool, which ranks its runs.
+    kNameCache,  // It fails, and the error says how to use the cache.
+    kUseCache,
+  };
+  OnOutage on_outage = OnOutage::kFail;
+  // With kUseCache, it gets a warning for each such revision. Any thread may call it.
+  std::function<void(const std::string&)> on_warning = [](const std::string&) {};
 
   // The token to send now. Reads `token_file`, if that is set.
   [[nodiscard]] std::string current_token() const;

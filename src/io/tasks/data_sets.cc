@@ -229,7 +229,7 @@ Result<HubCommit> DataSets::resolve(const eval::Split& split, const HubCall& cal
 }
 
 Result<Json> DataSets::list_at_once(const eval::Split& split) const {
-  const HubCall call = hub_call(std::chrono::seconds(0));
+  const HubCall call = hub_call(kLookupRetryTime);
   MUSTER_TRY(const HubCommit at, resolve(split, call));
   return client_.whole_tree(at, call);
 }
