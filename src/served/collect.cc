@@ -9,9 +9,11 @@
 #include <thread>
 #include <utility>
 
+#include "base/cause.h"
 #include "eval/thinking.h"
 #include "io/unix_time.h"
 #include "served/chat/reply_text.h"
+#include "served/chat/token_limit.h"
 #include "served/exchange.h"
 #include "wire/model/text_cuts.h"
 
@@ -30,6 +32,11 @@ milliseconds backoff_after(uint32_t attempts) {
 
 std::string with_status(const ServerError& error) {
   return error.status == 0 ? error.text : error.text + " (" + std::to_string(error.status) + ")";
+}
+
+bool is_refused(const Exchange& done) {
+  return done.error && done.error->place != ServerError::Place::kContent &&
+         (remedy_for(*done.error) == Remedy::kRefuse || may_be_invalid_request(*done.error));
 }
 
 std::string advice_on_key(const Endpoint& endpoint) {
@@ -123,6 +130,7 @@ class Collector {
 
  private:
   using Lock = std::unique_lock<std::mutex>;
+  enum class Purpose : uint8_t { kAnswer, kServerCheck, kLimitCheck };
 
   void work() {
     Lock lock(mutex_);
@@ -140,7 +148,8 @@ class Collector {
   // False: the collection has stopped. The caller has the slot in either case.
   bool take_slot(Lock& lock) {
     changed_.wait(lock, [this] {
-      return collected_.stop || active_ < (has_text_ ? static_cast<size_t>(window_) : 1);
+      return collected_.stop ||
+             active_ < (has_text_ && checks_ == 0 ? static_cast<size_t>(window_) : 1);
     });
     ++active_;
     return !collected_.stop;
@@ -155,21 +164,56 @@ class Collector {
     if (done.error && !collected_.stop &&
         (!has_text_ || ++failures_in_a_row_ >= kMaxFailuresInARow)) {
       const size_t known = dropped_.size();
+      ++checks_;
       check_server(request, lock);
       if (!collected_.stop && dropped_.size() > known) done = ask(request, dropped, lock);
+      if (!collected_.stop && is_refused(done)) check_token_limit(request, lock);
+      --checks_;
+      changed_.notify_all();
     }
     if (!done.error) watch_cuts(done.reply, request.generation);
     if (!done.error) return record(chats_.digests[index], std::move(done.reply), dropped);
     if (!collected_.stop) collected_.failures[chats_.digests[index]] = with_status(*done.error);
   }
 
-  // Stops the collection if a trivial request fails too. It may find further refused settings.
-  void check_server(eval::Request request, Lock& lock) {
-    failures_in_a_row_ = 0;
+  [[nodiscard]] eval::Request trivial_request(eval::Request request, uint32_t max_tokens) const {
     request.context = endpoint_.is_chat() ? R"([{"role":"user","content":"Hi"}])" : "Hi";
-    request.generation.max_tokens = kProbeTokens;
+    request.generation.max_tokens = max_tokens;
+    return request;
+  }
+
+  // Stops the collection if the server, which has just answered a trivial request, refuses that
+  // with the failed request's limit.
+  void check_token_limit(const eval::Request& failed, Lock& lock) {
+    const uint32_t limit = failed.generation.max_tokens;
+    if (limit <= highest_taken_limit_) return;
+    const auto ask_with = [&](uint32_t max_tokens) {
+      DroppedSettings dropped;
+      return ask(trivial_request(failed, max_tokens), dropped, lock, Purpose::kLimitCheck);
+    };
+    const Exchange done = ask_with(limit);
+    if (collected_.stop || !is_refused(done)) return;
+    bool is_certain = true;
+    const auto stated = find_stated_limit(done.error->text, limit, [&](uint32_t max_tokens) {
+      if (collected_.stop) return false;
+      const Exchange tried = ask_with(max_tokens);
+      is_certain &= !tried.error || is_refused(tried);
+      return !tried.error;
+    });
+    if (collected_.stop) return;
+    if (is_certain) collected_.stated_limit = stated;
+    stop({Code::kUnsupported,
+          endpoint_.url.authority() + " refuses a limit of " + std::to_string(limit) +
+              " tokens: " + with_status(*done.error),
+          Cause::kTokenLimit});
+  }
+
+  // Stops the collection if a trivial request fails too. It may find further refused settings.
+  void check_server(const eval::Request& failed, Lock& lock) {
+    failures_in_a_row_ = 0;
+    const eval::Request request = trivial_request(failed, kProbeTokens);
     DroppedSettings dropped;
-    Exchange done = ask(request, dropped, lock, /*may_retry=*/false);
+    Exchange done = ask(request, dropped, lock, Purpose::kServerCheck);
     // Ordinary values show whether the server refuses a setting, or only the user's value of it.
     eval::Request ordinary = request;
     ordinary.generation = with_ordinary_values(request.generation);
@@ -177,8 +221,8 @@ class Collector {
         chat_body(endpoint_, context_.dialect, ordinary, {}) !=
             chat_body(endpoint_, context_.dialect, request, {})) {
       const size_t known = dropped_.size();
-      ask(ordinary, dropped, lock, /*may_retry=*/false);
-      if (dropped_.size() > known) done = ask(request, dropped, lock, /*may_retry=*/false);
+      ask(ordinary, dropped, lock, Purpose::kServerCheck);
+      if (dropped_.size() > known) done = ask(request, dropped, lock, Purpose::kServerCheck);
     }
     if (done.error) stop(stop_error(endpoint_, *done.error));
   }
@@ -186,9 +230,9 @@ class Collector {
   // It waits, retries and drops unsupported settings. `dropped` is that of the last attempt. If the
   // request fails even so, the settings that it has dropped were not at fault, and return.
   Exchange ask(const eval::Request& request, DroppedSettings& dropped, Lock& lock,
-               bool may_retry = true) {
+               Purpose purpose = Purpose::kAnswer) {
     DroppedSettings blamed;
-    Exchange done = ask_until_final(request, dropped, blamed, lock, may_retry);
+    Exchange done = ask_until_final(request, dropped, blamed, lock, purpose);
     for (const std::string& field : blamed) {
       if (done.error) dropped_.erase(field);
     }
@@ -196,16 +240,18 @@ class Collector {
   }
 
   Exchange ask_until_final(const eval::Request& request, DroppedSettings& dropped,
-                           DroppedSettings& blamed, Lock& lock, bool may_retry) {
+                           DroppedSettings& blamed, Lock& lock, Purpose purpose) {
+    ExchangeContext context = context_;
+    context.ends_at_first_text = purpose == Purpose::kLimitCheck;
     uint32_t retries = 0, waits = 0;
     while (true) {
       dropped_.insert(blamed.begin(), blamed.end());
       dropped = dropped_;
       lock.unlock();
       const Json body = chat_body(endpoint_, context_.dialect, request, dropped);
-      Exchange done = send_chat(context_, body, request.generation);
+      Exchange done = send_chat(context, body, request.generation);
       lock.lock();
-      if (!done.error) accept(body);
+      if (!done.error) accept(body, request.generation);
       if (!done.error || collected_.stop) return done;
       const std::string field = unsupported_field(*done.error, body, request.generation);
       if (!field.empty() && !accepted_.contains(field)) {
@@ -215,7 +261,8 @@ class Collector {
       const Remedy remedy = remedy_for(*done.error);
       if (remedy == Remedy::kWait) {
         if (!slow_down(done, backoff_after(waits++), lock)) return done;
-      } else if (remedy == Remedy::kRetry && may_retry && retries < endpoint_.retries) {
+      } else if (remedy == Remedy::kRetry && purpose != Purpose::kServerCheck &&
+                 retries < endpoint_.retries) {
         if (!pause(std::min(kLongestBackoff, done.requested_wait.value_or(backoff_after(retries))),
                    lock))
           return done;
@@ -249,7 +296,8 @@ class Collector {
     return !stopped_.wait_for(lock, time, [this] { return collected_.stop.has_value(); });
   }
 
-  void accept(const Json& body) {
+  void accept(const Json& body, const eval::Generation& generation) {
+    highest_taken_limit_ = std::max(highest_taken_limit_, generation.max_tokens);
     for (const auto& entry : body.items()) accepted_.insert(entry.key());
     failures_in_a_row_ = 0;
     last_text_at_ = Clock::now();
@@ -329,6 +377,8 @@ class Collector {
   const Clock::time_point began_ = Clock::now();
   Clock::time_point lap_began_ = began_;
   size_t received_ = 0, next_ = 0, active_ = 0, threads_ = 0, failures_in_a_row_ = 0;
+  size_t checks_ = 0;  // While the server is being checked, no further request begins.
+  uint32_t highest_taken_limit_ = kProbeTokens;
   bool has_slowed_down_ = false;
   DroppedSettings dropped_, accepted_;
   std::string model_;

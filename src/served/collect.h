@@ -43,6 +43,8 @@ struct Collected {
   std::map<Digest, std::string> failures;  // Why these requests have no reply.
   // Why the other requests without a reply were not asked, such as a wrong key or kInterrupted.
   std::optional<Error> stop;
+  // The server has refused the token limit itself, which `stop` reports, and takes this one.
+  std::optional<uint32_t> stated_limit{};
   // For each reply of this call, the time since the previous one. The first counts from the first
   // text, because a server may have had to load the model, which `setup_seconds` then has.
   std::map<Digest, double> seconds{};
@@ -51,7 +53,8 @@ struct Collected {
 };
 
 // Asks for each reply that the journal lacks, and adds it. The first request goes alone, so that a
-// wrong key or model costs one. `think_end_token` is the user's, and may be empty.
+// wrong key or model costs one, and so should have the highest token limit. `think_end_token` is
+// the user's, and may be empty.
 Collected collect_replies(const Endpoint& endpoint, Dialect dialect, const ChatList& chats,
                           const std::string& think_end_token, Journal& journal,
                           const CollectObserver& observer);

@@ -63,7 +63,7 @@ class Transfer {
     text_at_ = Clock::now();
     if (before == 0) first_text_at_ = text_at_;
     context_.on_text();
-    has_stop_ = reaches_stop();
+    has_stop_ = context_.ends_at_first_text || reaches_stop();
     return !has_stop_;
   }
 

@@ -30,6 +30,7 @@ struct ExchangeContext {
   std::function<Clock::time_point()> last_text_at;
   // Whether a text without any marker is known to be an answer.
   std::function<bool()> answers_at_once;
+  bool ends_at_first_text = false;  // For a request that only shows whether the server takes it.
 };
 
 struct Exchange {

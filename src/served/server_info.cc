@@ -216,6 +216,18 @@ void warn_of_unused_settings(const Endpoint& endpoint, ServerInfo& info) {
 
 }  // namespace
 
+std::string apply_add_bos_token(const ServerInfo& info, Endpoint& endpoint) {
+  if (!endpoint.add_bos_token.has_value()) return "";
+  if (endpoint.is_chat()) return "add_bos_token= has no effect: the server's chat template decides";
+  if (info.software != "vllm" && info.software != "muster")
+    return "add_bos_token= has no effect: this server decides whether a prompt gets a BOS token";
+  const Json given = endpoint.extra_body.value("add_special_tokens", Json(*endpoint.add_bos_token));
+  if (given != *endpoint.add_bos_token)
+    return "add_bos_token= has no effect: extra_body sets add_special_tokens";
+  endpoint.extra_body["add_special_tokens"] = given;
+  return "";
+}
+
 std::string model_identity(const Endpoint& endpoint, const ServerInfo& info) {
   Json identity = Json::array({endpoint.url.of(), endpoint.model, info.version, info.software});
   // A gateway may choose the model by a header. The values are secret, and may be renewed.

@@ -33,6 +33,10 @@ struct ServerWait {
 // the server's. A server that lists none is no error.
 Result<ServerInfo> examine_server(const Endpoint& endpoint, const ServerWait& wait = {});
 
+// Puts the endpoint's add_bos_token into its extra_body, if the server takes it with a plain
+// prompt. Otherwise it returns a note.
+std::string apply_add_bos_token(const ServerInfo& info, Endpoint& endpoint);
+
 // What decides the answers, apart from the requests and their settings. Only hash it.
 std::string model_identity(const Endpoint& endpoint, const ServerInfo& info);
 

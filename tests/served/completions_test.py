@@ -36,6 +36,18 @@ class Completions(ServedTest):
         self.assertEqual(self.results(server.url)["results"]["sums"]["muster_acc,number"], 1)
         self.assertEqual(len(server.chats), 6 + 2)
 
+    def test_add_bos_token_reaches_vllm_and_separates_the_answers(self) -> None:
+        server = self.serve(continues)
+        server.pages["/v1/models"] = {"data": [{"id": "mock", "owned_by": "vllm"}]}
+        for given, sent in (("", [None] * 6), ("False", [False] * 6), ("True", [True] * 6), ("False", []), ("None", [])):
+            server.chats.clear()
+            said = self.run_on(server.url, args="revision=1" + (given and f",add_bos_token={given}")).stderr
+            self.assertEqual([chat.body.get("add_special_tokens") for chat in server.chats], sent)
+            self.assertNotIn("no effect", said)
+        server.pages["/v1/models"] = {"data": [{"id": "mock", "owned_by": "sglang"}]}
+        self.assertIn("add_bos_token= has no effect", self.run_on(server.url, args="add_bos_token=False").stderr)
+        self.assertNotIn("add_special_tokens", server.chats[-1].body)
+
     def test_ollama_applies_no_template(self) -> None:
         def answer(chat: Chat) -> Reply:
             return Reply([json.dumps({"response": sum_of(chat), "done": True, "done_reason": "stop"}) + "\n"])

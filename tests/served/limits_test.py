@@ -55,6 +55,36 @@ class Limits(ServedTest):
             self.assertEqual({chat.body["max_tokens"] for chat in server.chats}, {sent})
             self.assertEqual(f"was lowered from {limit} to 2048" in results["notes"], limit != sent)
 
+    def limited(self, highest: int, message: str) -> MockServer:
+        write_sums(self.folder / "sums.jsonl", 60)
+        return self.serve(lambda chat: adds(chat) if chat.body["max_tokens"] <= highest else error(400, message))
+
+    def test_a_refused_token_limit_is_lowered_to_the_stated_one(self) -> None:
+        for highest, sent, message in (
+            (16384, 16384, "max_tokens is too large: 32768. This model supports at most 16384 completion tokens."),
+            (32000, 32000, "max_tokens: 32768 > 32000, the most for model-4-20250514 (code 20015)"),
+            (8192, 8192, "The range of max_tokens is [1,8192]; request 31007"),
+            (8192, 8192, "The output length goes from 1 (inclusive) to 8193 (exclusive)."),
+            (4096, 4096, "Höchstens 4,096 Tokens."),
+            (8180, 4096, "The context has 8192 tokens, and you asked for 32780 (12 and 32768)."),
+            (32700, 28672, "The context has 32768 tokens."),
+        ):
+            server = self.limited(highest, message)
+            results = self.results(server.url, "--gen_kwargs", "max_gen_toks=32768", args="num_concurrent=32")
+            self.assertEqual(results["results"]["sums"]["muster_acc,number"], 1, message)
+            self.assertIn(f"max_gen_toks was lowered from 32768 to {sent}", results["notes"], message)
+            self.assertEqual(results["configs"]["sums"]["generation_kwargs"]["max_gen_toks"], sent)
+            self.assertEqual([chat.body["max_tokens"] for chat in server.chats[-60:]], [sent] * 60)
+            self.assertLessEqual(len(server.chats), 60 + 12)
+
+    def test_a_refused_token_limit_without_a_maximum_stops_the_run(self) -> None:
+        for message in ("Bad request", "max_tokens 32768 is too large (error 1210)", "Errors 31000, 30000, 29000, 500"):
+            server = self.limited(4096, message)
+            flags = ("--gen_kwargs", "max_gen_toks=32768")
+            said = self.run_on(server.url, *flags, args="num_concurrent=32", code=78).stderr
+            self.assertIn(f"refuses a limit of 32768 tokens: {message} (400); lower it with --gen_kwargs max_gen", said)
+            self.assertLessEqual(len(server.chats), 20)
+
 
 if __name__ == "__main__":
     unittest.main()

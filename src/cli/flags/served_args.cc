@@ -13,6 +13,7 @@
 #include "base/printable.h"
 #include "cli/flags/key_values.h"
 #include "cli/output/run_note.h"
+#include "served/server_info.h"
 
 namespace muster::cli {
 namespace {
@@ -23,8 +24,8 @@ constexpr size_t kMaxServedNameBytes = 200, kMaxServedSettingsBytes = 1024;
 
 // lm-eval needs these to send tokens, or to work around what muster handles itself.
 constexpr std::string_view kIdleServedArgs[] = {
-    "tokenizer",  "tokenizer_backend", "tokenized_requests", "batch_size",        "eos_string",
-    "max_images", "add_bos_token",     "trust_remote_code",  "use_fast_tokenizer"};
+    "tokenizer",  "tokenizer_backend", "tokenized_requests", "batch_size",
+    "eos_string", "max_images",        "trust_remote_code",  "use_fast_tokenizer"};
 constexpr std::string_view kSecretServedArgs[] = {"api_key", "auth_token", "token",  "header",
                                                   "headers", "key",        "api-key"};
 
@@ -134,6 +135,10 @@ Result<bool> apply_served_arg(const KeyValue& arg, std::string& url, served::End
     endpoint.given_timeout = std::chrono::seconds(seconds);
   } else if (key == "max_length") {
     MUSTER_TRY(endpoint.context_tokens, number_within(arg, 1, INT32_MAX));
+  } else if (key == "add_bos_token") {
+    endpoint.add_bos_token = arg.as_bool();
+    if (!endpoint.add_bos_token.has_value())
+      return fail(Code::kInvalidArgument, "add_bos_token must be True or False");
   } else if (key == "api_key_env") {
     MUSTER_TRY_STATUS(read_key_variable(arg, endpoint));
   } else if (key == "header_env") {
@@ -334,7 +339,9 @@ Result<std::optional<served::Endpoint>> take_served_flags(
 
 Status set_template_args(const std::string& json, served::Endpoint& endpoint) {
   endpoint.template_args = parse_json(json, json.size()).value_or(Json::object());
-  if (endpoint.settings().size() <= kMaxServedSettingsBytes) return {};
+  served::Endpoint longest = endpoint;
+  served::apply_add_bos_token({.software = "vllm"}, longest);
+  if (longest.settings().size() <= kMaxServedSettingsBytes) return {};
   return fail(Code::kInvalidArgument,
               "chat_template_args and extra_body must have at most 1024 bytes together");
 }

@@ -6,11 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "base/cause.h"
 #include "cli/local/reply_journals.h"
 #include "cli/output/run_note.h"
 #include "client/ended_run.h"
 #include "eval/text.h"
 #include "served/chat/chat_request.h"
+#include "served/chat/token_limit.h"
 #include "served/collect.h"
 #include "served/served_run.h"
 #include "wire/bounds.h"
@@ -158,7 +160,10 @@ class ServedJob {
     for (eval::TaskData& task : tasks_) {
       task.items.keep_facts();
       lists.push_back(task.items);
-      for (const eval::ItemFacts& facts : *task.items.facts()) digests_.push_back(facts.digest);
+      for (const eval::ItemFacts& facts : *task.items.facts()) {
+        digests_.push_back(facts.digest);
+        limits_.push_back(facts.max_tokens);
+      }
     }
     items_ = eval::ItemList::joined(std::move(lists));
   }
@@ -198,10 +203,12 @@ class ServedJob {
     served::ChatList chats;
     std::vector<size_t> indices;
     for (size_t i = 0; i < digests_.size(); ++i) {
-      if (reused.responses.contains(digests_[i])) continue;
-      indices.push_back(i);
-      chats.digests.push_back(digests_[i]);
+      if (!reused.responses.contains(digests_[i])) indices.push_back(i);
     }
+    const auto highest =
+        std::ranges::max_element(indices, {}, [&](size_t i) { return limits_[i]; });
+    if (highest != indices.end()) std::rotate(indices.begin(), highest, highest + 1);
+    for (const size_t i : indices) chats.digests.push_back(digests_[i]);
     chats.read = [&](size_t i) {
       return items_.read(indices[i], eval::Detail::kRequests).requests.front();
     };
@@ -239,6 +246,7 @@ class ServedJob {
   ServedTasks tasks_;
   eval::ItemList items_;
   std::vector<Digest> digests_;
+  std::vector<uint32_t> limits_;
 };
 
 // Ollama loads a model by its name for each request.
@@ -296,18 +304,27 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
   // `muster serve` has their dialect, but lowers a limit itself.
   if (info.dialect == served::Dialect::kVllm && info.software != "muster")
     served::fit_token_limits(info.context_tokens, tasks);
+  if (const std::string note = served::apply_add_bos_token(info, endpoint); !note.empty())
+    print_run_note(note);
+  return run_tasks(plan, job, endpoint, request, std::move(tasks), *model);
+}
+
+Status ServedJobs::run_tasks(const RunPlan& plan, SweepJob& job, const served::Endpoint& endpoint,
+                             const pb::JobRequest& request, ServedTasks tasks, Model& model,
+                             bool is_lowered) {
+  const served::ServerInfo& info = model.info;
   ServedJob own(pool_, sweep_, job, plan, std::move(tasks));
   const std::string identity = served::model_identity(endpoint, info);
   const Digest key = hash_of_fields({identity, endpoint.settings(), request.think_end_token(),
                                      eval::frozen_digest(own.digests()).hex()});
   MUSTER_TRY(served::Journal* const journal, open_reply_journal({key, plan.run.force}));
   // Views tell models apart by their commits, so unknown weights get a new one for each attempt.
-  if (model->commit.empty()) {
+  if (model.commit.empty()) {
     const std::string attempt = info.version.empty() ? std::to_string(journal->began_ms()) : "";
-    model->commit = hash_of_fields({identity, attempt}).hex().substr(0, kServedCommitDigits);
+    model.commit = hash_of_fields({identity, attempt}).hex().substr(0, kServedCommitDigits);
   }
-  MUSTER_TRY(pb::JobRow row, served_row(std::move(request),
-                                        served_pin(endpoint, info, model->commit), own.tasks()));
+  MUSTER_TRY(pb::JobRow row,
+             served_row(request, served_pin(endpoint, info, model.commit), own.tasks()));
   std::vector<std::string> warnings = info.warnings;
   if (std::string old = warning_on_old_replies(*journal, own.digests());
       info.version.empty() && !old.empty())
@@ -320,8 +337,15 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
   }
   MUSTER_TRY(const auto reused, find_reusable_answers(pool_, row, std::move(missing)));
   served::Collected collected = own.collect(endpoint, info.dialect, row, reused, *journal);
+  if (collected.stated_limit && !is_lowered) {  // Other requests make another job.
+    ServedTasks lowered = own.tasks();
+    served::fit_stated_limit(*collected.stated_limit, lowered);
+    return run_tasks(plan, job, endpoint, request, std::move(lowered), model, true);
+  }
+  if (collected.stop && collected.stop->cause == Cause::kTokenLimit)
+    collected.stop->message += "; lower it with --gen_kwargs max_gen_toks=N";
   check_version_stayed(endpoint, info, collected);
-  if (collected.stop && collected.stop->code != Code::kUnsupported) model->stop = collected.stop;
+  if (collected.stop && collected.stop->code != Code::kUnsupported) model.stop = collected.stop;
   if (collected.stop && collected.stop->code == Code::kDataLoss) {
     MUSTER_TRY_STATUS(journal->clear());
     return fail(*collected.stop);

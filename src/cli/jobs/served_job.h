@@ -29,6 +29,9 @@ class ServedJobs {
     std::optional<Error> stop;  // Why no further job can succeed.
   };
   Result<Model*> examine(const served::Endpoint& endpoint);
+  Status run_tasks(const RunPlan& plan, SweepJob& job, const served::Endpoint& endpoint,
+                   const pb::JobRequest& request, std::vector<eval::TaskData> tasks, Model& model,
+                   bool is_lowered = false);
 
   client::PoolClient& pool_;
   Sweep& sweep_;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/cause.h"
 #include "cli/flags/judge_args.h"
 #include "cli/flags/served_args.h"
 #include "cli/jobs/interrupt.h"
@@ -92,6 +93,8 @@ Status ServedJudge::connect() {
   if (!info) return fail(info.error().in("the judge"));
   for (const std::string& warning : info->warnings)
     print_run_note("warning: the judge: " + warning);
+  if (const std::string note = served::apply_add_bos_token(*info, endpoint_); !note.empty())
+    print_run_note("the judge: " + note);
   // As for a judge that muster runs. Hosted services have no such switch.
   if (served::steers_template(info->dialect) && endpoint_.template_args.empty())
     endpoint_.template_args["enable_thinking"] = false;
@@ -134,8 +137,10 @@ Result<host::JudgeReplies> ServedJudge::ask(std::vector<Json> chats) {
   if (const std::string old = warning_on_old_replies(*journal, list.digests);
       !is_known && !old.empty())
     print_run_note("warning: the judge " + old);
-  const served::Collected collected =
+  served::Collected collected =
       collect_verdicts(endpoint_, info_.dialect, list, think_end_token_, *journal);
+  if (collected.stop && collected.stop->cause == Cause::kTokenLimit)
+    collected.stop->message += "; lower it with --judge_args max_gen_toks=N";
   if (collected.stop) return fail(collected.stop->in("the judge"));
   for (const auto& [request, recorded] : journal->replies()) {
     if (!recorded.reply.model.empty()) reported_name_ = recorded.reply.model;

@@ -9,7 +9,6 @@
 #include "base/digest.h"
 #include "base/lower_case.h"
 #include "eval/generation_settings.h"
-#include "eval/tasks/task_sets.h"
 #include "eval/values/json_value.h"
 #include "served/chat/ollama_body.h"
 
@@ -116,26 +115,6 @@ std::string first_named_setting(std::string_view text, const Json& body) {
   return named;
 }
 
-// What a context leaves beside the prompts of most tasks.
-int64_t room_for_text(int64_t context_length) {
-  constexpr int64_t kPromptRoomTokens = 4096;
-  return context_length - std::min(kPromptRoomTokens, context_length / 2);
-}
-
-// The tokenizer is not known, but each word takes at least one token.
-int64_t fewest_tokens(std::string_view text) {
-  int64_t words = 1;
-  for (size_t i = 1; i < text.size(); ++i) words += text[i - 1] == ' ' && text[i] != ' ' ? 1 : 0;
-  return words;
-}
-
-void lower_token_limit(int64_t room, eval::TaskData& task) {
-  task.items = task.items.with_generation([room](size_t, eval::Generation& asked) {
-    asked.max_tokens = std::min(asked.max_tokens, static_cast<uint32_t>(room));
-  });
-  task.config["generation_kwargs"]["max_gen_toks"] = room;
-}
-
 }  // namespace
 
 std::string note_on_dropped(const DroppedSettings& dropped) {
@@ -223,32 +202,6 @@ std::string unsupported_field(const ServerError& error, const Json& body,
       return "";
   }
   return field;
-}
-
-void fit_chat_tasks(Dialect dialect, int64_t context_length, std::vector<eval::TaskData>& tasks) {
-  const int64_t room = room_for_text(context_length);
-  if (dialect != Dialect::kVllm || room <= 0 || std::cmp_greater_equal(room, eval::kChatTaskTokens))
-    return;
-  for (eval::TaskData& task : tasks) {
-    if (eval::is_chat_task(task.task)) lower_token_limit(room, task);
-  }
-}
-
-void fit_token_limits(int64_t context_length, std::vector<eval::TaskData>& tasks) {
-  const int64_t room = room_for_text(context_length);
-  for (eval::TaskData& task : tasks) {
-    for (size_t i = 0; room > 0 && i < task.items.size(); ++i) {
-      const eval::Request request = task.items.read(i, eval::Detail::kRequests).requests.front();
-      const int64_t limit = request.generation.max_tokens, prompt = fewest_tokens(request.context);
-      if (limit + prompt <= context_length || room + prompt > context_length) continue;
-      lower_token_limit(room, task);
-      task.note.append(task.note.empty() ? "" : "; ")
-          .append("max_gen_toks was lowered from " + std::to_string(limit) + " to " +
-                  std::to_string(room) + ", because the server's context has " +
-                  std::to_string(context_length) + " tokens");
-      break;
-    }
-  }
 }
 
 }  // namespace muster::served

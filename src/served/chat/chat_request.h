@@ -3,11 +3,9 @@
 #include <cstdint>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "base/json.h"
 #include "eval/item.h"
-#include "eval/task_data.h"
 #include "served/chat/endpoint.h"
 #include "served/chat/server_error.h"
 
@@ -50,11 +48,5 @@ eval::Generation with_ordinary_values(eval::Generation generation);
 // The error may name a setting by chance, so only a reply without it proves the refusal.
 std::string unsupported_field(const ServerError& error, const Json& body,
                               const eval::Generation& generation);
-
-// vLLM and SGLang refuse a token limit for which their context has no room. This lowers that of the
-// chat tasks, equally for every prompt, so that a subset asks what the full run asks.
-void fit_chat_tasks(Dialect dialect, int64_t context_length, std::vector<eval::TaskData>& tasks);
-// Lowers any other limit to the same value, with a note, if a prompt fits only beside that.
-void fit_token_limits(int64_t context_length, std::vector<eval::TaskData>& tasks);
 
 }  // namespace muster::served

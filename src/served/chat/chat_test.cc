@@ -14,6 +14,7 @@
 #include "served/chat/reply_notes.h"
 #include "served/chat/reply_text.h"
 #include "served/chat/server_error.h"
+#include "served/chat/token_limit.h"
 #include "wire/pages/item_requests.h"
 
 namespace muster::served {

@@ -53,7 +53,8 @@ struct Endpoint {
   std::string proxy;  // As in io::HttpRequest.
   uint32_t concurrency = 1, retries = 3;
   std::optional<std::chrono::seconds> given_timeout;
-  uint32_t context_tokens = 0;  // For Ollama. 0: the server's own.
+  std::optional<bool> add_bos_token{};  // See apply_add_bos_token().
+  uint32_t context_tokens = 0;          // For Ollama. 0: the server's own.
   // The arguments of the chat template, and further fields of each request. Each is an object.
   Json template_args = Json::object(), extra_body = Json::object();
 
