@@ -1,6 +1,7 @@
 """What ./dev install decides before it builds, and how ./dev stops. packages_test.py installs the real wheel."""
 
 import os
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -29,7 +30,30 @@ class DevTest(unittest.TestCase):
 
 
 class Install(DevTest):
+    def on_machine(self, machine):
+        self.stand_in("uname", f'[ "$1" = -m ] && echo {machine} || exec {shutil.which("uname")} "$@"')
+
+    def test_refuses_an_engine_that_would_replace_a_working_pytorch(self):
+        self.on_machine("x86_64")
+        (self.prefix / "share/muster").mkdir(parents=True)
+        (self.prefix / "share/muster/env.extras").write_text("transformers\n")
+        for card in ("550.54.14, 8.9", "580.65.06, 7.0", "470.82.01, 8.0"):
+            self.stand_in("nvidia-smi", f"echo '{card}'")
+            self.assertRegex(self.plan("--extras", "lm-eval,vllm", code=1), r"^dev: vLLM needs NVIDIA driver 580.*\n$")
+        self.stand_in("nvidia-smi", "echo '550.54.14, 8.9'")
+        self.assertIn(".whl[transformers] torch<2.11\n", self.plan(), "the environment is made again")
+        for cards in ("580.65.06, 8.9", "No devices were found"):
+            self.stand_in("nvidia-smi", f"echo '{cards}'")
+            self.assertIn(".whl[transformers,vllm]\n", self.plan("--extras", "vllm"))
+
+    def test_promises_no_gpu_on_arm_with_an_older_driver(self):
+        self.on_machine("aarch64")
+        self.stand_in("nvidia-smi", "echo '550.54.14, 9.0'")
+        self.assertIn("PyPI has no engine for this GPU", self.plan())
+        self.assertIn("will use the CPU", self.plan("--extras", "transformers"))
+
     def test_adds_the_engines_that_the_driver_can_run(self):
+        self.on_machine("x86_64")
         for cards, wanted in {
             "No devices were found": "[lm-eval,serve]",
             "580.65.06, 6.1": "[lm-eval,serve]",

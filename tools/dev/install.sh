@@ -21,10 +21,11 @@ check_destination() {
 }
 
 # Prints the newest CUDA of PyPI's wheels that the driver and the best card can run: 13, 12 or 0. Without an NVIDIA
-# card, it prints nothing.
+# card, it prints nothing. On aarch64, PyPI's builds of PyTorch before CUDA 13 have no GPU support.
 usable_cuda() {
-  { timeout 30 nvidia-smi --query-gpu=driver_version,compute_cap --format=csv,noheader 2> /dev/null || true; } | LC_ALL=C awk -F ', ' '
-    /^[0-9]/ { cuda = $1 + 0 >= 580 && $2 + 0 >= 7.5 ? 13 : $1 + 0 >= 525 && $2 + 0 >= 7 ? 12 : 0; if (cuda >= best + 0) best = cuda }
+  { timeout 30 nvidia-smi --query-gpu=driver_version,compute_cap --format=csv,noheader 2> /dev/null || true; } |
+    LC_ALL=C awk -F ', ' -v machine="$(uname -m)" '
+    /^[0-9]/ { cuda = $1 + 0 >= 580 && $2 + 0 >= 7.5 ? 13 : $1 + 0 >= 525 && $2 + 0 >= 7 && machine == "x86_64" ? 12 : 0; if (cuda >= best + 0) best = cuda }
     END { print best }'
 }
 
@@ -44,6 +45,10 @@ own_environment() {
   run rm -rf "$OWN_ENV"
   # The toolchain's own Python is in the checkout, which may be deleted.
   if [ "$TOOLCHAIN" = conda ]; then conda_environment "$OWN_ENV" python=3.11 pip; else run "$(base_python)" -m venv "$OWN_ENV"; fi
+}
+
+has_pytorch() {
+  "$OWN_ENV/bin/python" -I -m pip show -q torch > /dev/null 2>&1
 }
 
 install_wheel() {  # WHEEL EXTRAS [REQUIREMENT...]
@@ -83,13 +88,18 @@ cmd_install() {  # [--extras A,B]
   [ -n "$extras$earlier" ] || extras=$(default_extras "$cuda")
   extras=$(tr , '\n' <<< "$earlier,$extras" | sed '/^\(none\)\?$/d' | LC_ALL=C sort -u | paste -sd ,)
   if [[ $extras = *vllm* && $earlier != *vllm* ]]; then
+    # Its PyTorch would replace one that can use the card. A machine without a card may install for others.
+    [[ -z $cuda || $cuda = 13 ]] || die "vLLM needs NVIDIA driver 580 and compute capability 7.5, so its PyTorch could not use this GPU; \
+upgrade the driver first, or leave out vllm"
     say "vLLM and PyTorch will download about 4 GB, and then vLLM's kernels; --extras chooses what to install"
     gigabytes=15
   elif [[ $extras = *transformers* && ! $earlier =~ transformers|vllm ]]; then
     say "the transformers engine will download 3 to 4 GB; --extras chooses what to install"
     gigabytes=10
-    [ "$cuda" != 12 ] || requirements=('torch<2.11')  # Later wheels are built for CUDA 13.
+    [ "$cuda" != 0 ] || say "PyPI has no PyTorch for this GPU and driver, so that engine will use the CPU; docs/pools/gpus.md shows how to add one"
   fi
+  # Later wheels are built for CUDA 13. A PyTorch that is already installed may be the user's choice.
+  if [[ $cuda = 12 && $extras = *transformers* && $extras != *vllm* ]] && ! has_pytorch; then requirements=('torch<2.11'); fi
   require_space $gigabytes "${OWN_ENV%/*}"
   [[ $extras != *vllm* ]] || debian python3-dev gcc  # Triton compiles a module at the first start.
   build_programs

@@ -1,5 +1,6 @@
 #include <spdlog/spdlog.h>
 
+#include <charconv>
 #include <optional>
 
 #include "apps/commands/commands.h"
@@ -110,13 +111,21 @@ io::AbilityWatch::Probe logging_probe(AbilityProbe probe) {
 
 // Its wheel runs only on NVIDIA's cards. The extras include those that a chat task needs.
 void advise_vllm() {
-  if (!engine::find_gpus()) return;
-  const std::string advice = vllm_engine_advice();
-  spdlog::warn("warning: without vLLM, long texts run in much smaller batches; {}",
-               advice != kInstallVllmEngine
-                   ? advice
-                   : "install it with './dev install --extras lm-eval,serve,transformers,vllm', or "
-                     "with these extras of the wheel (it needs NVIDIA driver 580)");
+  constexpr int kVllmCudaVersion = 13;  // That of driver 580.
+  const auto gpus = engine::find_gpus();
+  if (!gpus) return;
+  std::string advice = vllm_engine_advice();
+  int cuda_version = 0;
+  std::from_chars(gpus->cuda_version.data(), gpus->cuda_version.data() + gpus->cuda_version.size(),
+                  cuda_version);
+  if (cuda_version < kVllmCudaVersion) {
+    advice = "upgrade the NVIDIA driver to 580 or later before you install it";
+  } else if (advice == kInstallVllmEngine) {
+    advice =
+        "install it with './dev install --extras lm-eval,serve,transformers,vllm', or with these "
+        "extras of the wheel";
+  }
+  spdlog::warn("warning: without vLLM, long texts run in much smaller batches; {}", advice);
 }
 
 Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) {

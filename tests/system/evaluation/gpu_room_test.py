@@ -6,6 +6,7 @@ import unittest
 
 from tests.support.programs import NEOX
 from tests.support.stand_in_cards import Card, StandInCards
+from tests.support.stand_in_driver import make_driver
 from tests.support.test_cases import PoolTest
 
 JOB = ("--llm_name", NEOX, "--gen_kwargs", "max_gen_toks=32768")
@@ -34,6 +35,10 @@ class Room(PoolTest):
         said = self.run_locally(self.questions(100)).stderr
         self.assertEqual(said.count("muster: computing with vllm on GPU 0,1 (2 copies), dtype=float32\n"), 1, said)
         self.assertNotIn("warning", said)
+        said = self.run_locally(self.questions(300), MUSTER_VLLM_ENGINE="").stderr
+        self.assertIn("upgrade the NVIDIA driver to 580", said)
+        self.assertNotIn("./dev install", said)
+        make_driver(self.path("cards"), version=13000)
         said = self.run_locally(self.questions(200), MUSTER_VLLM_ENGINE="").stderr
         self.assertRegex(said, "(?s)without vLLM.*--extras lm-eval,serve,transformers,vllm.*with transformers on GPU")
 
