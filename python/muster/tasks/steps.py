@@ -67,6 +67,7 @@ def _render(request: Request, folder: Path, scratch: Path) -> Reply:
         added = TokenizerFiles(request.tokenizer, request.stock_only).added_tokens()
         reply["special_tokens"] = control_tokens(" ".join([template.text, *reply["prompts"]]), added)
         reply["think_end"] = template.thinking.end if template.thinking else ""
+        reply["none_disables_thinking"] = template.none_disables_thinking(request.conversations[0])
     return reply
 
 

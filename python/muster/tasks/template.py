@@ -103,6 +103,16 @@ class ChatTemplate:
         """Renders with further template arguments. It collects no notes, and never drops a system message."""
         return self._render(messages, add_generation_prompt, {**self._request.template_args, **arguments}, None)
 
+    def none_disables_thinking(self, messages: Messages) -> bool:
+        """Whether enable_thinking=None gives the prompt of False, and an undefined variable gives another."""
+        if "enable_thinking" in self._request.template_args or "enable_thinking" not in self.text:
+            return False
+        try:
+            none, off = (self.render(messages, True, {"enable_thinking": value}) for value in (None, False))
+            return none == off != self.render(messages, True, {})
+        except TaskError:
+            return False
+
     def take_notes(self) -> list[str]:
         """The notes on the prompts since the last call."""
         request = self._request

@@ -358,6 +358,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   if (const Status alone = check_plugin_flags(flags.lm_eval); !alone)
     return fail(leave_to_plugin(alone.error(), flags));
   MUSTER_TRY_STATUS(take_sampling_seed(flags.lm_eval));
+  plan.names_vllm = flags.lm_eval.model == "vllm";
   take_generation_defaults(flags.lm_eval);
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   if (plan.served) {

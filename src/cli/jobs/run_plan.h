@@ -47,6 +47,7 @@ struct RunPlan {
   std::vector<std::string> model_args;    // As typed.
   std::optional<client::ShareOptions> share;
   std::optional<client::ShareOptions> cache;  // Set if submit_job() only downloads the model.
+  bool names_vllm = false;                    // The command has --model vllm.
   ChatFlags chat;
   ChosenScorer scorer;
   std::string prompt;  // The template that all of `files` share, or empty.

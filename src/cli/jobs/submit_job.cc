@@ -9,6 +9,7 @@
 #include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
 #include "cli/output/progress.h"
+#include "cli/output/run_note.h"
 #include "client/folder_hint.h"
 #include "client/job_pages.h"
 #include "client/template_files.h"
@@ -18,6 +19,7 @@
 #include "wire/bounds.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -117,6 +119,18 @@ void attach_prompt(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest
     request.set_prompt_template(plan.prompt);
 }
 
+// lm-eval's backend `vllm` always passes enable_thinking, by default as None. muster follows `hf`,
+// which leaves it undefined. The job itself reports a template that cannot be read.
+void note_on_vllm_thinking(const RunPlan& plan, const pb::JobRequest& request) {
+  if (!plan.names_vllm || !request.lm_eval().apply_chat_template() || wire::has_chat_task(request))
+    return;
+  const auto described = client::describe_template(plan.chat.local, request);
+  if (!described || get_or_null(*described, "none_disables_thinking") != true) return;
+  print_run_note(
+      "this model thinks here, but not with lm-eval's --model vllm; for lm-eval's prompts, add "
+      "enable_thinking=False to --model_args");
+}
+
 Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
                         const SubmitRequest& submit) {
   if (auto cache = plan.cache) {
@@ -124,6 +138,7 @@ Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRe
     MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
   }
   if (wire::route_of(pinned).uses_lm_eval) show_step("preparing the tasks with lm-eval");
+  note_on_vllm_thinking(plan, pinned);
   attach_prompt(pool, plan, pinned);
   if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
   std::string reason = reason_to_build_here(plan);

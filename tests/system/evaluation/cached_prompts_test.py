@@ -60,6 +60,14 @@ class CachedPrompts(ChatPoolTest):
         self.assertTrue(self.renders(self.path("model")))
         self.assertEqual(len(self.jobs), 2)
 
+    def test_a_command_for_vllm_gets_a_note_if_that_backend_would_not_think(self) -> None:
+        flags = ("--tasks", self.path("sums.csv"), "--apply_chat_template", "--gen_kwargs", "max_gen_toks=1")
+        command = ("run", "--local", "--model", "vllm", "--model_args", f"pretrained={self.path('model')}", *flags)
+        for is_off, has_note in (("is defined and not enable_thinking", True), ("is false", False)):
+            ending = "{{ '</think>' if enable_thinking " + is_off + " else '<think>' }}"
+            self.write("model/chat_template.jinja", "{{ messages[0].content }}" + ending)
+            self.assertEqual("not with lm-eval's --model vllm" in self.succeed(*command).stderr, has_note)
+
     def test_a_resumed_run_keeps_its_templates_date(self) -> None:
         Path(self.path("model", "chat_template.jinja")).write_text("{{ strftime_now('%F') }} {{ messages[0].content }}")
         # Without a store, a run leaves its state as an interrupted one does. The zones are 26 hours apart.
