@@ -14,6 +14,7 @@ import transformers
 from worker import Worker
 
 from muster.engine import commands
+from muster.engine.base.errors import EngineError
 from muster.engine.base.requests import Score, parse_generate_request, parse_protocol_request, to_protocol
 
 ENGINE = Path(os.environ.get("MUSTER_BIN", tiny.ROOT / "build/release/bin")) / "muster-engine"
@@ -220,3 +221,30 @@ def test_pythia_is_no_further_from_float64_than_transformers(native, name, items
     theirs = largest_error(plain_float32_scores(tiny.MODELS / name, pairs))
     print(f"{name}: largest error per (1 + tokens): native {ours:.1e}, transformers {theirs:.1e}")
     assert ours <= theirs < 1e-2
+
+
+@pytest.mark.parametrize(
+    ("model_type", "options"),
+    [
+        ("llama", {"add_bos_token": False}),
+        ("llama", {"add_bos_token": True, "max_length": 24}),
+        ("llama", {"max_length": 1}),
+        ("gpt_neox", {"max_length": 600}),  # Beyond the model's 512 positions.
+        ("gpt2", {"max_length": 600}),
+    ],
+)
+def test_model_options_give_the_answers_of_transformers(model_type, options, native, tmp_path):
+    directory = tiny.save(tiny.model(model_type), tmp_path)
+    engine = tiny.load(directory, **options)
+    assert native.load(directory, **options)["engine"] == "native"
+    contexts = ("", "A short one", "<s>It has its own", "It is long. " * 45, "It is longer. " * 50)
+    requests = [generation(context=context) for context in contexts]
+    requests += [{"kind": "rolling", "text": context + "!"} for context in contexts]
+    requests += [[context, "!"] for context in contexts]
+    for request, answer in zip(requests, answers(native, requests), strict=True):
+        try:
+            expected = reference(engine, [request])
+        except EngineError as refusal:
+            assert str(refusal) in answer["message"]
+        else:
+            assert answer["results"] == expected

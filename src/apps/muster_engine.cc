@@ -80,7 +80,7 @@ class Program {
   }
 
   Status print_info() const {
-    const Result<Json> info = describe_model(command_.model, command_.kv_cache, command_.tokenizer);
+    const Result<Json> info = describe_model(command_.model, command_.kv_cache, command_.load);
     if (info) return print_json(*info);
     Status failure = fall_back(info.error());
     // `muster run` must tell a damaged model from an unsupported one, which share an exit code.
@@ -94,19 +94,20 @@ class Program {
   Status encode() const {
     const Error any_refusal{Code::kUnsupported, ""};
     if (!fallback_engine(command_, any_refusal).empty()) {
-      const Result<Json> info = describe_model(command_.model, 0, command_.tokenizer);
+      const Result<Json> info = describe_model(command_.model, 0, command_.load);
       const Path other = info ? Path() : fallback_engine(command_, info.error());
       if (!other.empty()) return become(other);
     }
-    const Path directory = command_.tokenizer.empty() ? command_.model : command_.tokenizer;
-    MUSTER_TRY(Tokenizer tokenizer, Tokenizer::load(directory));
+    const LoadOptions& given = command_.load;
+    const Path directory = given.tokenizer.empty() ? Path(command_.model) : given.tokenizer;
+    MUSTER_TRY(Tokenizer tokenizer, Tokenizer::load(directory, {}, given.add_bos_token));
     MUSTER_TRY(const std::string lines, encode_file(tokenizer, command_.texts));
     return write_output(command_.output, lines);
   }
 
   Status answer() const {
     const bool generates = command_.what == What::kGenerate;
-    Result<LoadedModel> model = load_model(command_.model, {command_.kv_cache}, command_.tokenizer);
+    Result<LoadedModel> model = load_model(command_.model, {command_.kv_cache}, command_.load);
     if (!model) return fall_back(model.error());
     const auto config = generates ? generation_config(*model) : GenerationConfig();
     if (!config) return fall_back(config.error());

@@ -14,7 +14,6 @@
 
 #include "base/guarded.h"
 #include "base/llama_library.h"
-#include "base/lower_case.h"
 #include "base/model_options.h"
 #include "engine/llama/card_check.h"
 #include "engine/llama/llama_model.h"
@@ -37,22 +36,22 @@ Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message,
 
 // The flags as a `load` message.
 Result<Json> load_options(const CommandLine& command) {
-  using Type = ModelOption::Type;
   Json options = {{"model", command.model}, {"dtype", command.dtype}};
   if (command.device != Device::kAuto)
     options["device"] = command.device == Device::kCpu ? "cpu" : "cuda";
   if (command.what == What::kInfo || command.what == What::kEncode) options["device"] = "cpu";
-  if (!command.tokenizer.empty()) options["tokenizer"] = command.tokenizer;
+  const LoadOptions& load = command.load;
+  if (!load.tokenizer.empty()) options["tokenizer"] = load.tokenizer.string();
+  if (load.max_length > 0) options["max_length"] = static_cast<uint64_t>(load.max_length);
+  if (load.add_bos_token.has_value()) options["add_bos_token"] = *load.add_bos_token;
   for (const ModelOption& option : kModelOptions) {
     const auto given = command.options.find(option.name);
     if (given == command.options.end()) continue;
     Json& value = options[option.name] = given->second;
-    const bool is_number = option.type == Type::kNumber;
-    if (!is_number && option.type != Type::kBool) continue;
-    value = parse_json(lower(given->second), 100).value_or(Json());
-    if (is_number ? value.is_number_unsigned() && value <= INT32_MAX : value.is_boolean()) continue;
-    return fail(Code::kInvalidArgument,
-                "--" + given->first + ": " + (is_number ? option.advice : "give true or false"));
+    if (option.type != ModelOption::Type::kNumber) continue;
+    value = parse_json(given->second, 100).value_or(Json());
+    if (!value.is_number_unsigned() || value > INT32_MAX)
+      return fail(Code::kInvalidArgument, "--" + given->first + ": " + option.advice);
   }
   return options;
 }

@@ -19,7 +19,7 @@ _MAX_GENERATED_TOKENS = 131_072  # As in src/eval/generation_settings.h.
 _MAX_PROMPT_BYTES = 8 << 20  # As in src/wire/job_limits.h.
 _ADDED_TOKENS = (
     "the engines add the tokenizer's BOS token to a prompt that lacks it, as in 'muster run'; to leave it out, as "
-    "vLLM does, add add_bos_token=False to --model_args, which needs the transformers or vLLM engine"
+    "vLLM does, add add_bos_token=False to --model_args"
 )
 _CHANGED_TOKENS = (
     "a prompt of /v1/completions has other tokens after the BOS token than by itself; to let the engines add that "

@@ -45,6 +45,9 @@ Result<Decoder> Decoder::load(const Path& directory, const DecoderOptions& optio
   auto weights = read_weights(state->spec, state->checkpoint, state->digested);
   if (!weights) return fail(weights.error().in(directory.string()));
   state->weights = *std::move(weights);
+  // Rotary embeddings extend to any length, but a table of positions does not.
+  if (state->weights.positions.empty())
+    state->spec.max_positions = std::max(state->spec.max_positions, options.max_length);
   state->network.emplace(state->spec, state->weights, *state->kernels, state->pool,
                          Network::Options{.cache_bytes = options.cache_bytes,
                                           .text_cache_bytes = options.text_cache_bytes});
@@ -52,7 +55,11 @@ Result<Decoder> Decoder::load(const Path& directory, const DecoderOptions& optio
 }
 
 ModelLimits Decoder::limits() const {
-  return {spec().vocabulary, spec().max_positions, spec().long_rope_after};
+  const int64_t wanted = state_->options.max_length;
+  return {.vocabulary = spec().vocabulary,
+          .max_positions = wanted > 0 ? wanted : spec().max_positions,
+          .long_rope_after = spec().long_rope_after,
+          .max_input = spec().max_positions};
 }
 
 void Decoder::set_threads(int threads) { state_->pool.resize(threads); }

@@ -22,6 +22,7 @@ struct DecoderOptions {
   int64_t max_cache_bytes = INT64_MAX;
   // One of instruction_sets() in kernels/kernels.h. Empty: MUSTER_INSTRUCTION_SET, or the fastest.
   std::string instruction_set;
+  int64_t max_length = 0;  // Replaces the model's context length, unless it is 0.
 };
 
 // A language model on the CPU, with a KV cache of the prefixes that it has computed. A prediction

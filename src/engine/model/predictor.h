@@ -13,6 +13,8 @@ namespace muster::engine {
 struct ModelLimits {
   int64_t vocabulary = 0, max_positions = 0;
   int64_t long_rope_after = 0;  // Longer sequences use LongRoPE's other frequencies. 0: none do.
+  // The longest input. It is below max_positions if max_length exceeds a table of positions.
+  int64_t max_input = INT64_MAX;
 };
 
 // A language model with a KV cache of the prefixes that it has computed. Scoring and generation

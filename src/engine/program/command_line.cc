@@ -11,16 +11,24 @@
 namespace muster::engine {
 namespace {
 
-// The other engines parse their values themselves.
-void add_transformers_flags(CLI::App& app, CommandLine& command) {
+void add_model_option_flags(CLI::App& app, CommandLine& command) {
   for (const ModelOption& option : kModelOptions) {
-    if (option.is_native) continue;
     const std::string flag = std::string("--") + option.name;
-    const auto note_flag = [&command, name = option.name](const std::string& value) {
-      command.options[name] = value;
-    };
-    app.add_option_function<std::string>(flag, note_flag, option.help)
-        ->group("Not in the native engine");
+    if (flag == "--tokenizer") {
+      app.add_option(flag, command.load.tokenizer, option.help);
+    } else if (flag == "--max_length") {
+      app.add_option(flag, command.load.max_length, option.help)
+          ->check(CLI::Range(0, INT32_MAX).description(""));
+    } else if (flag == "--add_bos_token") {
+      app.add_option(flag, command.load.add_bos_token, option.help);
+    } else {
+      // The other engines parse these values themselves.
+      const auto note_flag = [&command, name = option.name](const std::string& value) {
+        command.options[name] = value;
+      };
+      app.add_option_function<std::string>(flag, note_flag, option.help)
+          ->group("Not in the native engine");
+    }
   }
 }
 
@@ -71,9 +79,7 @@ CommandLine parse_command_line(int argc, char** argv) {
   }
   for (CLI::App* one : {score, generate, info, encode}) {
     one->add_option("--model", command.model, "Model directory or GGUF file")->required();
-    one->add_option("--tokenizer", command.tokenizer,
-                    "Directory of a tokenizer to use instead of the model's");
-    add_transformers_flags(*one, command);
+    add_model_option_flags(*one, command);
   }
   for (CLI::App* one : {score, generate, info, encode, serve}) {
     one->add_option("--engine", command.engine,

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "engine/program/device.h"
+#include "engine/program/load_options.h"
 
 namespace muster::engine {
 
@@ -15,7 +16,8 @@ struct CommandLine {
   enum class What { kNothing, kScore, kGenerate, kInfo, kEncode, kServe, kSelfCheck };
   What what = What::kNothing;  // kNothing: help or a usage error was printed.
   int exit_code = 0;           // For kNothing.
-  std::string model, tokenizer, requests, texts, output;
+  std::string model, requests, texts, output;
+  LoadOptions load;
   std::string engine = "auto", dtype = "auto";
   std::map<std::string, std::string>
       options;  // The given model options that the native engine lacks.

@@ -25,7 +25,8 @@ Result<double> model_tolerance(EngineModel& model, std::string_view dtype,
   std::vector<TokenId> probe =
       model.codec().encode(kToleranceProbe, true).value_or(std::vector<TokenId>());
   std::erase_if(probe, [&](TokenId id) { return id >= spec.vocabulary; });
-  const auto limit = static_cast<size_t>(std::min<int64_t>(spec.max_positions, kMaxProbeTokens));
+  const auto limit =
+      static_cast<size_t>(std::min({spec.max_positions, spec.max_input, kMaxProbeTokens}));
   probe.resize(std::max<size_t>(2, std::min(probe.size(), limit)));
   return model.predictor().tolerance(probe, dtype, observer);
 }

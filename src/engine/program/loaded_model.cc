@@ -30,7 +30,7 @@ Status check_load(const Json& message) {
 }  // namespace
 
 Result<LoadedModel> load_model(const Path& directory, const CacheBounds& bounds,
-                               const Path& other_tokenizer) {
+                               const LoadOptions& given) {
   const MemoryPlan plan = plan_memory(fixed_memory_bytes(directory), usable_memory(), bounds);
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(directory));
   if (auto fits = check_fit(plan, spec); !fits) return fail(fits.error().in(directory.string()));
@@ -38,8 +38,9 @@ Result<LoadedModel> load_model(const Path& directory, const CacheBounds& bounds,
   options.cache_bytes = plan.cache;
   options.text_cache_bytes = plan.text_cache;
   options.max_cache_bytes = plan.max_cache;
+  options.max_length = given.max_length;
   MUSTER_TRY(auto decoder, Decoder::load(directory, options));
-  MUSTER_TRY(auto tokenizer, Tokenizer::load(directory, other_tokenizer));
+  MUSTER_TRY(auto tokenizer, Tokenizer::load(directory, given.tokenizer, given.add_bos_token));
   MUSTER_TRY(std::string note, model_notes(spec, decoder.checkpoint(), tokenizer));
   if (!note.empty()) {
     std::fprintf(stderr, "muster-engine: note: %s\n", printable(note, 1000).c_str());
@@ -52,8 +53,14 @@ Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message,
                                                      const CacheBounds& bounds) {
   MUSTER_TRY_STATUS(check_load(message));
   MUSTER_TRY(const auto directory, get_string(message, "model"));
-  MUSTER_TRY(LoadedModel loaded,
-             load_model(directory, bounds, get_string(message, "tokenizer").value_or("")));
+  LoadOptions given{.tokenizer = get_string(message, "tokenizer").value_or("")};
+  if (message.contains("max_length")) {
+    MUSTER_TRY(given.max_length, get_int(message, "max_length"));
+  }
+  if (message.contains("add_bos_token")) {
+    MUSTER_TRY(given.add_bos_token, get_bool(message, "add_bos_token"));
+  }
+  MUSTER_TRY(LoadedModel loaded, load_model(directory, bounds, given));
   return std::make_unique<LoadedModel>(std::move(loaded));
 }
 

@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "engine/model/decoder.h"
 #include "engine/program/engine_model.h"
+#include "engine/program/load_options.h"
 #include "engine/program/memory_plan.h"
 #include "engine/tokenizer/tokenizer.h"
 
@@ -35,9 +36,9 @@ struct LoadedModel final : EngineModel {
 };
 
 // Maps the weights and reads the tokenizer. Refuses a model that does not fit into memory.
-// A note is also printed on stderr. `other_tokenizer` is as in Tokenizer::load().
+// A note is also printed on stderr.
 Result<LoadedModel> load_model(const Path& directory, const CacheBounds& bounds = {},
-                               const Path& other_tokenizer = {});
+                               const LoadOptions& given = {});
 
 // The same as a ModelLoader (serve.h).
 Result<std::unique_ptr<EngineModel>> load_for_worker(const Json& message,

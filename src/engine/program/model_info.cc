@@ -10,10 +10,10 @@
 
 namespace muster::engine {
 
-Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& other_tokenizer) {
+Result<Json> describe_model(const Path& model, int64_t kv_cache, const LoadOptions& given) {
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(model));
   MUSTER_TRY(const auto weights, Checkpoint::open(model));
-  MUSTER_TRY(const auto tokenizer, Tokenizer::load(model, other_tokenizer));
+  MUSTER_TRY(const auto tokenizer, Tokenizer::load(model, given.tokenizer, given.add_bos_token));
   const auto note = model_notes(spec, weights, tokenizer);
   if (!note) return fail(note.error().in(model.string()));
   MUSTER_TRY(const SelfCheck check, run_self_check());
@@ -27,7 +27,7 @@ Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& oth
               {"heads", spec.heads},
               {"kv_heads", spec.kv_heads},
               {"vocabulary", spec.vocabulary},
-              {"max_length", spec.max_positions},
+              {"max_length", given.max_length > 0 ? given.max_length : spec.max_positions},
               {"tensors", weights.tensors().size()},
               {"dtype", "float32"},
               {"threads", CoreShare(0).begin()},

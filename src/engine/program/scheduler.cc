@@ -44,6 +44,13 @@ Status encode_with_progress(const Request& request, const std::function<Status()
   return encode();
 }
 
+Status check_input_length(int64_t tokens, const ModelLimits& limits) {
+  if (tokens <= limits.max_input) return {};
+  return fail(Code::kUnsupported, "the input has " + std::to_string(tokens) +
+                                      " tokens, the model has " + std::to_string(limits.max_input) +
+                                      " positions; lower max_length");
+}
+
 }  // namespace
 
 Scheduler::Scheduler(EngineModel& model, Precision precision, int64_t max_texts)
@@ -91,6 +98,7 @@ void Scheduler::open(const Item& item, const Progress& progress) {
 
 Status Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request, OpenItem& item) {
   MUSTER_TRY(Window window, encoder_.loglikelihood(request.context, request.continuation));
+  MUSTER_TRY_STATUS(check_input_length(std::ssize(window.tokens), model_->predictor().limits()));
   item.is_cut |= window.is_cut;
   if (id.request == 0) item.input_hash = window.hash();
   window.lists_tokens = request.lists_tokens;
@@ -101,6 +109,8 @@ Status Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request, Ope
 
 Status Scheduler::enqueue(RequestId id, const RollingRequest& request, OpenItem& item) {
   MUSTER_TRY(std::vector<Window> windows, encoder_.rolling(request.text));
+  for (const Window& window : windows)
+    MUSTER_TRY_STATUS(check_input_length(std::ssize(window.tokens), model_->predictor().limits()));
   if (id.request == 0 && !windows.empty()) item.input_hash = windows.front().hash();
   for (Window& window : windows) tasks_.push_back({id, std::move(window)});
   item.missing += windows.size();
@@ -118,6 +128,8 @@ Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem
                               : encoder_.prompt(request.context, request.max_new_tokens));
   if (id.request == 0) item.input_hash = prompt.hash();
   const int64_t room = spec.max_positions - std::ssize(prompt.tokens);
+  MUSTER_TRY_STATUS(check_input_length(
+      std::ssize(prompt.tokens) + std::min<int64_t>(room, request.max_new_tokens) - 1, spec));
   MUSTER_TRY(auto stop_rule, StopRule::create(model_->codec(), request, room));
   generator_.add(
       id, Continuation(request, std::move(prompt.tokens), std::move(stop_rule), spec, precision_));

@@ -15,7 +15,8 @@ Error not_implemented(const std::string& what) {
 
 }  // namespace
 
-Result<Tokenizer> Tokenizer::load(const Path& model, const Path& other) {
+Result<Tokenizer> Tokenizer::load(const Path& model, const Path& other,
+                                  std::optional<bool> add_bos_token) {
   const Path& directory = other.empty() ? model : other;
   if (std::error_code error;
       is_directory(other, error) && !exists(other / model_file::kTokenizer, error)) {
@@ -27,9 +28,12 @@ Result<Tokenizer> Tokenizer::load(const Path& model, const Path& other) {
     Tokenizer tokenizer;
     tokenizer.digest_ = files->digest;
     tokenizer.note_ = files->note;
+    if (add_bos_token.has_value()) files->settings.erase("post_processor");
     MUSTER_TRY_STATUS(tokenizer.load_pipeline(files->settings));
     MUSTER_TRY_STATUS(tokenizer.load_added_tokens(std::move(files->added_tokens)));
     tokenizer.decoding_ = tokenizer.load_decoder(*files);
+    if (add_bos_token.value_or(false) && !files->begin.empty())
+      tokenizer.before_ = {tokenizer.added_ids_.at(files->begin)};
     MUSTER_TRY_STATUS(tokenizer.load_special_tokens(*files));
     return tokenizer;
   };

@@ -29,7 +29,10 @@ class Tokenizer final : public TextCodec {
  public:
   // Reads a model directory's tokenizer.json and the files beside it (tokenizer_files.h).
   // Unless `other` is empty, the tokenizer in that directory replaces the model's.
-  static Result<Tokenizer> load(const Path& model, const Path& other = {});
+  // As in transformers, either value of `add_bos_token` replaces the post-processor: a text then
+  // gets only the begin token, or nothing.
+  static Result<Tokenizer> load(const Path& model, const Path& other = {},
+                                std::optional<bool> add_bos_token = {});
 
   // As TokenizerFiles::note.
   [[nodiscard]] const std::string& note() const { return note_; }

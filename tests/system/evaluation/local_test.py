@@ -51,7 +51,7 @@ class Local(PoolTest):
         self.assertEqual(done.stderr.count("the result was not cross-checked"), 1)
 
     def test_a_model_that_this_machine_cannot_run_fails_each_time(self):
-        job = ("--local", "--no_keep", "--model_args", f"pretrained={NEOX},max_length=64", "--tasks", "tinyMMLU")
+        job = ("--local", "--no_keep", "--model_args", f"pretrained={NEOX},prefix_token_id=1", "--tasks", "tinyMMLU")
         for _ in range(2):  # The second server finds the first one's state, and accepts the job.
             self.assert_fails(self.muster("run", *job, env={"MUSTER_TRANSFORMERS_ENGINE": ""}), 78, "transformers")
 
