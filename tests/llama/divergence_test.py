@@ -97,7 +97,8 @@ class Divergence(PagesTest):
         divergence("--name=first")
         self.assertEqual(divergence("--name=second"), 0)
         # Only the transformers engine has this option.
-        self.assertTrue(0 < divergence("--name=torch", "--model_args=max_length=64", env=WITH_TRANSFORMERS) < 1e-8)
+        on_torch = divergence("--name=torch", "--model_args=prefix_token_id=0", env=WITH_TRANSFORMERS)
+        self.assertTrue(0 < on_torch < 1e-8)
         self.assertIsNone(base["kl"])
 
     def test_other_tokens_are_refused_padding_is_not_and_a_distant_model_gets_a_bound(self):

@@ -55,7 +55,7 @@ class Settings(ServedTest):
 
         url = self.serve(answer).url
         self.assertIn("at most 2 (400)", self.run_on(url, "--gen_kwargs", "temperature=3", code=78).stderr)
-        self.assertIn("at most 2000 (400)", self.run_on(url, "--gen_kwargs", "max_gen_toks=3000", code=1).stderr)
+        self.assertIn("lowered from 3000 to 2000", self.run_on(url, "--gen_kwargs", "max_gen_toks=3000").stdout)
 
     def test_an_error_that_quotes_the_request_drops_nothing(self) -> None:
         def answer(chat: Chat) -> Reply:

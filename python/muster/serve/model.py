@@ -138,7 +138,7 @@ class ServedModel:
         await self._codec.load(pin | {"endpoint_adds_bos": endpoint_adds_bos})
 
     async def _reopen_without_bos(self) -> None:
-        """The native engine lacks the option, and only an answer shows that the pool has another engine."""
+        """An older native engine lacks the option, and only an answer shows that the pool has another engine."""
         say(f"{self.name}: its chat template has no BOS token, so muster tries add_bos_token=False, to match vLLM")
         await self._replace_stream("--model_args=add_bos_token=False")
         with contextlib.suppress(FatalError):

@@ -155,7 +155,8 @@ TEST_F(HubDownload, WaitsOutARateLimitAndReportsTheTimeLeft) {
 TEST_F(HubDownload, ReportsARateLimitThatIsTooLong) {
   const Status status = download({whole(1), response("429 Too Many\r\nRetry-After: 900", "", 0)});
   ASSERT_FALSE(status);
-  EXPECT_THAT(status.error().message, testing::EndsWith("rate limit is reached; retry in 900 s"));
+  EXPECT_THAT(status.error().message,
+              testing::EndsWith("HF_TOKEN, which has a higher limit, or retry in 900 s"));
 }
 
 }  // namespace

@@ -94,17 +94,17 @@ TEST_F(DataSources, ACheckListsEachRepositoryOnceAndDownloadsNothing) {
   EXPECT_THAT(data.check(splits).error().message, HasSubstr("a/b/y, split train"));
 }
 
-TEST_F(DataSources, ACheckReportsEveryRefusalAtOnceAsUnavailableData) {
+TEST_F(DataSources, ACheckReportsEveryRefusalAsUnavailableData) {
   const DataSets data(hub, settings);
   const eval::Split splits[] = {{"a/b", "", "test", "main"}};
-  for (const char* status : {"503 Down", "404 Missing", "403 No", "429 Slow\r\nRetry-After: 1"}) {
+  for (const char* status : {"503 Down", "404 Missing", "403 No", "429 Slow\r\nRetry-After: 9"}) {
     serve(status, "");
     requests = 0;
     const Error error = data.check(splits).error();
     EXPECT_EQ(error.code, Code::kTryLater) << error.message;
     EXPECT_THAT(error.message, HasSubstr("benchmark data is unavailable: a/b"));
     EXPECT_THAT(error.message, HasSubstr("add the data set to its data folder"));
-    EXPECT_EQ(requests, 1);
+    EXPECT_EQ(requests, status[0] == '5' ? 4 : 1);
   }
 }
 

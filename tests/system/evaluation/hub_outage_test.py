@@ -51,8 +51,9 @@ class HubOutage(HubPoolTest):
     def test_a_refusal_a_moved_branch_and_a_pool_take_no_cached_revision(self):
         self.succeed(*self.job, "--local")
         for status, name, code in ((403, "GatedRepo", 77), (404, "RepoNotFound", 78)):
-            self.hub.errors = [(status, {"X-Error-Code": name})]
+            self.hub.errors = [(status, {"X-Error-Code": name})] * 100
             self.on_terminal("--local", code=code)
+        self.hub.errors = []
         self.hub.main = self.hub.commits["new"] = "f" * 40
         self.hub.list = lambda request, *_: self.hub.reply(request, 408)
         self.assertNotIn("cached revision", self.on_terminal("--local", code=75))
@@ -61,9 +62,9 @@ class HubOutage(HubPoolTest):
         self.assertNotIn("cached revision", self.on_terminal(code=75))
 
     def test_a_limit_names_the_explanation_and_the_token(self):
-        self.hub.errors = [(429, {"RateLimit": '"api";r=0;t=3000', "X-Error-Message": "Too many calls"})]
+        self.hub.errors = [(429, {"RateLimit": '"api";r=0;t=3000', "X-Error-Message": "Too many calls"})] * 100
         self.assertRegex(self.succeed(*self.job, "--local", code=75).stderr, "Too many calls.*HF_TOKEN.*3000 s")
-        self.hub.token, self.env["HF_TOKEN"] = "secret", "secret"
+        self.hub.errors, self.hub.token, self.env["HF_TOKEN"] = [], "secret", "secret"
         self.hub.file_error = (402, {"X-Error-Code": "EgressLimitReached", "X-Error-Message": "Upgrade your plan"})
         said = self.succeed(*self.job, "--local", code=1).stderr
         self.assertIn("allowance is used up (402, Upgrade your plan)", said)

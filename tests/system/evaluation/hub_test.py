@@ -105,7 +105,7 @@ class Hub(HubPoolTest):
         self.accepted()
         self.hub.rate_limits = [250]
         run = self.begin_run("--llm_name", "lab/tiny")
-        run.wait_for("rate limit is reached; retry in 250 s; waiting until then")
+        run.wait_for("rate limit is reached; set HF_TOKEN, .* retry in 250 s; waiting until then")
         self.assertEqual(run.stop(signal.SIGINT), 130)
         self.hub.rate_limits = [3000]
         self.assert_fails(self.run_tiny(), 75, "retry in 3000 s")

@@ -96,7 +96,7 @@ class Clocks(ClocksTest, PagesTest):
             eventually(lambda: all(health(port, "/readyz")[0] == 200 for port in ports), "a daemon is not ready")
             self.assertEqual(self.server.count("token .* expires in 9 days|token .* expires in 10 days"), day >= 355)
         self.assertEqual(self.server.count("token .* expires"), 1)
-        self.assertEqual([line for daemon in self.daemons for line in daemon.lines if "is lost" in line], [])
+        self.assertEqual(sum(daemon.count("the connection to the server is lost") for daemon in self.daemons), 0)
 
     def test_a_node_that_cannot_renew_is_not_ready(self):
         self.start_pool([], coordinator=False)
@@ -120,7 +120,7 @@ class Clocks(ClocksTest, PagesTest):
         eventually(lambda: health(port, "/readyz")[0] == 200, "it is not ready")
         self.set_clock("+80d")
         website.wait_for("site.crt expires in (9|10) days")
-        self.assertEqual(health(port, "/readyz")[0], 200)
+        eventually(lambda: health(port, "/readyz")[0] == 200, "a warning makes it unready")
         self.set_clock("+91d")
         website.wait_for("site.crt has expired")
         self.assertIn("has expired", health(port, "/readyz")[1]["why"][0])

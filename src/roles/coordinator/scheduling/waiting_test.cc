@@ -85,15 +85,22 @@ TEST_F(WaitingTest, NobodyHasTheModelWhenAllWhoWereAskedSaySo) {
 }
 
 TEST_F(WaitingTest, NobodyCanRunTheModelAfterThreeAttempts) {
-  says("a1", Code::kDisk, "no room", 2);
+  says("a1", Code::kTryLater, "no Hub", 2);
   EXPECT_EQ(verdict(), "");
-  says("a1", Code::kDisk, "no room");
-  EXPECT_EQ(verdict(), "no room");
-  says("b1", Code::kDisk, "no room either", 2);
+  says("a1", Code::kTryLater, "no Hub");
+  EXPECT_EQ(verdict(), "no Hub");
+  says("b1", Code::kTryLater, "no Hub either", 2);
   EXPECT_EQ(verdict(), "") << "it may yet";
-  says("b1", Code::kDisk, "no room either");
+  says("b1", Code::kTryLater, "no Hub either");
   says("c1", Code::kNotFound, "not here");
   EXPECT_EQ(verdict(), "not here");
+}
+
+TEST_F(WaitingTest, AMachineWithoutRoomNeedsNoSecondAttempt) {
+  says("a1", Code::kDisk, "no room");
+  EXPECT_EQ(verdict(), "no room");
+  says("b1", Code::kTryLater, "no Hub");
+  EXPECT_EQ(verdict(), "") << "it may yet";
 }
 
 TEST_F(WaitingTest, WhoAnswersNoneIsNotBelievedToLackTheModelBeforeTheThirdTime) {
