@@ -13,7 +13,7 @@ if(MUSTER_WHOLE)
     add_library(no_sim_command OBJECT EXCLUDE_FROM_ALL commands/no_sim_command.cc)
     target_link_libraries(no_sim_command PRIVATE muster_cli CLI11::CLI11 spdlog::spdlog)
   endif()
-  muster_sources(muster muster.cc hub_download.cc ${sources} ALONE daemon/config_file.cc)
+  muster_sources(muster muster.cc ${sources} ALONE daemon/config_file.cc)
   target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_roles_server muster_roles_worker muster_roles_mailer
     muster_roles_storage muster_roles_coordinator muster_engine_cores CLI11::CLI11 spdlog::spdlog)
   muster_precompile(muster programs)

@@ -13,10 +13,10 @@
 
 #include "apps/commands/commands.h"
 #include "apps/commands/gguf_header_command.h"
+#include "apps/commands/hub_download.h"
 #include "apps/commands/keep_import.h"
 #include "apps/daemon/data_source.h"
 #include "apps/doctor/doctor_command.h"
-#include "apps/hub_download.h"
 #include "apps/setup/daemon_config.h"
 #include "apps/setup/service_command.h"
 #include "base/printable.h"

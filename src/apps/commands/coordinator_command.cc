@@ -1,11 +1,11 @@
 #include <spdlog/spdlog.h>
 
 #include "apps/commands/commands.h"
+#include "apps/commands/hub_download.h"
 #include "apps/daemon/daemon.h"
 #include "apps/daemon/data_source.h"
 #include "apps/daemon/hardware.h"
 #include "apps/daemon/node.h"
-#include "apps/hub_download.h"
 #include "cli/flags/server_address.h"
 #include "eval/bundle.h"
 #include "host/lm_eval/lm_eval.h"

@@ -1,4 +1,4 @@
-#include "apps/hub_download.h"
+#include "apps/commands/hub_download.h"
 
 #include <chrono>
 #include <mutex>
