@@ -39,7 +39,8 @@ class Completions(ServedTest):
     def test_add_bos_token_reaches_vllm_and_separates_the_answers(self) -> None:
         server = self.serve(continues)
         server.pages["/v1/models"] = {"data": [{"id": "mock", "owned_by": "vllm"}]}
-        for given, sent in (("", [None] * 6), ("False", [False] * 6), ("True", [True] * 6), ("False", []), ("None", [])):
+        cases = (("", [None] * 6), ("False", [False] * 6), ("True", [True] * 6), ("False", []), ("None", []))
+        for given, sent in cases:
             server.chats.clear()
             said = self.run_on(server.url, args="revision=1" + (given and f",add_bos_token={given}")).stderr
             self.assertEqual([chat.body.get("add_special_tokens") for chat in server.chats], sent)

@@ -42,7 +42,7 @@ class OneCommand(PoolTest):
 
     def test_what_only_transformers_can_do_is_never_ignored(self):
         request = {"context": "a", "continuation": " b"}
-        for flags in (["--dtype", "bfloat16"], ["--prefix_token_id", "8"], ["--peft", NEOX], ["--engine", "transformers"]):
+        for flags in (["--dtype", "bfloat16"], ["--subfolder", "a"], ["--peft", NEOX], ["--engine", "transformers"]):
             self.assert_fails(self.score(NEOX, request, *flags), 78, flags[0], INSTALL)
         model = shutil.copytree(NEOX, self.path("model"))
         with open(os.path.join(model, "generation_config.json"), "w") as file:
