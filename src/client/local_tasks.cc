@@ -1,6 +1,7 @@
 #include "client/local_tasks.h"
 
 #include <cstdlib>
+#include <optional>
 
 #include "client/score_report.h"
 #include "eval/model_name.h"
@@ -26,12 +27,19 @@ pb::JobRow unsubmitted_job(const pb::JobRequest& request) {
   return job;
 }
 
-void copy_hub_commits(const pb::ModelPin& pinned, pb::ModelPin& model) {
-  model.set_commit(pinned.commit());
-  pb::ModelOptions& parts = *model.mutable_options();
+// The child then reads the chat template at a commit, which it finds in the cache without the Hub.
+// If the pin fails, the child or the coordinator reports why.
+std::optional<pb::ModelPin> pin_hub_commits(const LocalLmEval& options, pb::JobRow& job) {
+  if (!options.pin || !job.request().lm_eval().apply_chat_template()) return std::nullopt;
+  auto pinned = options.pin(job.request(), options.proxy);
+  if (!pinned) return std::nullopt;
+  job.mutable_model()->set_commit(pinned->commit());
+  pb::ModelOptions& parts = *job.mutable_model()->mutable_options();
   if (parts.has_tokenizer())
-    parts.mutable_tokenizer()->set_commit(pinned.options().tokenizer().commit());
-  if (parts.has_adapter()) parts.mutable_adapter()->set_commit(pinned.options().adapter().commit());
+    parts.mutable_tokenizer()->set_commit(pinned->options().tokenizer().commit());
+  if (parts.has_adapter())
+    parts.mutable_adapter()->set_commit(pinned->options().adapter().commit());
+  return *std::move(pinned);
 }
 
 Status render_file_prompts(const LocalLmEval& options, const pb::JobRequest& request,
@@ -39,13 +47,8 @@ Status render_file_prompts(const LocalLmEval& options, const pb::JobRequest& req
   pb::JobRow job = unsubmitted_job(request);
   host::LmEvalSettings settings = lm_eval_settings(options);
   if (options.caches_prompts) settings.reply_cache = host::user_reply_cache();
-  if (options.pin) {  // If this fails, the child or the coordinator reports why.
-    if (const auto pinned = options.pin(request, options.proxy)) {
-      copy_hub_commits(*pinned, *job.mutable_model());
-      if (options.before_rendering)
-        settings.on_cache_miss = std::bind_front(options.before_rendering, *pinned);
-    }
-  }
+  if (const auto pinned = pin_hub_commits(options, job); pinned && options.before_rendering)
+    settings.on_cache_miss = std::bind_front(options.before_rendering, *pinned);
   return host::apply_chat_template(settings, job, files);
 }
 
@@ -82,6 +85,7 @@ Result<pb::ResolvedTasks> resolve_local_tasks(const LocalLmEval& options,
 Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options,
                                                       pb::JobRequest& request) {
   pb::JobRow job = unsubmitted_job(request);
+  pin_hub_commits(options, job);
   auto tasks = host::build_lm_eval_tasks(lm_eval_settings(options), job);
   request = job.request();
   if (tasks) host::take_subset(request, *tasks);
@@ -101,7 +105,9 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
 }
 
 Result<Json> describe_template(const LocalLmEval& options, const pb::JobRequest& request) {
-  return host::describe_chat_template(lm_eval_settings(options), unsubmitted_job(request));
+  pb::JobRow job = unsubmitted_job(request);
+  pin_hub_commits(options, job);
+  return host::describe_chat_template(lm_eval_settings(options), job);
 }
 
 Result<ScoredRun> score_local_tasks(PoolClient& pool, const LocalLmEval& options,

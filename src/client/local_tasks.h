@@ -27,8 +27,8 @@ struct LocalLmEval {
   std::string data_dir;  // Empty: MUSTER_DATA_DIR.
   // For a served model: the command that a refusal of log-likelihoods advises. May be empty.
   std::string files_command;
+  HubPin pin;  // May be null.
   // The rest is for complete_files(). Prompts of a Hub model are cached only if it is pinned.
-  HubPin pin;
   bool caches_prompts = false;
   std::function<void(pb::ModelPin)>
       before_rendering;  // Gets the result of `pin` if Python must run.

@@ -88,7 +88,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
                      client::HubPin pin, client::KeepImportedRun keep) {
   auto options = std::make_shared<RunCommandOptions>();
   options->share.download = std::move(download);
-  options->lm_eval.chat.local.pin = std::move(pin);
+  options->scorer.pin = options->lm_eval.chat.local.pin = std::move(pin);
   options->keep = std::move(keep);
   auto* command = app.add_subcommand(
       "run", "Evaluate a model on this machine or a pool, and print the results");

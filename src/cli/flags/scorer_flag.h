@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "client/local_tasks.h"
 #include "client/weights_sharing.h"
 
 namespace muster::cli {
@@ -14,6 +15,7 @@ struct ScorerFlags {
   std::optional<std::string> rubric, rubric_file;
   std::vector<std::string> judge_args;
   bool send_restricted_texts = false;
+  client::HubPin pin;  // For the chat template of a local run's judge. May be null.
   // The members below come from add_regrading_flags().
   std::string kept;  // The value of --grading.
   std::string device = "auto";

@@ -131,7 +131,9 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
     return chosen;
   }
   MUSTER_TRY(client::JudgeOptions options, parse_judge_args(flags.judge_args));
-  auto judge = client::Judge::prepare(flags.judge(), std::move(options), run, {.proxy = proxy});
+  auto judge =
+      client::Judge::prepare(flags.judge(), std::move(options), run,
+                             {.proxy = proxy, .pin = runs_locally() ? flags.pin : nullptr});
   if (!judge) return fail(judge.error().in("the judge"));
   chosen.judge = *std::move(judge);
   return chosen;

@@ -79,9 +79,10 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
   const auto max_wait = was_complete ? std::chrono::minutes(0) : kMaxRateLimitWait;
   const auto tree = client_.tree(at, wanted.choice.folder, worker_call(fetch, max_wait));
   if (!tree && tree.error().code == Code::kTryLater && was_complete) return cache_.snapshot(at);
-  // Another tool may have filled the cache, and then there is no listing to compare it with.
+  // Another tool may have filled the cache.
   if (!tree && is_hub_outage(tree.error()) &&
-      settings_.on_outage == HubSettings::OnOutage::kUseCache && check_offline(wanted, fetch))
+      settings_.on_outage == HubSettings::OnOutage::kUseCache &&
+      cache_.has_optional_files(at, wanted.choice) && check_offline(wanted, fetch))
     return cache_.snapshot(at);
   if (!tree) return fail(tree.error());
   MUSTER_TRY(const HubListing listing, client_.listing_of(at, *tree, wanted.choice));

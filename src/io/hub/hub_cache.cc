@@ -9,7 +9,9 @@
 
 #include "base/digest.h"
 #include "base/disk/file_digest.h"
+#include "base/model_file.h"
 #include "eval/model_name.h"
+#include "host/model/generation_config.h"
 #include "io/file_state.h"
 #include "io/hub/file_progress.h"
 #include "io/hub/partial_blob.h"
@@ -114,6 +116,33 @@ void HubCache::keep_tree(const HubCommit& at, const std::string& folder, const J
   std::error_code error;
   const Path file = tree_file(at, folder);
   if (!std::filesystem::exists(file, error)) write_if_possible(file, tree.dump());
+}
+
+bool HubCache::has_optional_files(const HubCommit& at, const host::FileChoice& choice) const {
+  std::vector<const char*> names;
+  if (choice.gguf.empty() && choice.set == host::FileSet::kModel)
+    names.push_back(host::kGenerationConfig);
+  if (choice.gguf.empty() && choice.set != host::FileSet::kAdapter && choice.needs_tokenizer) {
+    names.insert(names.end(),
+                 {model_file::kTokenizer, model_file::kTokenizerConfig, model_file::kSpecialTokens,
+                  model_file::kAddedTokens, host::kChatTemplateFile});
+  }
+  const std::optional<Json> own = kept_tree(at, choice.folder);
+  const Path hub_tree = top(at.name) / "trees" / (at.commit + ".json");
+  const Json other =
+      parse_json(read_file(hub_tree, kMaxListingBytes).value_or(""), kMaxListingBytes)
+          .value_or(Json());
+  return std::ranges::all_of(names, [&](const char* name) {
+    const std::string path = choice.path_of(name);
+    std::error_code error;
+    if (std::filesystem::exists(snapshot(at) / path, error) ||
+        std::filesystem::exists(top(at.name) / ".no_exist" / at.commit / path, error))
+      return true;
+    const auto is_it = [&](const Json& entry) { return get_or_null(entry, "path") == path; };
+    if (own) return std::none_of(own->begin(), own->end(), is_it);
+    const Json& files = get_or_null(other, "files");
+    return files.is_object() && !files.contains(path);
+  });
 }
 
 Status HubCache::make_room(const HubCommit& at, const std::vector<HubFile>& files,

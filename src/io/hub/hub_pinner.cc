@@ -241,7 +241,7 @@ Result<HubPinner::Found> HubPinner::find_unconfirmed(const eval::ModelName& aske
   if (settings_.on_outage == HubSettings::OnOutage::kFail || !is_hub_outage(outage) || !commit)
     return fail(outage);
   Result<Found> cached = find_in_cache({asked.name, *commit}, choice);
-  if (!cached) return fail(outage);
+  if (!cached || !cache_.has_optional_files({asked.name, *commit}, choice)) return fail(outage);
   if (settings_.on_outage == HubSettings::OnOutage::kNameCache) {
     outage.message +=
         "; to use the cached revision " + *commit + ", which may be outdated, set HF_HUB_OFFLINE=1";

@@ -1,5 +1,6 @@
 """The Hub fails for a moment, stays down, or limits a user."""
 
+import json
 import shutil
 import unittest
 from pathlib import Path
@@ -44,6 +45,14 @@ class HubOutage(HubPoolTest):
         self.succeed(*self.job, "--local", "--no_keep")
         shutil.rmtree(self.repository / ".muster")
         self.hub.stop()
+        for name in ("special_tokens_map.json", "added_tokens.json", "chat_template.jinja"):
+            self.write(str(self.repository / ".no_exist" / COMMIT / name), "")
+        # Nothing shows whether the repository has generation settings.
+        self.assertNotIn("cached revision", self.on_terminal("--local", "--no_keep", code=75))
+        listing = self.repository / "trees" / f"{COMMIT}.json"
+        self.write(str(listing), json.dumps({"files": {"generation_config.json": {}}}))
+        self.assertNotIn("cached revision", self.on_terminal("--local", "--no_keep", code=75))
+        listing.write_text(json.dumps({"files": {name: {} for name in self.hub.files}}))
         self.assertIn(WARNING, self.on_terminal("--local", "--no_keep"))
         (self.repository / "snapshots" / COMMIT / SHARDS[1]).unlink()
         self.assertNotIn("cached revision", self.on_terminal("--local", "--no_keep", code=75))
