@@ -34,9 +34,14 @@ std::string with_status(const ServerError& error) {
   return error.status == 0 ? error.text : error.text + " (" + std::to_string(error.status) + ")";
 }
 
-bool is_refused(const Exchange& done) {
-  return done.error && done.error->place != ServerError::Place::kContent &&
-         (remedy_for(*done.error) == Remedy::kRefuse || may_be_invalid_request(*done.error));
+bool is_refusal(const ServerError& error) {
+  return error.place != ServerError::Place::kContent &&
+         (remedy_for(error) == Remedy::kRefuse || may_be_invalid_request(error));
+}
+
+// Some servers report an invalid request as an internal error.
+bool may_refuse_limit(const ServerError& error) {
+  return is_refusal(error) || (error.status == 500 && error.place == ServerError::Place::kTransfer);
 }
 
 std::string advice_on_key(const Endpoint& endpoint) {
@@ -130,7 +135,7 @@ class Collector {
 
  private:
   using Lock = std::unique_lock<std::mutex>;
-  enum class Purpose : uint8_t { kAnswer, kServerCheck, kLimitCheck };
+  enum class Purpose : uint8_t { kAnswer, kServerCheck, kLimitCheck, kLimitSearch };
 
   void work() {
     Lock lock(mutex_);
@@ -167,7 +172,8 @@ class Collector {
       ++checks_;
       check_server(request, lock);
       if (!collected_.stop && dropped_.size() > known) done = ask(request, dropped, lock);
-      if (!collected_.stop && is_refused(done)) check_token_limit(request, lock);
+      if (!collected_.stop && done.error && may_refuse_limit(*done.error))
+        check_token_limit(request, *done.error, lock);
       --checks_;
       changed_.notify_all();
     }
@@ -182,29 +188,37 @@ class Collector {
     return request;
   }
 
-  // Stops the collection if the server, which has just answered a trivial request, refuses that
-  // with the failed request's limit.
-  void check_token_limit(const eval::Request& failed, Lock& lock) {
+  // Stops the collection if the token limit is why `failed` got `error`, from a server that has
+  // just answered a trivial request. Either the server refuses the limit even for a trivial prompt,
+  // or it has answered no item yet and takes this prompt with a lower limit.
+  void check_token_limit(const eval::Request& failed, const ServerError& error, Lock& lock) {
     const uint32_t limit = failed.generation.max_tokens;
-    if (limit <= highest_taken_limit_) return;
-    const auto ask_with = [&](uint32_t max_tokens) {
+    eval::Request probe = trivial_request(failed, limit);
+    const auto ask_with = [&](uint32_t max_tokens, Purpose purpose) {
+      probe.generation.max_tokens = max_tokens;
       DroppedSettings dropped;
-      return ask(trivial_request(failed, max_tokens), dropped, lock, Purpose::kLimitCheck);
+      return collected_.stop ? Exchange{.error = error} : ask(probe, dropped, lock, purpose);
     };
-    const Exchange done = ask_with(limit);
-    if (collected_.stop || !is_refused(done)) return;
-    bool is_certain = true;
-    const auto stated = find_stated_limit(done.error->text, limit, [&](uint32_t max_tokens) {
-      if (collected_.stop) return false;
-      const Exchange tried = ask_with(max_tokens);
-      is_certain &= !tried.error || is_refused(tried);
-      return !tried.error;
+    std::optional<ServerError> refusal;
+    if (limit > highest_taken_limit_) refusal = ask_with(limit, Purpose::kLimitCheck).error;
+    const bool is_for_any_prompt = refusal.has_value();
+    if (!refusal) {
+      if (progress_.answered > 0 || limit <= kProbeTokens || !is_refusal(error)) return;
+      probe = failed;
+      if (ask_with(kProbeTokens, Purpose::kLimitSearch).error) return;
+      refusal = error;
+    }
+    if (!may_refuse_limit(*refusal)) return;
+    const auto stated = find_stated_limit(refusal->text, limit, [&](uint32_t max_tokens) {
+      return !ask_with(max_tokens, Purpose::kLimitSearch).error;
     });
-    if (collected_.stop) return;
-    if (is_certain) collected_.stated_limit = stated;
+    // One long prompt may fail alone.
+    const bool is_common = is_for_any_prompt || collected_.failures.size() >= kMaxFailuresInARow;
+    if (collected_.stop || (!stated && !is_common)) return;
+    collected_.stated_limit = stated;
     stop({Code::kUnsupported,
           endpoint_.url.authority() + " refuses a limit of " + std::to_string(limit) +
-              " tokens: " + with_status(*done.error),
+              " tokens: " + with_status(*refusal),
           Cause::kTokenLimit});
   }
 
@@ -242,7 +256,9 @@ class Collector {
   Exchange ask_until_final(const eval::Request& request, DroppedSettings& dropped,
                            DroppedSettings& blamed, Lock& lock, Purpose purpose) {
     ExchangeContext context = context_;
-    context.ends_at_first_text = purpose == Purpose::kLimitCheck;
+    context.ends_at_first_text =
+        purpose == Purpose::kLimitCheck || purpose == Purpose::kLimitSearch;
+    const bool may_retry = purpose == Purpose::kAnswer || purpose == Purpose::kLimitCheck;
     uint32_t retries = 0, waits = 0;
     while (true) {
       dropped_.insert(blamed.begin(), blamed.end());
@@ -261,8 +277,7 @@ class Collector {
       const Remedy remedy = remedy_for(*done.error);
       if (remedy == Remedy::kWait) {
         if (!slow_down(done, backoff_after(waits++), lock)) return done;
-      } else if (remedy == Remedy::kRetry && purpose != Purpose::kServerCheck &&
-                 retries < endpoint_.retries) {
+      } else if (remedy == Remedy::kRetry && may_retry && retries < endpoint_.retries) {
         if (!pause(std::min(kLongestBackoff, done.requested_wait.value_or(backoff_after(retries))),
                    lock))
           return done;

@@ -55,9 +55,28 @@ class Limits(ServedTest):
             self.assertEqual({chat.body["max_tokens"] for chat in server.chats}, {sent})
             self.assertEqual(f"was lowered from {limit} to 2048" in results["notes"], limit != sent)
 
-    def limited(self, highest: int, message: str) -> MockServer:
+    def limited(self, highest: int, message: str, status: int = 400) -> MockServer:
         write_sums(self.folder / "sums.jsonl", 60)
-        return self.serve(lambda chat: adds(chat) if chat.body["max_tokens"] <= highest else error(400, message))
+        return self.serve(lambda chat: adds(chat) if chat.body["max_tokens"] <= highest else error(status, message))
+
+    def test_a_token_limit_may_be_refused_with_another_status(self) -> None:
+        for status, message, sent in ((500, "At most 4096", 4096), (429, "Request too large: Limit 4100", 2050)):
+            url = self.limited(4096, message, status).url
+            results = self.results(url, "--gen_kwargs", "max_gen_toks=32768", args="max_retries=1")
+            self.assertIn(f"max_gen_toks was lowered from 32768 to {sent}", results["notes"])
+
+    def test_a_token_limit_may_leave_room_only_for_a_trivial_prompt(self) -> None:
+        def answer(chat: Chat) -> Reply:
+            return adds(chat) if chat.body["max_tokens"] + 30 * len(chat.question) <= 8192 else error(400, message)
+
+        write_sums(self.folder / "sums.jsonl", 60)
+        server, flags = self.serve(answer), ("--gen_kwargs", "max_gen_toks=8000")
+        message = "The context has 8192 tokens, but you asked for 8313 (313 and 8000)."
+        self.assertIn("lowered from 8000 to 4000", self.results(server.url, *flags)["notes"])
+        message = "Too long"
+        server.chats.clear()
+        self.assertIn("lower it with --gen_kwargs max_gen_toks", self.run_on(server.url, *flags, code=78).stderr)
+        self.assertLessEqual(len(server.chats), 20)
 
     def test_a_refused_token_limit_is_lowered_to_the_stated_one(self) -> None:
         for highest, sent, message in (

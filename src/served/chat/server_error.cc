@@ -74,6 +74,8 @@ Remedy remedy_by_status(const ServerError& error) {
   if (status == 402) return error.has_retry_after ? Remedy::kWait : Remedy::kAddCredit;
   if (status == 401) return Remedy::kFixKey;
   if (status == 404 || status == 405 || status / 100 == 3) return Remedy::kFixAddress;
+  // OpenAI and Groq send this for a request that exceeds a whole minute's tokens.
+  if (status == 429 && error.text.starts_with("Request too large")) return Remedy::kRefuse;
   if (status == 429 || status == 503 || status == 529) return Remedy::kWait;
   // 403 may mean the key, but OpenRouter also sends it for a moderated prompt.
   return status / 100 == 4 && status != 408 && status != 409 ? Remedy::kRefuse : Remedy::kRetry;

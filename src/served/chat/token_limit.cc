@@ -86,10 +86,11 @@ std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refus
     if (takes(number - 1)) return number - 1;
     if (is_context(number)) return static_cast<uint32_t>(room_for_text(number));
   }
-  // Most errors only repeat the refused limit, but it can also be the context's length.
-  if (numbers.contains(refused) && lower(std::string(error)).find("context") != std::string::npos &&
-      is_context(refused))
-    return static_cast<uint32_t>(room_for_text(refused));
+  // A context that is as long as the limit, or longer, still has no room for the prompt.
+  const auto room = static_cast<uint32_t>(room_for_text(refused));
+  if (!numbers.empty() && *numbers.begin() >= refused &&
+      lower(std::string(error)).find("context") != std::string::npos && takes(room))
+    return room;
   return std::nullopt;
 }
 

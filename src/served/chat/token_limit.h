@@ -12,10 +12,11 @@
 // Fits the tasks' token limits to what a server takes.
 namespace muster::served {
 
-// The highest limit that a server takes, after it has refused `refused` even for a trivial prompt.
+// The highest limit that a server takes, after it has refused `refused`.
 // Servers word this in many ways, and their texts have other numbers too. A number in `error`
-// therefore counts only if `takes`, which sends a trivial prompt with a limit, confirms it: as the
-// maximum, as the first value above that, or as the length of the context. None if no number does.
+// therefore counts only if `takes`, which sends the same prompt with another limit, confirms it: as
+// the maximum, as the first value above that, or as the length of the context. None if no number
+// does.
 std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refused,
                                           const std::function<bool(uint32_t)>& takes);
 
