@@ -40,6 +40,8 @@ class Install(DevTest):
         for card in ("550.54.14, 8.9", "580.65.06, 7.0", "470.82.01, 8.0"):
             self.stand_in("nvidia-smi", f"echo '{card}'")
             self.assertRegex(self.plan("--extras", "lm-eval,vllm", code=1), r"^dev: vLLM needs NVIDIA driver 580.*\n$")
+        self.stand_in("nvidia-smi", 'case "$*" in *compute_cap*) exit 2 ;; esac; echo 470.82.01')
+        self.plan("--extras", "vllm", code=1)
         self.stand_in("nvidia-smi", "echo '550.54.14, 8.9'")
         self.assertIn(".whl[transformers] torch<2.11\n", self.plan(), "the environment is made again")
         for cards in ("580.65.06, 8.9", "No devices were found"):

@@ -23,7 +23,9 @@ check_destination() {
 # Prints the newest CUDA of PyPI's wheels that the driver and the best card can run: 13, 12 or 0. Without an NVIDIA
 # card, it prints nothing. On aarch64, PyPI's builds of PyTorch before CUDA 13 have no GPU support.
 usable_cuda() {
-  { timeout 30 nvidia-smi --query-gpu=driver_version,compute_cap --format=csv,noheader 2> /dev/null || true; } |
+  local query=(timeout 30 nvidia-smi '--format=csv,noheader')
+  # An old driver does not know the second field.
+  { "${query[@]}" --query-gpu=driver_version,compute_cap || "${query[@]}" --query-gpu=driver_version || true; } 2> /dev/null |
     LC_ALL=C awk -F ', ' -v machine="$(uname -m)" '
     /^[0-9]/ { cuda = $1 + 0 >= 580 && $2 + 0 >= 7.5 ? 13 : $1 + 0 >= 525 && $2 + 0 >= 7 && machine == "x86_64" ? 12 : 0; if (cuda >= best + 0) best = cuda }
     END { print best }'
