@@ -3,6 +3,7 @@
 #include <fmt/chrono.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -28,6 +29,7 @@
 #include "cli/output/terminal.h"
 #include "eval/bundle.h"
 #include "wire/failure.h"
+#include "wire/job_state.h"
 #include "wire/results/grades.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -38,6 +40,7 @@ namespace {
 // No other machine can arrive, so a job that cannot continue fails at once.
 constexpr double kLocalQuorumWaitSeconds = 0.1;
 
+constexpr const char* kDateFile = "date";
 constexpr const char *kLocalKind = "local", *kOneSlurmJobKind = "slurm1", *kSlurmKind = "slurm";
 
 // The temporary pool that this process submits to.
@@ -82,7 +85,7 @@ Result<std::string> earlier_start_date(const Path& folder) {
   std::tm local{};
   ::localtime_r(&now, &local);
   const std::string today = fmt::format("{:%F}", local);
-  const Path file = folder / "date";
+  const Path file = folder / kDateFile;
   if (const auto date = read_file(file, today.size())) return *date == today ? "" : *date;
   MUSTER_TRY_STATUS(write_file_atomically(file, today));
   return "";
@@ -114,6 +117,32 @@ bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
   if (!access) return false;
   const auto status = client::PoolClient(*access).status();
   return status && status->jobs().empty() && status->left_out() == 0;
+}
+
+// Whether the pool has a recent job that an earlier command has left and this one has not
+// submitted. The folder then stays for it, without anything that this command has chosen or must
+// not keep.
+bool hand_on_abandoned_jobs(const LocalPool& pool, const Path& folder) {
+  const auto access = pool.access();
+  if (!access) return false;
+  client::PoolClient client(*access);
+  const auto status = client.status();
+  const auto is_recent = [](const pb::JobRow& job) {
+    const std::chrono::milliseconds accepted(job.accepted_at_ms());
+    return wire::route_of(job.request()).ends_by_itself() &&
+           std::chrono::system_clock::now().time_since_epoch() - accepted < kKeepUnfinishedRuns;
+  };
+  if (!status || std::ranges::none_of(status->jobs(), is_recent)) return false;
+  std::error_code ignored;
+  std::filesystem::remove(folder / kDateFile, ignored);
+  if (!keeps_nothing()) return true;
+  const auto jobs = client.list_all();
+  return jobs && std::ranges::all_of(jobs->rows(), [&](const pb::JobRow& job) {
+           pb::ChangeJob removal;
+           removal.set_job(job.job());
+           removal.set_remove(true);
+           return !wire::is_over(job.state()) || client.change_job(removal).has_value();
+         });
 }
 
 void print_closing_notes(const LocalRunTarget& target) {
@@ -160,6 +189,8 @@ Status submit_to_own_pool(LocalPool::Options options,
                  uses_slurm ? LocalRunFolder::Place::kStateHome : LocalRunFolder::Place::kAnywhere,
                  has_this_setup));
   options.folder = folder.path();
+  std::error_code ignored;
+  const bool is_resumed = std::filesystem::exists(folder.path() / "server", ignored);
   MUSTER_TRY(const std::string date, earlier_start_date(folder.path()));
   if (!date.empty() && !target.resume_key.empty()) {
     setup.wait();  // Its thread reads the environment.
@@ -188,7 +219,9 @@ Status submit_to_own_pool(LocalPool::Options options,
                  "the command\n",
                  printable(folder.path().string(), 4000).c_str());
   }
-  const bool is_finished = done ? !has_only_copy : has_nothing_to_resume(*pool, done.error());
+  const bool is_finished =
+      done ? !has_only_copy && !(is_resumed && hand_on_abandoned_jobs(*pool, folder.path()))
+           : has_nothing_to_resume(*pool, done.error());
   own_pool.running = nullptr;
   pool.reset();
   if (is_finished) folder.remove();

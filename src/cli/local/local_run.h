@@ -33,8 +33,9 @@ struct LocalRunTarget {
 // Calls `submit`. If the parsed `command` has --local, a LocalPool runs meanwhile, and `target`
 // is changed to ask it for one vote. Each run that ends is kept (kept_runs.h), unless --no_keep or
 // MUSTER_NO_KEEP is set. The pool's state is deleted when all its runs are kept, or when `submit`
-// succeeds and nothing is to be kept. Otherwise the next process with the same `resume_key`, or
-// else with the same arguments, working directory and `input_digest`, resumes it.
+// succeeds and nothing is to be kept, unless it has an earlier command's job. Otherwise the next
+// process with the same `resume_key`, or else with the same arguments, working directory and
+// `input_digest`, resumes it.
 //
 // Without --local, the error for a missing server also suggests the flag.
 Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& target,

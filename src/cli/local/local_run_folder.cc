@@ -21,7 +21,6 @@
 namespace muster::cli {
 namespace {
 
-constexpr std::chrono::days kKeepUnfinishedRuns{7};
 // A pool that has answers is worth continuing in less space than a new one asks for.
 constexpr uintmax_t kMinFreePoolBytes = 64'000'000, kMinFreeResumeBytes = 8'000'000;
 

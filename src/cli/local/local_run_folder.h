@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <string>
 #include <utility>
@@ -9,6 +10,8 @@
 #include "base/result.h"
 
 namespace muster::cli {
+
+constexpr std::chrono::days kKeepUnfinishedRuns{7};
 
 // The directory of one `--local` command, with mode 0700 and locked while the object lives. It
 // stays on disk unless remove() is called, so that the same command can resume.

@@ -74,6 +74,11 @@ class Interruptions(PoolTest):
             os.remove(self.path("engine", name))
         self.write("engine/scored", "")
 
+    def computed_by(self, *flags: str) -> int:
+        self.write("engine/scored", "")
+        self.succeed("run", *self.job, *flags)
+        return self.computed()
+
     def states(self) -> list[str]:
         return [row["state"] for row in self.json_lines("jobs", "--local")]
 
@@ -93,18 +98,18 @@ class Interruptions(PoolTest):
     def test_an_edited_run_leaves_the_abandoned_job_alone_and_keeps_its_answers(self) -> None:
         model = shutil.copytree(NEOX, self.path("model"))
         self.job = ("--llm_name", model, *self.job[2:])
-        run, stored = self.run_partly("--local")
-        run.stop(signal.SIGINT)
-        self.release_engine()
         config = Path(model, "config.json")
-        original = config.read_text()
-        config.write_text(original + "\n")
-        self.succeed("run", *self.job, "--local")
-        self.assertEqual((self.computed(), self.folders()), (ITEMS, []))
-        self.write("engine/scored", "")
-        config.write_text(original)
-        self.succeed("run", *self.job, "--local")
-        self.assertTrue(0 < self.computed() <= ITEMS - stored, self.computed())
+        for flags, computed_again in ((("--local",), 0), (("--local", "--no_keep"), ITEMS)):
+            original = config.read_text()
+            run, stored = self.run_partly(*flags)
+            run.stop(signal.SIGINT)
+            self.release_engine()
+            config.write_text(original + "\n")
+            self.assertEqual((self.computed_by(*flags), self.computed_by(*flags)), (ITEMS, computed_again))
+            config.write_text(original)
+            self.assertTrue(self.json_lines("run", *self.job, *flags)[0]["attached"])
+            self.assertTrue(computed_again < self.computed() <= computed_again + ITEMS - stored, self.computed())
+            self.assertEqual(self.folders(), [])
 
     def test_an_added_task_reuses_the_answers_and_force_does_not(self) -> None:
         run, stored = self.run_partly("--local")

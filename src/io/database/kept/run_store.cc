@@ -112,7 +112,7 @@ Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
   }));
   // After a failure, their answers are only computed again.
   std::ignore = try_on_database(store, 1, [&] {
-    adopt_interrupted_runs(runs->options_.file, store);
+    adopt_interrupted_runs(runs->options_.file, runs->options_.own_file, store);
     return Status();
   });
   lock.reset();

@@ -196,10 +196,11 @@ void remove_needless_snapshots(Connection& store) {
 
 }  // namespace
 
-void adopt_interrupted_runs(const Path& store_file, Connection& store) {
+void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store) {
   std::vector<pb::JobRow> snapshots = read_snapshots(store);
   for (const RegisteredCommand& command : read_registry(store_file)) {
-    if (!command.is_running) copy_snapshots(command, store, snapshots);
+    if (!command.is_running && command.database != own_database)
+      copy_snapshots(command, store, snapshots);
   }
   remove_needless_snapshots(store);
 }

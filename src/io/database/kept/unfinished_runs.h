@@ -20,8 +20,8 @@ Result<Descriptor> register_command(const Path& store, const Path& database,
 // busy, damaged or of another schema. It throws what SOCI throws for the store.
 void refresh_snapshots(const Path& store_file, Connection& store);
 
-// The same for the interrupted commands, so that a new command can reuse their answers. That
-// includes the one whose folder it takes over, because it may not submit the same jobs.
-void adopt_interrupted_runs(const Path& store_file, Connection& store);
+// The same for the interrupted commands other than that of `own_database`, so that a new command
+// can reuse their answers.
+void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store);
 
 }  // namespace muster::io
