@@ -38,7 +38,7 @@ def sha256_of(content):
 
 def files_in(folder):
     """A model's directory as the files of a repository."""
-    return {path.name: path.read_bytes() for path in Path(folder).iterdir()}
+    return {path.name: path.read_bytes() for path in Path(folder).iterdir() if path.is_file()}
 
 
 class FakeHub:

@@ -1,11 +1,14 @@
 #include "apps/commands/hub_download.h"
 
 #include <chrono>
+#include <cstdio>
 #include <mutex>
+#include <set>
 
+#include "base/printable.h"
 #include "cli/jobs/arithmetic.h"
 #include "cli/local/local_run.h"
-#include "cli/output/run_note.h"
+#include "cli/output/terminal.h"
 #include "io/hub/hub.h"
 
 namespace muster::apps {
@@ -27,8 +30,14 @@ void set_hub_outage_rule(const std::string& rule, io::HubSettings& settings) {
                                                     : OnOutage::kFail;
   settings.on_warning = [](const std::string& warning) {
     static std::mutex mutex;
+    static std::set<std::string> printed;
     const std::scoped_lock lock(mutex);
-    cli::print_run_note("warning: " + warning);
+    if (!printed.insert(warning).second) return;
+    // A coordinator shares only stderr with the terminal, so print_message() would not wrap this.
+    const size_t columns = cli::terminal_columns();
+    for (const std::string& line : cli::lines_of_words(
+             "muster: warning: " + printable(warning, 2000), columns > 0 ? columns : SIZE_MAX))
+      std::fprintf(stderr, "%s%s\n", cli::erase_progress(), line.c_str());
   };
 }
 

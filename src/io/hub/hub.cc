@@ -82,7 +82,7 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
   // Another tool may have filled the cache.
   if (!tree && is_hub_outage(tree.error()) &&
       settings_.on_outage == HubSettings::OnOutage::kUseCache &&
-      cache_.has_optional_files(at, wanted.choice) && check_offline(wanted, fetch))
+      cache_.settle_optional_files(at, wanted.choice) && check_offline(wanted, fetch))
     return cache_.snapshot(at);
   if (!tree) return fail(tree.error());
   MUSTER_TRY(const HubListing listing, client_.listing_of(at, *tree, wanted.choice));

@@ -118,7 +118,7 @@ void HubCache::keep_tree(const HubCommit& at, const std::string& folder, const J
   if (!std::filesystem::exists(file, error)) write_if_possible(file, tree.dump());
 }
 
-bool HubCache::has_optional_files(const HubCommit& at, const host::FileChoice& choice) const {
+bool HubCache::settle_optional_files(const HubCommit& at, const host::FileChoice& choice) const {
   std::vector<const char*> names;
   if (choice.gguf.empty() && choice.set == host::FileSet::kModel)
     names.push_back(host::kGenerationConfig);
@@ -135,13 +135,16 @@ bool HubCache::has_optional_files(const HubCommit& at, const host::FileChoice& c
   return std::ranges::all_of(names, [&](const char* name) {
     const std::string path = choice.path_of(name);
     std::error_code error;
+    const Path absence = top(at.name) / ".no_exist" / at.commit / path;
     if (std::filesystem::exists(snapshot(at) / path, error) ||
-        std::filesystem::exists(top(at.name) / ".no_exist" / at.commit / path, error))
+        std::filesystem::exists(absence, error))
       return true;
     const auto is_it = [&](const Json& entry) { return get_or_null(entry, "path") == path; };
-    if (own) return std::none_of(own->begin(), own->end(), is_it);
     const Json& files = get_or_null(other, "files");
-    return files.is_object() && !files.contains(path);
+    const bool is_absent = own ? std::none_of(own->begin(), own->end(), is_it)
+                               : files.is_object() && !files.contains(path);
+    if (is_absent) write_if_possible(absence, "");
+    return is_absent;
   });
 }
 

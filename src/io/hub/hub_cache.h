@@ -53,8 +53,9 @@ class HubCache {
   void keep_tree(const HubCommit& at, const std::string& folder, const Json& tree) const;
 
   // Whether each optional file that can change an answer is in the snapshot, or is known to be
-  // absent from the repository: by a listing, or by huggingface_hub's record of a 404.
-  [[nodiscard]] bool has_optional_files(const HubCommit& at, const host::FileChoice& choice) const;
+  // absent from the repository: by a listing, or by huggingface_hub's record of a 404. It adds such
+  // records for a listing, so that Python can read the chat template without the Hub.
+  bool settle_optional_files(const HubCommit& at, const host::FileChoice& choice) const;
 
   // Calls `fetch.make_room` with what the cache lacks of these files. It reads none of them.
   [[nodiscard]] Status make_room(const HubCommit& at, const std::vector<HubFile>& files,

@@ -241,7 +241,7 @@ Result<HubPinner::Found> HubPinner::find_unconfirmed(const eval::ModelName& aske
   if (settings_.on_outage == HubSettings::OnOutage::kFail || !is_hub_outage(outage) || !commit)
     return fail(outage);
   Result<Found> cached = find_in_cache({asked.name, *commit}, choice);
-  if (!cached || !cache_.has_optional_files({asked.name, *commit}, choice)) return fail(outage);
+  if (!cached || !cache_.settle_optional_files({asked.name, *commit}, choice)) return fail(outage);
   if (settings_.on_outage == HubSettings::OnOutage::kNameCache) {
     outage.message +=
         "; to use the cached revision " + *commit + ", which may be outdated, set HF_HUB_OFFLINE=1";
@@ -273,6 +273,7 @@ Result<HubPinner::Found> HubPinner::find(const eval::ModelName& asked,
     return is_outdated ? found : find_unconfirmed(asked, choice, found.error());
   }
   const HubCommit at{asked.name, asked.revision};
+  cache_.settle_optional_files(at, choice);
   if (auto known = remembered(at, choice)) return *std::move(known);
   Result<Found> cached = find_in_cache(at, choice);
   return cached ? cached : found;

@@ -89,7 +89,7 @@ std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refus
   // A context that is as long as the limit, or longer, still has no room for the prompt.
   const auto room = static_cast<uint32_t>(room_for_text(refused));
   if (!numbers.empty() && *numbers.begin() >= refused &&
-      lower(std::string(error)).find("context") != std::string::npos && takes(room))
+      lower(error).find("context") != std::string::npos && takes(room))
     return room;
   return std::nullopt;
 }

@@ -54,6 +54,7 @@ class HubOutage(HubPoolTest):
         self.assertNotIn("cached revision", self.on_terminal("--local", "--no_keep", code=75))
         listing.write_text(json.dumps({"files": {name: {} for name in self.hub.files}}))
         self.assertIn(WARNING, self.on_terminal("--local", "--no_keep"))
+        self.assertTrue((self.repository / ".no_exist" / COMMIT / "generation_config.json").exists())
         (self.repository / "snapshots" / COMMIT / SHARDS[1]).unlink()
         self.assertNotIn("cached revision", self.on_terminal("--local", "--no_keep", code=75))
 
