@@ -82,7 +82,9 @@ Result<HttpHead> HubClient::get(const Request& request, const HubCall& call) con
     const std::chrono::seconds delay = rate_limit_delay(head);
     if (std::chrono::steady_clock::now() + delay > call.wait_until)
       return fail(rate_limit_error(head, request.what, /*is_anonymous=*/token.empty()));
-    MUSTER_TRY_STATUS(wait_reporting(delay, "waiting for the Hub's rate limit", call.fetch));
+    const std::string whose = token.empty() ? " on users without HF_TOKEN" : "";
+    MUSTER_TRY_STATUS(
+        wait_reporting(delay, "waiting for the Hub's rate limit" + whose, call.fetch));
   }
 }
 

@@ -149,7 +149,8 @@ TEST_F(HubDownload, WaitsOutARateLimitAndReportsTheTimeLeft) {
       download({response("429 Too Many\r\nRateLimit: \"api\";r=0;t=2", "wait", 4), whole()}));
   EXPECT_EQ(downloaded(), kContent);
   ASSERT_FALSE(reports.empty());
-  EXPECT_EQ(reports.front(), "waiting for the Hub's rate limit (2 s left)");
+  EXPECT_EQ(reports.front(),
+            "waiting for the Hub's rate limit on users without HF_TOKEN (2 s left)");
 }
 
 TEST_F(HubDownload, ReportsARateLimitThatIsTooLong) {

@@ -137,7 +137,11 @@ Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalCo
   }
   // The Hub answers 401 to a request without a token, and 403 to an account without access.
   if (code == "GatedRepo") {
-    return head.status == 403 ? gated_despite_token_error(what) : gated_error(what);
+    if (head.status != 403) return gated_error(what);
+    Error error = gated_despite_token_error(what);  // The Hub tells if a request is under review.
+    if (!head.value("x-error-message").empty())
+      error.message += " (" + status_with_explanation(head) + ")";
+    return error;
   }
   if (is_repository_unknown(head) && !context.is_pinned) {
     // Without a token, the Hub answers 401 for a mistyped name and for a private model alike.

@@ -52,6 +52,10 @@ TEST(HubResponse, RefusalsNameTheirCause) {
       {unknown, {.token_rejection = "expired"}, Code::kPermission, "rejects the token (expired)"},
       {{401, {{"x-error-code", "GatedRepo"}}}, {}, Code::kPermission, "then set HF_TOKEN"},
       {{403, {{"x-error-code", "GatedRepo"}}}, {}, Code::kPermission, "token gives no access"},
+      {{403, {{"x-error-code", "GatedRepo"}, {"x-error-message", "In review"}}},
+       {},
+       Code::kPermission,
+       "granted (403, In review)"},
       {{403, {{"x-error-message", "disabled"}}}, {}, Code::kPermission, "(403, disabled)"},
       {{404, {{"x-error-code", "RevisionNotFound"}}}, {}, Code::kUnsupported, "no such revision"},
       {{502, {}}, {.token_rejection = ""}, Code::kTryLater, "502"}};
