@@ -12,6 +12,7 @@ from tests.containers.table import LIMIT, expected_values, say, values_of
 from tests.support.programs import BIN, MODELS, SMOL
 from tests.support.waiting import eventually
 
+LONG_LIMIT = 5 * LIMIT  # A job of LIMIT items can end while its pods are being stopped.
 ROLES = {"server": 1, "sql": 1, "website": 1, "email": 1, "coordinator": 1, "storage": 2, "worker": 2, "gpu-worker": 1}
 
 
@@ -137,33 +138,36 @@ class Kubernetes(unittest.TestCase):
         kubectl("set", "resources", "deployment", "worker", "--requests=cpu=100m")  # This node may have two cores, and all of the pool.
         wait_ready("coordinator", "storage", "worker", "website")
 
-    def run_job(self, *flags):
+    def run_job(self, *flags, limit=LIMIT):
         """A researcher outside of the cluster, at the node's port."""
         token = muster("token", "create", "--role", "researcher").strip()
         return subprocess.run([os.path.join(BIN, "muster"), "run", "--ip", NODE, "--port", "30000", "--llm_name", SMOL,
-                               "-f", "0", "--limit", str(LIMIT), *flags], env={**os.environ, "MUSTER_TOKEN": token, "XDG_CONFIG_HOME": FOLDER},
+                               "-f", "0", "--limit", str(limit), *flags],
+                              env={**os.environ, "MUSTER_TOKEN": token, "XDG_CONFIG_HOME": FOLDER},
                               capture_output=True, text=True, timeout=600)
 
     def scale_to_zero(self):
         """The storage nodes lose their records too, so only the database has the job's answers."""
-        job = json.loads(self.run_job("--force", "--detach", "--json").stdout.splitlines()[0])["job"]
+        accepted = self.run_job("--force", "--detach", "--json", limit=LONG_LIMIT).stdout.splitlines()[0]
+        job = json.loads(accepted)["job"]
 
         def stored():
-            marks = [page(f"/api/v1/jobs/{job}/runs/2/marks?task={task}")["marks"] for task in ("tinyMMLU", "tinyHellaswag")]
+            url = f"/api/v1/jobs/{job}/runs/1/marks?task="
+            marks = [page(url + task)["marks"] for task in ("tinyMMLU", "tinyHellaswag")]
             return len("".join(marks).replace("0", ""))
         eventually(stored, "no item has settled", seconds=300)
         before = stored()
         kubectl("scale", "deploy/worker", "statefulset/storage", "--replicas=0")
         eventually(lambda: not pods(role="worker") + pods(role="storage"), "pods are left", seconds=180)
-        self.assertEqual(page(f"/api/v1/jobs/{job}/runs/2")["state"], "waiting")
+        self.assertEqual(page(f"/api/v1/jobs/{job}/runs/1")["state"], "waiting")
         for claim in ("state-storage-0", "state-storage-1"):
             subprocess.run(["find", os.path.join(FOLDER, claim), "-mindepth", "1", "-delete"], check=True)
         kubectl("delete", "pod", *pods(role="server"))
         wait_ready("server")
         began = time.monotonic()
         kubectl("scale", "deploy/worker", "statefulset/storage", "--replicas=2")
-        done = self.run_job()
-        self.assertEqual(values_of(done.stdout), json.loads(os.environ["MUSTER_TEST_EXPECTED"]), done.stderr)
+        done = self.run_job(limit=LONG_LIMIT)
+        self.assertEqual(values_of(done.stdout), json.loads(os.environ["MUSTER_TEST_EXPECTED_LONG"]), done.stderr)
         kept = int(re.findall(r"reusing the answers to (\d+) of", kubectl("logs", "statefulset/coordinator"))[-1])
         self.assertGreaterEqual(kept, before)
         say(f"new pods finish the job after {time.monotonic() - began:.1f} s, with {kept} items from before")
@@ -236,4 +240,5 @@ class Kubernetes(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    main(Docker.build_images, lambda: {"MUSTER_TEST_EXPECTED": json.dumps(expected_values())})
+    main(Docker.build_images, lambda: {"MUSTER_TEST_EXPECTED": json.dumps(expected_values()),
+                                       "MUSTER_TEST_EXPECTED_LONG": json.dumps(expected_values(LONG_LIMIT))})

@@ -21,5 +21,5 @@ def values_of(table):
 
 
 @functools.cache
-def expected_values():
-    return ["%.4f" % value for task in ("tinyMMLU", "tinyHellaswag") for value in scores_alone(SMOL, task, LIMIT)]
+def expected_values(limit=LIMIT):
+    return ["%.4f" % value for task in ("tinyMMLU", "tinyHellaswag") for value in scores_alone(SMOL, task, limit)]
