@@ -225,7 +225,9 @@ std::string apply_add_bos_token(const ServerInfo& info, Endpoint& endpoint) {
   if (given != *endpoint.add_bos_token)
     return "add_bos_token= has no effect: extra_body sets add_special_tokens";
   endpoint.extra_body["add_special_tokens"] = given;
-  return "";
+  if (endpoint.settings().size() <= kMaxSettingsBytes) return "";
+  endpoint.extra_body.erase("add_special_tokens");
+  return "add_bos_token= has no effect: with it, extra_body would exceed 1024 bytes";
 }
 
 std::string model_identity(const Endpoint& endpoint, const ServerInfo& info) {

@@ -45,6 +45,9 @@ class Completions(ServedTest):
             said = self.run_on(server.url, args="revision=1" + (given and f",add_bos_token={given}")).stderr
             self.assertEqual([chat.body.get("add_special_tokens") for chat in server.chats], sent)
             self.assertNotIn("no effect", said)
+        for args in ("add_bos_token=maybe", 'add_bos_token=True,extra_body={"user":"' + "x" * 995 + '"}'):
+            self.assertIn("add_bos_token= has no effect", self.run_on(server.url, args=args).stderr)
+            self.assertNotIn("add_special_tokens", server.chats[-1].body)
         server.pages["/v1/models"] = {"data": [{"id": "mock", "owned_by": "sglang"}]}
         self.assertIn("add_bos_token= has no effect", self.run_on(server.url, args="add_bos_token=False").stderr)
         self.assertNotIn("add_special_tokens", server.chats[-1].body)

@@ -13,14 +13,13 @@
 #include "base/printable.h"
 #include "cli/flags/key_values.h"
 #include "cli/output/run_note.h"
-#include "served/server_info.h"
 
 namespace muster::cli {
 namespace {
 
 constexpr const char* kOpenAiBackend = "openai-chat-completions";
 constexpr const char *kOpenAiUrl = "https://api.openai.com/v1", *kKeyVariable = "OPENAI_API_KEY";
-constexpr size_t kMaxServedNameBytes = 200, kMaxServedSettingsBytes = 1024;
+constexpr size_t kMaxServedNameBytes = 200, kMaxServedSettingsBytes = served::kMaxSettingsBytes;
 
 // lm-eval needs these to send tokens, or to work around what muster handles itself.
 constexpr std::string_view kIdleServedArgs[] = {
@@ -138,7 +137,7 @@ Result<bool> apply_served_arg(const KeyValue& arg, std::string& url, served::End
   } else if (key == "add_bos_token") {
     endpoint.add_bos_token = arg.as_bool();
     if (!endpoint.add_bos_token.has_value())
-      return fail(Code::kInvalidArgument, "add_bos_token must be True or False");
+      print_run_note("add_bos_token= has no effect: its value is neither True nor False");
   } else if (key == "api_key_env") {
     MUSTER_TRY_STATUS(read_key_variable(arg, endpoint));
   } else if (key == "header_env") {
@@ -339,9 +338,7 @@ Result<std::optional<served::Endpoint>> take_served_flags(
 
 Status set_template_args(const std::string& json, served::Endpoint& endpoint) {
   endpoint.template_args = parse_json(json, json.size()).value_or(Json::object());
-  served::Endpoint longest = endpoint;
-  served::apply_add_bos_token({.software = "vllm"}, longest);
-  if (longest.settings().size() <= kMaxServedSettingsBytes) return {};
+  if (endpoint.settings().size() <= kMaxServedSettingsBytes) return {};
   return fail(Code::kInvalidArgument,
               "chat_template_args and extra_body must have at most 1024 bytes together");
 }

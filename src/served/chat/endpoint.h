@@ -41,6 +41,8 @@ struct SecretHeader {
   std::string name, variable, value;
 };
 
+inline constexpr size_t kMaxSettingsBytes = 1024;  // Of Endpoint::settings().
+
 // A model on a server, and how to ask it.
 struct Endpoint {
   std::string backend;  // As in --model.
