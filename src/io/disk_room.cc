@@ -21,7 +21,8 @@ uint64_t room_for_downloads(const Path& folder) {
 
 Error no_room_error(uint64_t needed, uint64_t room) {
   return {Code::kDisk, "the download needs " + format_bytes(needed) +
-                           " of disk space, and this machine has room for " + format_bytes(room)};
+                           " of disk space, and this machine has room for " + format_bytes(room) +
+                           "; free some space"};
 }
 
 Status check_room(const Path& folder, uint64_t bytes) {
