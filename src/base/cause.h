@@ -49,7 +49,7 @@ enum class Cause : uint8_t {
   kNoStorage,         // No storage node is available or responding.
   kTokenLimit,        // Many generated texts reach the token limit.
   kStoreIsLate,       // A storage node has missed a deadline. It has sent nothing false.
-  kHubAllowance,      // The account may download no more from the Hub, so a retry is useless.
+  kHubAllowance,      // The Hub's download quota is used up (HTTP 402).
   // Of a snapshot of a local run.
   kCommandRunning,
   kCommandInterrupted,

@@ -26,8 +26,7 @@ namespace muster::cli {
 class LocalPool {
  public:
   struct Options {
-    // Private to the user. If it holds an earlier pool, a job of that continues when it is
-    // submitted.
+    // Private to the user. An earlier pool's job in it continues only when it is submitted again.
     Path folder;
     std::vector<std::string> server_flags, node_flags, coordinator_flags, worker_flags;
     std::map<std::string, std::string> variables, worker_variables;

@@ -119,10 +119,10 @@ bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
   return status && status->jobs().empty() && status->left_out() == 0;
 }
 
-// Whether the pool has a recent job that an earlier command has left and this one has not
-// submitted. The folder then stays for it, without anything that this command has chosen or must
-// not keep.
-bool hand_on_abandoned_jobs(const LocalPool& pool, const Path& folder) {
+// Whether the folder must stay, because it has a recent job that this command did not submit. If
+// so, this removes what the next command must not inherit: the template's date, and with --no_keep
+// the ended runs.
+bool keep_for_abandoned_jobs(const LocalPool& pool, const Path& folder) {
   const auto access = pool.access();
   if (!access) return false;
   client::PoolClient client(*access);
@@ -220,7 +220,7 @@ Status submit_to_own_pool(LocalPool::Options options,
                  printable(folder.path().string(), 4000).c_str());
   }
   const bool is_finished =
-      done ? !has_only_copy && !(is_resumed && hand_on_abandoned_jobs(*pool, folder.path()))
+      done ? !has_only_copy && !(is_resumed && keep_for_abandoned_jobs(*pool, folder.path()))
            : has_nothing_to_resume(*pool, done.error());
   own_pool.running = nullptr;
   pool.reset();

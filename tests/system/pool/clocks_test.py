@@ -88,7 +88,8 @@ class Clocks(ClocksTest, PagesTest):
         for day in (DUE_DAYS - 1, LASTS_DAYS + 1, 2 * LASTS_DAYS, 355, 550, 731):
             shown = self.server_certificate()
             self.set_clock(f"+{day}d")
-            eventually(lambda old=shown, day=day: day < DUE_DAYS or self.server_certificate() not in (old, ""), "old")
+            if day > DUE_DAYS:
+                eventually(lambda old=shown: self.server_certificate() not in (old, ""), "the server has not renewed")
             self.run_with_shared_weights_and_pages(worker, f"day-{day}")
             # Only the coordinator can know that the Hub has no such model.
             hub.errors = [(404, {"X-Error-Code": "RepoNotFound"})]
