@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/cause.h"
+#include "base/lower_case.h"
 #include "eval/thinking.h"
 #include "io/unix_time.h"
 #include "served/chat/reply_text.h"
@@ -25,6 +26,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kReportInterval{100}, kFirstBackoff{250}, kLongestBackoff{30'000};
 // After so many, a trivial request shows whether the fault is the items' or the server's.
 constexpr size_t kMaxFailuresInARow = 8;
+constexpr int kConfirmingRounds = 3;
 
 milliseconds backoff_after(uint32_t attempts) {
   return std::min(kLongestBackoff, kFirstBackoff * (1 << std::min(attempts, 10U)));
@@ -39,9 +41,11 @@ bool is_refusal(const ServerError& error) {
          (remedy_for(error) == Remedy::kRefuse || may_be_invalid_request(error));
 }
 
-// Some servers report an invalid request as an internal error.
+// Some servers report an invalid request as an internal error, which is otherwise an accident.
 bool may_refuse_limit(const ServerError& error) {
-  return is_refusal(error) || (error.status == 500 && error.place == ServerError::Place::kTransfer);
+  return is_refusal(error) ||
+         (error.status == 500 && error.place == ServerError::Place::kTransfer &&
+          lower(error.text).find("token") != std::string::npos);
 }
 
 std::string advice_on_key(const Endpoint& endpoint) {
@@ -167,7 +171,8 @@ class Collector {
     DroppedSettings dropped;
     Exchange done = ask(request, dropped, lock);
     if (done.error && !collected_.stop &&
-        (!has_text_ || ++failures_in_a_row_ >= kMaxFailuresInARow)) {
+        (!has_text_ || ++failures_in_a_row_ >= kMaxFailuresInARow ||
+         (is_mostly_failing() && collected_.failures.size() == kMaxFailuresInARow))) {
       const size_t known = dropped_.size();
       ++checks_;
       check_server(request, lock);
@@ -182,6 +187,10 @@ class Collector {
     if (!collected_.stop) collected_.failures[chats_.digests[index]] = with_status(*done.error);
   }
 
+  [[nodiscard]] bool is_mostly_failing() const {
+    return collected_.failures.size() >= std::max(kMaxFailuresInARow, progress_.answered);
+  }
+
   [[nodiscard]] eval::Request trivial_request(eval::Request request, uint32_t max_tokens) const {
     request.context = endpoint_.is_chat() ? R"([{"role":"user","content":"Hi"}])" : "Hi";
     request.generation.max_tokens = max_tokens;
@@ -190,7 +199,8 @@ class Collector {
 
   // Stops the collection if the token limit is why `failed` got `error`, from a server that has
   // just answered a trivial request. Either the server refuses the limit even for a trivial prompt,
-  // or it has answered no item yet and takes this prompt with a lower limit.
+  // or it takes this prompt with a lower limit and has answered no items, or fewer than have
+  // failed.
   void check_token_limit(const eval::Request& failed, const ServerError& error, Lock& lock) {
     const uint32_t limit = failed.generation.max_tokens;
     eval::Request probe = trivial_request(failed, limit);
@@ -203,18 +213,27 @@ class Collector {
     if (limit > highest_taken_limit_) refusal = ask_with(limit, Purpose::kLimitCheck).error;
     const bool is_for_any_prompt = refusal.has_value();
     if (!refusal) {
-      if (progress_.answered > 0 || limit <= kProbeTokens || !is_refusal(error)) return;
+      if ((progress_.answered > 0 && !is_mostly_failing()) || limit <= kProbeTokens ||
+          !is_refusal(error))
+        return;
       probe = failed;
       if (ask_with(kProbeTokens, Purpose::kLimitSearch).error) return;
       refusal = error;
     }
     if (!may_refuse_limit(*refusal)) return;
-    const auto stated = find_stated_limit(refusal->text, limit, [&](uint32_t max_tokens) {
-      return !ask_with(max_tokens, Purpose::kLimitSearch).error;
-    });
+    const auto stated = find_stated_limit(
+        refusal->text, limit, !is_for_any_prompt,
+        [&](uint32_t max_tokens) { return !ask_with(max_tokens, Purpose::kLimitSearch).error; });
     // One long prompt may fail alone.
-    const bool is_common = is_for_any_prompt || collected_.failures.size() >= kMaxFailuresInARow;
-    if (collected_.stop || (!stated && !is_common)) return;
+    const bool is_common = is_for_any_prompt || is_mostly_failing();
+    if (!stated && !is_common) return;
+    // A 500 must recur for the limit, and not for a lower one, before it counts as a refusal.
+    for (int round = 0; !is_refusal(*refusal) && round < kConfirmingRounds; ++round) {
+      if (ask_with(stated.value_or(kProbeTokens), Purpose::kLimitSearch).error ||
+          !ask_with(limit, Purpose::kLimitSearch).error)
+        return;
+    }
+    if (collected_.stop) return;
     collected_.stated_limit = stated;
     stop({Code::kUnsupported,
           endpoint_.url.authority() + " refuses a limit of " + std::to_string(limit) +

@@ -2,6 +2,7 @@
 
 import json
 import unittest
+from collections.abc import Iterator
 
 from tests.served.mock_server import Chat, MockServer, Reply, error, stream
 from tests.served.support import ServedTest, adds, sum_of, write_sums
@@ -60,10 +61,37 @@ class Limits(ServedTest):
         return self.serve(lambda chat: adds(chat) if chat.body["max_tokens"] <= highest else error(status, message))
 
     def test_a_token_limit_may_be_refused_with_another_status(self) -> None:
-        for status, message, sent in ((500, "At most 4096", 4096), (429, "Request too large: Limit 4100", 2050)):
+        for status, message, sent in ((500, "At most 4096 tokens", 4096), (429, "Request too large: Limit 4100", 2050)):
             url = self.limited(4096, message, status).url
             results = self.results(url, "--gen_kwargs", "max_gen_toks=32768", args="max_retries=1")
             self.assertIn(f"max_gen_toks was lowered from 32768 to {sent}", results["notes"])
+
+    def test_accidents_neither_lower_the_limit_nor_stop_the_run(self) -> None:
+        flags = ("--gen_kwargs", "max_gen_toks=4000")
+        for message in ("Out of memory: 512 MiB", "Cannot generate 512 tokens", "Internal error"):
+            failures = iter([True, False, True, False, True])
+
+            def answer(chat: Chat, message: str = message, failures: Iterator[bool] = failures) -> Reply:
+                return error(500, message) if next(failures, False) else adds(chat)
+
+            server = self.serve(answer)
+            done = self.run_on(server.url, *flags, args="max_retries=0", code=1)
+            self.assertNotRegex(done.stdout + done.stderr, "lower|refuses")
+            self.assertEqual(server.chats[-1].body["max_tokens"], 4000)
+
+    def test_a_limit_that_only_the_shortest_prompts_fit_is_lowered(self) -> None:
+        def answer(chat: Chat) -> Reply:
+            prompt = 5 if chat.question == "Hi" or int(sum_of(chat)) % period == 0 else 200 + int(sum_of(chat))
+            refusal = message.format(prompt=prompt, left=4096 - prompt)
+            return adds(chat) if prompt + chat.body["max_tokens"] <= 4096 else error(400, refusal)
+
+        write_sums(self.folder / "sums.jsonl", 60)
+        total = "Both must be <= 4096. Given: {prompt} and 4000"
+        for period, asked, message in ((100, 4000, total), (5, 4000, total), (997, 8000, "At most {left}")):
+            with self.subTest(period=period, message=message):
+                results = self.results(self.serve(answer).url, "--gen_kwargs", f"max_gen_toks={asked}")
+                self.assertEqual(results["results"]["sums"]["muster_acc,number"], 1)
+                self.assertRegex(results["notes"], f"max_gen_toks was lowered from {asked} to ")
 
     def test_a_token_limit_may_leave_room_only_for_a_trivial_prompt(self) -> None:
         def answer(chat: Chat) -> Reply:

@@ -306,13 +306,15 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
     served::fit_token_limits(info.context_tokens, tasks);
   if (const std::string note = served::apply_add_bos_token(info, endpoint); !note.empty())
     print_run_note(note);
-  return run_tasks(plan, job, endpoint, request, std::move(tasks), *model);
+  return run_tasks(plan, job, endpoint, request, tasks, *model);
 }
 
 Status ServedJobs::run_tasks(const RunPlan& plan, SweepJob& job, const served::Endpoint& endpoint,
-                             const pb::JobRequest& request, ServedTasks tasks, Model& model,
-                             bool is_lowered) {
+                             const pb::JobRequest& request, const ServedTasks& asked, Model& model,
+                             std::vector<uint32_t> stated_limits) {
   const served::ServerInfo& info = model.info;
+  ServedTasks tasks = asked;
+  if (!stated_limits.empty()) served::fit_stated_limit(stated_limits.back(), tasks);
   ServedJob own(pool_, sweep_, job, plan, std::move(tasks));
   const std::string identity = served::model_identity(endpoint, info);
   const Digest key = hash_of_fields({identity, endpoint.settings(), request.think_end_token(),
@@ -337,10 +339,10 @@ Status ServedJobs::run_tasks(const RunPlan& plan, SweepJob& job, const served::E
   }
   MUSTER_TRY(const auto reused, find_reusable_answers(pool_, row, std::move(missing)));
   served::Collected collected = own.collect(endpoint, info.dialect, row, reused, *journal);
-  if (collected.stated_limit && !is_lowered) {  // Other requests make another job.
-    ServedTasks lowered = own.tasks();
-    served::fit_stated_limit(*collected.stated_limit, lowered);
-    return run_tasks(plan, job, endpoint, request, std::move(lowered), model, true);
+  // Other requests make another job. The first limit may prove to fit only a trivial prompt.
+  if (collected.stated_limit && stated_limits.size() < 2) {
+    stated_limits.push_back(*collected.stated_limit);
+    return run_tasks(plan, job, endpoint, request, asked, model, std::move(stated_limits));
   }
   if (collected.stop && collected.stop->cause == Cause::kTokenLimit)
     collected.stop->message += "; lower it with --gen_kwargs max_gen_toks=N";

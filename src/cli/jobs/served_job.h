@@ -30,8 +30,8 @@ class ServedJobs {
   };
   Result<Model*> examine(const served::Endpoint& endpoint);
   Status run_tasks(const RunPlan& plan, SweepJob& job, const served::Endpoint& endpoint,
-                   const pb::JobRequest& request, std::vector<eval::TaskData> tasks, Model& model,
-                   bool is_lowered = false);
+                   const pb::JobRequest& request, const std::vector<eval::TaskData>& asked,
+                   Model& model, std::vector<uint32_t> stated_limits = {});
 
   client::PoolClient& pool_;
   Sweep& sweep_;

@@ -67,6 +67,7 @@ std::set<uint32_t, std::greater<>> whole_numbers_in(std::string_view text) {
 }  // namespace
 
 std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refused,
+                                          bool depends_on_prompt,
                                           const std::function<bool(uint32_t)>& takes) {
   // A trivial prompt is shorter than this, with any chat template's system message.
   constexpr uint32_t kTrivialPromptTokens = 1024;
@@ -75,22 +76,27 @@ std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refus
   const auto is_context = [&](uint32_t number) {
     return takes(number - std::min(kTrivialPromptTokens, number / 4));
   };
+  const auto usable = [&](uint32_t maximum) {
+    return depends_on_prompt ? static_cast<uint32_t>(room_for_text(maximum)) : maximum;
+  };
   const auto numbers = whole_numbers_in(error);
   int tried = 0;
   for (const uint32_t number : numbers) {
     if (number >= refused || number <= 2 * kProbeTokens || ++tried > kMaxTriedNumbers) continue;
     if (takes(number)) {
-      if (number + 1 == refused || !takes(number + 1)) return number;
+      if (number + 1 == refused || !takes(number + 1)) return usable(number);
       break;  // The maximum is higher than this and all further numbers.
     }
-    if (takes(number - 1)) return number - 1;
+    if (takes(number - 1)) return usable(number - 1);
     if (is_context(number)) return static_cast<uint32_t>(room_for_text(number));
   }
   // A context that is as long as the limit, or longer, still has no room for the prompt.
   const auto room = static_cast<uint32_t>(room_for_text(refused));
-  if (!numbers.empty() && *numbers.begin() >= refused &&
-      lower(error).find("context") != std::string::npos && takes(room))
-    return room;
+  const uint32_t highest = numbers.empty() ? 0 : *numbers.begin();
+  const bool names_context = lower(error).find("context") != std::string::npos;
+  const bool states_context =
+      (names_context && highest >= refused) || (depends_on_prompt && highest > refused);
+  if (states_context && takes(room)) return room;
   return std::nullopt;
 }
 

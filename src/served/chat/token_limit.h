@@ -16,8 +16,9 @@ namespace muster::served {
 // Servers word this in many ways, and their texts have other numbers too. A number in `error`
 // therefore counts only if `takes`, which sends the same prompt with another limit, confirms it: as
 // the maximum, as the first value above that, or as the length of the context. None if no number
-// does.
+// does. With `depends_on_prompt`, the result leaves room for longer prompts.
 std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refused,
+                                          bool depends_on_prompt,
                                           const std::function<bool(uint32_t)>& takes);
 
 // vLLM and SGLang refuse a token limit for which their context has no room. This lowers that of the
