@@ -41,6 +41,8 @@ ENGINE = (
     Range("safetensors", "0.8"),
     Range("sentencepiece", "0.2"),
 )
+# Pillow decodes files from strangers, so it must be recent. Each torchvision requires one version of PyTorch.
+IMAGES = (*ENGINE, Range("pillow", "12.1"), Range("torchvision", "0.21"))
 # muster attaches to vLLM's internals. vLLM pins PyTorch, and transformers computes the reference of the self-check.
 VLLM = (Range("vllm", "0.36", "0.37"), _ENGINE_TRANSFORMERS, Range("accelerate", "1.3"))
 # The endpoint counts tokens as the engines do, and uses transformers' response parser.

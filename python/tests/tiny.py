@@ -2,6 +2,8 @@
 
 import json
 import os
+import string
+import sys
 from pathlib import Path
 
 import gguf
@@ -18,6 +20,7 @@ ROOT = Path(__file__).parents[2]
 MODELS = Path(os.environ.get("MUSTER_MODELS", ROOT / "build/models"))
 BEGIN, END = 1, 2
 WINDOW = 72  # Longer than the engine's probe.
+QWEN_IMAGE = "<|vision_start|><|image_pad|><|vision_end|>"
 
 # Each is applied to the configurations that have a field of that name.
 _SIZES = {
@@ -74,6 +77,62 @@ def tokenizer():
 def save(made, directory, **arguments):
     made.save_pretrained(directory, **arguments)
     tokenizer().save_pretrained(directory)
+    return directory
+
+
+def vision_tokenizer(**named):
+    """Has further special tokens, such as image_token="<image>"."""
+    made = tokenizer()
+    made.add_special_tokens({"additional_special_tokens": list(named.values())})
+    return transformers.PreTrainedTokenizerFast(
+        tokenizer_object=made.backend_tokenizer, extra_special_tokens=named, **made.special_tokens_map
+    )
+
+
+def chat_template(placeholder):
+    return (
+        "{% for message in messages %}{{ message.role }}: {% if message.content is string %}{{ message.content }}"
+        "{% else %}{% for part in message.content %}{% if part.type == 'text' %}{{ part.text }}{% else %}"
+        + placeholder
+        + "{% endif %}{% endfor %}{% endif %}{{ '\\n' }}{% endfor %}{% if add_generation_prompt %}assistant:{% endif %}"
+    )
+
+
+def qwen_vision(model_type, text, vision):
+    """A model of Qwen's families and its processor. An image becomes 4 to 16 tokens."""
+    names = {"image": "image_pad", "video": "video_pad", "vision_start": "vision_start", "vision_end": "vision_end"}
+    words = vision_tokenizer(**{f"{role}_token": f"<|{name}|>" for role, name in names.items()})
+    words.chat_template = chat_template(QWEN_IMAGE)
+    rope = {"rope_type": "default", "rope_theta": 100.0, "mrope_section": [2, 1, 1], "partial_rotary_factor": 1.0}
+    sizes = {"depth": 2, "hidden_size": 32, "intermediate_size": 48, "num_heads": 4, "out_hidden_size": 32}
+    configuration = transformers.CONFIG_MAPPING[model_type](
+        text_config=config(f"{model_type}_text", vocab_size=len(words), rope_parameters=rope, **text),
+        vision_config=sizes | {"patch_size": 4} | vision,
+        **{f"{role}_token_id": words.convert_tokens_to_ids(f"<|{name}|>") for role, name in names.items()},
+    )
+    images = transformers.Qwen2VLImageProcessorPil(patch_size=4, size={"shortest_edge": 256, "longest_edge": 1024})
+    if model_type == "qwen2_5_vl":
+        kind, videos = transformers.Qwen2_5_VLProcessor, transformers.Qwen2VLVideoProcessor()
+    else:
+        kind, videos = transformers.Qwen3VLProcessor, transformers.Qwen3VLVideoProcessor()
+    processor = kind(images, words, videos, chat_template=words.chat_template)
+    return from_config(configuration, transformers.AutoModelForImageTextToText), processor
+
+
+def save_vision_model(directory):
+    """Writes a Qwen3.5 that reads images, with the files of a checkpoint on the Hub. Its texts are lower-case letters.
+
+    From a shell: build/deps/transformers/bin/python python/tests/tiny.py DIRECTORY
+    """
+    layers = {"layer_types": ["linear_attention", "full_attention"], "max_position_embeddings": 4096}
+    made, processor = qwen_vision("qwen3_5", layers, {"num_position_embeddings": 16})
+    letters = processor.tokenizer.convert_tokens_to_ids(list(string.ascii_lowercase))
+    with torch.no_grad():
+        made.lm_head.weight[[token for token in range(len(processor.tokenizer)) if token not in letters]] = 0
+        made.model.language_model.layers[1].self_attn.o_proj.weight *= 8  # So that the image decides the text.
+    for part in (made, processor.tokenizer, processor.image_processor, processor.video_processor):
+        part.save_pretrained(directory)
+    edit_json(Path(directory, "preprocessor_config.json"), processor_class=type(processor).__name__)
     return directory
 
 
@@ -173,3 +232,7 @@ def assert_equals_plain(engine, made, requests, tolerance=1e-4):
         assert (score.is_greedy, score.tokens) == (greedy, tokens), request
         assert abs(score.loglikelihood - loglikelihood) <= tolerance * (1 + tokens), request
         assert abs(score.margin - margin) <= 10 * tolerance, request
+
+
+if __name__ == "__main__":
+    save_vision_model(Path(sys.argv[1]))

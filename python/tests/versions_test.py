@@ -30,6 +30,8 @@ def test_pip_gets_the_same_ranges_and_keeps_any_pytorch():
     assert [one.replace("[ifeval,math]", "") for one in project["dependencies"]] == list(map(str, versions.PLUGIN))
     engine = ["torch" if needed.package == "torch" else str(needed) for needed in versions.ENGINE]
     assert project["optional-dependencies"]["transformers"] == engine
+    images = [needed.package if needed.package.startswith("torch") else str(needed) for needed in versions.IMAGES]
+    assert project["optional-dependencies"]["images"] == images
     assert project["optional-dependencies"]["vllm"] == list(map(str, versions.VLLM))
     assert project["optional-dependencies"]["serve"] == list(map(str, versions.SERVE))
 

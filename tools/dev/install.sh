@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #: install             put muster on the PATH, with the extras lm-eval and serve and a GPU's engines; repeat it to upgrade
-#: install --extras A,B  choose the extras, or add them to an installation: lm-eval, serve, xlsx, transformers, vllm, gguf or none
+#: install --extras A,B  choose the extras, or add them to an installation: lm-eval, serve, xlsx, transformers, images, vllm, gguf or none
 #:                     MUSTER_PREFIX=DIR: install below DIR instead of ~/.local, or for root /usr/local
 source tools/dev/lib/programs.sh
 
@@ -53,6 +53,10 @@ has_pytorch() {
   "$OWN_ENV/bin/python" -I -m pip show -q torch > /dev/null 2>&1
 }
 
+pytorch_version() {
+  "$OWN_ENV/bin/python" -I -m pip show torch | sed -n 's/^Version: //p'
+}
+
 install_wheel() {  # WHEEL EXTRAS [REQUIREMENT...]
   local pip=("$OWN_ENV/bin/python" -I -m pip install --no-compile --no-warn-script-location)
   own_environment
@@ -81,7 +85,7 @@ report_installation() {
 }
 
 cmd_install() {  # [--extras A,B]
-  local name='(lm-eval|serve|xlsx|transformers|vllm|gguf|none)' earlier extras cuda requirements=() gigabytes=1
+  local name='(lm-eval|serve|xlsx|transformers|images|vllm|gguf|none)' earlier extras cuda requirements=() gigabytes=1
   [[ $* =~ ^(--extras[=\ ]($name(,$name)*))?$ ]] || usage_error
   extras=${BASH_REMATCH[2]}
   check_destination
@@ -95,13 +99,15 @@ cmd_install() {  # [--extras A,B]
 upgrade the driver first, or leave out vllm"
     say "vLLM and PyTorch will download about 4 GB, and then vLLM's kernels; --extras chooses what to install"
     gigabytes=15
-  elif [[ $extras = *transformers* && ! $earlier =~ transformers|vllm ]]; then
+  elif [[ $extras =~ transformers|images && ! $earlier =~ transformers|images|vllm ]]; then
     say "the transformers engine will download 3 to 4 GB; --extras chooses what to install"
     gigabytes=10
     [ "$cuda" != 0 ] || say "PyPI has no PyTorch for this GPU and driver, so that engine will use the CPU; docs/pools/gpus.md shows how to add one"
   fi
   # Later wheels are built for CUDA 13. A PyTorch that is already installed may be the user's choice.
-  if [[ $cuda = 12 && $extras = *transformers* && $extras != *vllm* ]] && ! has_pytorch; then requirements=('torch<2.11'); fi
+  if [[ $cuda = 12 && $extras =~ transformers|images && $extras != *vllm* ]] && ! has_pytorch; then requirements=('torch<2.11'); fi
+  # For the latest torchvision, pip would replace the installed PyTorch.
+  if [[ $extras = *images* && $extras != *vllm* ]] && has_pytorch; then requirements=("torch==$(pytorch_version)"); fi
   require_space $gigabytes "${OWN_ENV%/*}"
   [[ $extras != *vllm* ]] || debian python3-dev gcc  # Triton compiles a module at the first start.
   build_programs

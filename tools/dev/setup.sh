@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 #: setup               install missing system packages, benchmark data, test models
 #: setup ci            install everything that lint and test need, and make the release build meanwhile
-#: setup transformers  install the transformers engine, for any model and for GPUs (about 3 GB); 'setup cuda' does the same
+#: setup transformers  install the transformers engine, for any model, images and GPUs (about 3 GB); 'setup cuda' does the same
 #: setup vllm          install the vLLM engine, for fast generation on GPUs
 #: setup llama [BACKEND]  compile llama.cpp for the llama engine, which runs GGUF files; BACKEND: cpu, vulkan, cuda or hip
 source tools/dev/lib/test_needs.sh

@@ -18,7 +18,7 @@ setup_transformers() {
   debian python3 python3-venv ca-certificates
   [ -n "$DRY" ] || compgen -G "$(cache_folder)/transformers-*.state" > /dev/null || require_space 9 "$(cache_folder)"
   cached_environment transformers "$(grep -hv '^#' python/pyproject.toml python/constraints.txt)" \
-    -c python/constraints.txt "./python[serve,transformers,test]"
+    -c python/constraints.txt "./python[serve,images,test]"
   once transformers/own_code "$(digest < python/launcher.sh)" run link_own_code
 }
 
