@@ -6,6 +6,8 @@ from typing import Any
 
 from jinja2.exceptions import SecurityError, TemplateError
 
+from muster.chat.images import ImagesRefused, has_marker, render_with_images
+
 Messages = list[dict[str, str]]
 
 _DATE_CODES = [f"%{code}" for code in (*"aAbBcdDeFHIjmMpRSTuUwWxXyYzZ", "-d", "-m", "-H", "-I")]
@@ -23,24 +25,32 @@ def render_prompt(
     add_generation_prompt: bool | None,
     arguments: dict[str, Any],
     note: Callable[[str], None] | None,
+    has_images: bool = False,
 ) -> Prompt:
     """If the template refuses the conversation and there is a `note`, this drops the system message and reports that.
 
     Without a generation prompt the last message is continued, unless the argument is None. It is then finished.
     An argument `strftime_now` such as "2025-01-01" replaces the clock behind the template's function of that name.
+    With `has_images`, the template's placeholders replace the markers of images, and this may raise ImagesRefused.
     """
     if isinstance(arguments.get("strftime_now"), str):
         arguments = _with_fixed_clock(tokenizer, arguments)
     continues = add_generation_prompt is not None and not add_generation_prompt
     ending = {"add_generation_prompt": bool(add_generation_prompt), "continue_final_message": continues}
+
+    def render(given: list[dict[str, Any]]) -> str:
+        return str(tokenizer.apply_chat_template(given, tokenize=False, **ending, **arguments))
+
     try:
-        prompt = Prompt(tokenizer.apply_chat_template(messages, tokenize=False, **ending, **arguments))
+        prompt = Prompt(render_with_images(render, messages, arguments) if has_images else render(messages))
     except TemplateError as error:
         others = [message for message in messages if message["role"] != "system"]
         if note is None or isinstance(error, SecurityError) or len(others) in (0, len(messages)):
             raise
+        if has_images and any(has_marker(message) for message in messages if message["role"] == "system"):
+            raise ImagesRefused(f"it refuses a conversation whose system message has an image ({error})") from error
         note("the chat template refused a conversation, so it was rendered without the system message")
-        return render_prompt(tokenizer, others, add_generation_prompt, arguments, note)
+        return render_prompt(tokenizer, others, add_generation_prompt, arguments, note, has_images)
     prompt.messages = messages
     return prompt
 

@@ -60,6 +60,7 @@ class Request:
     tools: list[list[dict[str, Any]] | None] = field(default_factory=list)  # By conversation. It may be shorter.
     parts: list[dict[str, Any]] = field(default_factory=list)
     describes_markers: bool = False
+    has_images: bool = False
 
 
 _Record = TypeVar("_Record", Request, TokenizerSource)

@@ -14,6 +14,7 @@ from jinja2.exceptions import SecurityError
 from muster.chat.dependencies import dependencies
 from muster.chat.gguf_metadata import GgufMetadata
 from muster.chat.gguf_tokenizer import build_gguf_tokenizer
+from muster.chat.images import ImagesRefused
 from muster.chat.notes import TemplateNotes, hidden_thinking_end, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.quick_import import import_only_chat_templates
@@ -170,7 +171,8 @@ class ChatTemplate:
         if not request.has_adapter:
             return ""
         with contextlib.suppress(TaskError):
-            return TokenizerFiles(request.adapter, request.stock_only).template(request.template_name or "default")
+            files = TokenizerFiles(request.adapter, request.stock_only)
+            return files.template(request.template_name or "default", request.has_images)
         dependencies.add_unknown()
         return None
 
@@ -184,7 +186,7 @@ class ChatTemplate:
         arguments = {**self._tokens, **given, "chat_template": self.text}
         if date := os.environ.get("MUSTER_TEMPLATE_DATE"):  # Of a local run that resumes on a later day.
             arguments.setdefault("strftime_now", date)
-        renderer, quote = _renderer(), ""
+        renderer, quote, has_images = _renderer(), "", self._request.has_images
         length = len(str(messages)) + len(str(given.get("tools") or ""))
         units = 1 + length // _LENGTH_UNIT
         cpu_seconds, memory_bytes = MAX_CPU_SECONDS * units, _MAX_MEMORY_BYTES * units
@@ -195,13 +197,15 @@ class ChatTemplate:
         started = time.thread_time()
         try:
             with process.memory_limit(process.allocated_bytes() + memory_bytes), process.cpu_limit(cpu_seconds):
-                prompt = render_prompt(renderer, messages, add_generation_prompt, arguments, note)
+                prompt = render_prompt(renderer, messages, add_generation_prompt, arguments, note, has_images)
         except process.OutOfTime:
             problem = f"did not finish within {cpu_seconds:g} s"
         except MemoryError:
             problem = f"needs more than {memory_bytes >> 20} MiB of memory"
         except SecurityError as error:
             problem, quote = "tries to reach Python objects", str(error)
+        except ImagesRefused as error:
+            problem, quote = "cannot take images", str(error)
         except Exception as error:
             problem, quote = "failed", str(error)
         else:
@@ -217,9 +221,9 @@ class ChatTemplate:
         name, text = request.template_name or "default", str(request.template_args.get("chat_template") or "")
         files = TokenizerFiles(request.tokenizer, hub_only=request.stock_only)
         has_tools = request.template_args.get("tools") is not None or any(request.tools)
-        if not text and not request.template_name and has_tools:
+        if not text and not request.template_name and has_tools and not request.has_images:  # Only a tokenizer does so.
             text = files.template("tool_use")
-        if not (text := text or files.template(name)):
+        if not (text := text or files.template(name, request.has_images)):
             files.check_complete()
         tokens = files.special_tokens()
         if not tokens.get("pad_token"):  # lm-eval then chooses one.
@@ -247,6 +251,8 @@ def render_conversations(request: Request) -> dict[str, Any]:
         prompts += [template.with_tools(messages, tools) for messages, tools in own]
         notes.append(template.take_notes() + (template.generation_notes() if part.get("generates") else []))
     reply: dict[str, Any] = {"prompts": prompts, "takes_tools": True, "parts": [{"notes": own} for own in notes]}
+    if request.has_images:
+        reply["takes_images"] = True
     if any(part.get("generates") for part in request.parts):
         if end := template.turn_end:
             reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}

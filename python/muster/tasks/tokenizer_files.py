@@ -20,6 +20,7 @@ from muster.tasks.request import TokenizerSource
 
 _MAX_FILE_BYTES = 32 << 20
 _TOKEN_ID_LIMIT = 1 << 21  # As in src/eval/generation_settings.h.
+_PROCESSOR_FILES = ("processor_config.json", "chat_template.json")  # In transformers' order of precedence.
 _RELATIVE_PATH = re.compile(r"\w[\w.+=-]*(/\w[\w.+=-]*)*")
 
 
@@ -42,19 +43,15 @@ class TokenizerFiles:
             self.gguf = _read_gguf(file, self._is_directory)
         self._settings = self.gguf.tokenizer_config() if self.gguf else self._object("tokenizer_config.json")
 
-    def template(self, name: str) -> str:
-        """Empty if the model has no template of this name."""
+    def template(self, name: str, has_images: bool = False) -> str:
+        """Empty if the model has no template of this name. With images, the processor's files come first."""
         if not re.fullmatch(r"\w[\w.-]*", name):
             return ""
+        for settings in _PROCESSOR_FILES if has_images else ():
+            if own := _template_in(self._object(settings).get("chat_template"), name):
+                return own
         file = "chat_template.jinja" if name == "default" else f"additional_chat_templates/{name}.jinja"
-        found: Any = self._text(file) or self._settings.get("chat_template")
-        if isinstance(found, list):
-            found = {entry.get("name"): entry.get("template") for entry in found if isinstance(entry, dict)}
-        if isinstance(found, dict):
-            found = found.get(name)
-        elif name != "default" and found is self._settings.get("chat_template"):
-            return ""
-        return found if isinstance(found, str) else ""
+        return self._text(file) or _template_in(self._settings.get("chat_template"), name)
 
     def check_complete(self) -> None:
         """Fails if a file that was looked for may be missing only because of offline mode."""
@@ -208,6 +205,14 @@ def _read_gguf(source: GgufSource, is_directory: bool) -> GgufMetadata:
             raise TaskError(Code.INVALID, str(error)) from error
         code = Code.TRY_LATER if error.code == "try later" else Code.NOT_FOUND
         raise TaskError(code, f"cannot read {source.gguf_file} of {source.name}: {error}", needs_client=True) from error
+
+
+def _template_in(setting: Any, name: str) -> str:
+    """`setting` is the default template, or several with their names."""
+    if isinstance(setting, list):
+        setting = {entry.get("name"): entry.get("template") for entry in setting if isinstance(entry, dict)}
+    found = (setting if isinstance(setting, dict) else {"default": setting}).get(name)
+    return found if isinstance(found, str) else ""
 
 
 def _find_token(text: str, entries: list[Any]) -> Token | None:
