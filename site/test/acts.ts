@@ -811,7 +811,7 @@ for (const url of [`/viewer/experiments/${experiment_id('models')}`, `/viewer/ex
 await test('a report has names, groups and the answers that changed, and its statistics on request', '', async (page) => {
   const summary = (await (await page.request.get(`${base}/api/v1/summary?a=${run_word(5)}&b=${run_word(7)}&group_by=topic`)).json()) as Schemas['Summary'];
   const answer = (right: boolean) => ({ right, has_verdict: true, text: { right, marked: { before: right ? 'Paris' : 'Lyon', answer: '', after: '' } } });
-  const question = (id: number, has_changed: boolean) => ({ id, question: 'Capital of France?', choices: [], target: 'Paris', columns: [], has_changed, answers: [answer(true), answer(!has_changed)] });
+  const question = (id: number, has_changed: boolean) => ({ id, question: `<image:${hex(id, 64)}>Capital of France?`, choices: [], target: 'Paris', columns: [], has_changed, answers: [answer(true), answer(!has_changed)] });
   const data: ReportData = {
     version: '1', gate: '', summary, scores: [], series: [], warnings: [], left_out: [],
     runs: summary.models.map(({ name, model }, i) => ({ label: name, model, commit: '', dtype: '', job: hex(i, 16), run: 1, state: 'done', settings: {}, notes: [], metrics: [] })),
@@ -826,9 +826,29 @@ await test('a report has names, groups and the answers that changed, and its sta
   assert.deepEqual(await axe(page), []);
   await page.getByRole('link', { name: 'tinyMMLU' }).click();
   assert.match((await page.getByRole('group', { name: 'Answer of SmolLM2-135M' }).allInnerTexts()).join('|'), /^[^|]*Wrong\s+Lyon$/);
+  await page.getByText('[image]Capital of France?').waitFor();
   await page.getByText('Statistics').click();
   await page.getByText('B answers 16 fewer').waitFor();
 });
+const has_loaded = (page: Page) => page.locator('main img').first().evaluate((image: HTMLImageElement) => image.naturalWidth > 0);
+await test('images: a thumbnail opens its file, below the viewer’s base', 'images=yes&user=lender', async (page) => {
+  await shown(page, `/viewer${run(kWithGroups)}?task=gsm8k`);
+  await until('the first thumbnail has loaded', () => has_loaded(page));
+  assert.doesNotMatch(await page.locator('main').innerText(), /<image:/);
+  await page.locator('main img').first().click();
+  await page.waitForURL(/\/viewer\/api\/v1\/jobs\/.*\/images\/[0-9a-f]{64}$/);
+}, true);
+await test('images: a comparison takes them from the run that has them', 'images=yes', async (page) => {
+  await shown(page, `/compare?a=${run_word(kDropped)}&b=${run_word(kWithGroups)}&task=gsm8k`);
+  await page.getByRole('group', { name: /^Answer of / }).first().scrollIntoViewIfNeeded();
+  await page.locator('main summary:has(img)').first().scrollIntoViewIfNeeded();
+  await until('the first thumbnail has loaded', () => has_loaded(page));
+}, true);
+await test('images: one that cannot be loaded becomes a word in its place', 'images=yes', async (page) => {
+  await page.route('**/images/*', (route) => route.fulfill({ status: 403 }));
+  await shown(page, `${run(kWithGroups)}/items/gsm8k/${kChatItem}`);
+  await page.getByText(/^\[image\]A baker fills.*<script>/).waitFor();
+}, true);
 await test('own work: a comparison has both texts side by side, and stacks them on a phone', '', async (page) => {
   await shown(page, `/compare?a=${run_word(kWithGroups)}&b=${run_word(kDropped)}&task=gsm8k&only=only_a`);
   const a = page.getByRole('group', { name: /^Answer of / }).nth(0), b = page.getByRole('group', { name: /^Answer of / }).nth(1);

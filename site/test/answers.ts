@@ -2,6 +2,7 @@
 import type { Found } from './contract.ts';
 import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
+import { chart_of } from './fixtures_images.ts';
 import { gradings_of, item_for, marks_by_verdict, row_for, with_verdict } from './fixtures_items.ts';
 import { confusion_cells, parts_of } from './fixtures_parts.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
@@ -116,6 +117,10 @@ const kAnswers: Record<string, Ask> = {
     const n = Number(p['number']), listed = matching_items(job, task, q), wrong = matching_items(job, task, new URLSearchParams({ only: 'wrong', verdict: q.get('verdict') ?? '' }));
     const neighbours = { previous: listed.filter((i) => i < n).at(-1) ?? null, next: listed.find((i) => i > n) ?? null, next_wrong: wrong.find((i) => i > n) ?? null };
     return n < fx.marks_of(job, task).length ? ok({ ...with_verdict(item_for(job, task, n, q.get('whole') === 'true', s), task, q), neighbours }) : not_found(`${task.task} has ${fx.marks_of(job, task).length} items here; ${n} is none of them`);
+  }),
+  getImage: (p) => a_run(p, (job) => {
+    const body = job === fx.kJobs[fx.kDropped] ? undefined : chart_of(p['sha256']!);
+    return body ? { status: 200, type: 'image/png', body } : not_found('The run has no such image.');
   }),
   getResultsFile: (p) => a_run(p, () => ok({ results: {}, configs: {}, versions: {} })),
   getSamplesFile: (p) => a_run(p, () => ({ status: 200, type: 'application/jsonl', body: '{"doc_id":0}\n' })),

@@ -1,5 +1,6 @@
 // The stand-in's leaderboard, models and comparisons.
 import * as fx from './fixtures.ts';
+import { with_chart } from './fixtures_images.ts';
 import { type Reply, not_found, ok, paged, problem } from './answers.ts';
 import { p_value } from '../src/lib/format.ts';
 
@@ -117,5 +118,5 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
       difference: -0.05, low: -0.083, high: -0.017, p: 0.003, averaged: tasks.map((one) => one.task), not_averaged: [], worse: [], better: [],
     } }),
     difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence, trend: p_adjusted >= 0.05 ? 'unclear' : more < 0 ? 'worse' : 'better',
-    items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, gold_text: task.row(pair.i).choices[task.row(pair.i).gold]!.slice(0, 120), a: { ...said(pair.a, pair.i), ...text_of(pair.a.right) }, b: { ...said(pair.b, pair.i), ...text_of(pair.b.right) } })), next: page.next });
+    items: page.items.map((pair) => ({ number: pair.i, question: with_chart(task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), pair.i, scenario), gold: 'ABCD'[task.row(pair.i).gold]!, gold_text: task.row(pair.i).choices[task.row(pair.i).gold]!.slice(0, 120), a: { ...said(pair.a, pair.i), ...text_of(pair.a.right) }, b: { ...said(pair.b, pair.i), ...text_of(pair.b.right) } })), next: page.next });
 }

@@ -57,7 +57,7 @@ export function faults(found: Found, status: number, type: string, body: unknown
   if (!response.content) return body === undefined ? '' : `${found.operation.operationId}: a body where none is promised`;
   const content = response.content[type];
   if (!content) return `${found.operation.operationId}: ${type} is not promised`;
-  if (typeof body === 'string') return '';
+  if (typeof body === 'string' || Buffer.isBuffer(body)) return '';
   const check = validator(content.schema);
   return check(body) ? '' : `${found.operation.operationId} ${status}: ${ajv.errorsText(check.errors).slice(0, 600)}`;
 }

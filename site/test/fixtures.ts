@@ -7,10 +7,10 @@ import { exam_row, kSubjects, type Row, story_row } from './invented_rows.ts';
 export type Schemas = components['schemas'];
 type Machine = Schemas['Machine'];
 
-export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes'; unfinished: '' | 'running' | 'interrupted'; queued: 'no' | 'yes' }
+export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes'; unfinished: '' | 'running' | 'interrupted'; queued: 'no' | 'yes'; images: 'no' | 'yes' }
 // The pictures in docs/ show a small pool that runs only muster's real tasks, without the tests' hostile names and odd items.
 export const kIsShowcase = process.argv.includes('--pictures');
-export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no', unfinished: '', queued: 'no' };
+export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no', unfinished: '', queued: 'no', images: 'no' };
 
 const kShots: Record<string, number> = kIsShowcase ? { tinyHellaswag: 10 } : { mmlu: 5 };
 export const shots_of = ({ task }: { task: string }) => kShots[task] ?? 0;

@@ -1,5 +1,6 @@
 // The stand-in's items of other kinds than plain multiple choice, and items whose text is not shown.
 import * as fx from './fixtures.ts';
+import { with_chart } from './fixtures_images.ts';
 
 type Item = fx.Schemas['Item'];
 type Row = fx.Schemas['ItemRow'];
@@ -79,6 +80,7 @@ export function gradings_of(job: fx.JobFixture): fx.Schemas['Grading'][] {
 export function item_for(job: fx.JobFixture, task: fx.TaskFixture, n: number, whole: boolean, scenario: fx.Scenario): Item {
   const text_status = fx.text_status(job, scenario);
   const item = of_its_kind({ ...fx.item_of(job, task, n, whole), kind: 'multiple_choice', uploaded: !task.public, text_status }, task, fx.cause_of(job, task, n));
+  if (item.messages) item.messages = item.messages.map((one) => (one.role === 'user' ? { ...one, content: with_chart(one.content, n, scenario) } : one));
   return text_status === 'shown' ? item : without_text(item);
 }
 
@@ -92,5 +94,5 @@ export function row_for(job: fx.JobFixture, task: fx.TaskFixture, n: number, sce
       answer: generation ? (generation.filters[0]?.text ?? generation.text!.slice(0, 120)) : null, loglikelihood: only?.loglikelihood ?? null, ...(grade?.marked && { grade, text: grade.marked }),
     };
   }
-  return fx.text_status(job, scenario) === 'shown' ? row : { ...row, question: '', subject: '', gold: null, target: null };
+  return fx.text_status(job, scenario) === 'shown' ? { ...row, question: with_chart(row.question, n, scenario) } : { ...row, question: '', subject: '', gold: null, target: null };
 }

@@ -106,7 +106,7 @@ async function api(request: http.IncomingMessage, url: URL, response: http.Serve
     if (wrong !== '') faults.push(wrong);
   }
   response.writeHead(reply.status, { ...(reply.body === undefined ? {} : { 'Content-Type': reply.type ?? 'application/json' }), 'Cache-Control': 'no-cache', ...reply.headers });
-  response.end(reply.body === undefined ? undefined : typeof reply.body === 'string' ? reply.body : JSON.stringify(reply.body));
+  response.end(reply.body === undefined ? undefined : typeof reply.body === 'string' || Buffer.isBuffer(reply.body) ? reply.body : JSON.stringify(reply.body));
 }
 
 export function start(port: number): Promise<http.Server> {

@@ -17,6 +17,7 @@
   import Verdict from '../parts/items/Verdict.svelte';
   import VoteList from '../parts/items/VoteList.svelte';
   import When from '../parts/display/When.svelte';
+  import WithImages from '../parts/images/WithImages.svelte';
   import { cell_of, cell_words } from '../parts/items/confusions.ts';
   import { filter_of, kFilterWords, with_filter } from '../parts/items/filters.ts';
   import { grade_behind, grading_metric } from '../parts/items/grades.ts';
@@ -72,7 +73,7 @@
     <header class="stack tight">
       <h1><bdi>{data.task}</bdi> item {data.number}</h1>
       <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.sample}<span>document {data.sample.document}, sample {data.sample.index + 1} of {data.sample.count}</span>{/if}{#if data.uploaded && !session.is_local}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null && !session.is_local}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
-      {#if data.columns}<dl class="small-text facts" aria-label="Columns">{#each data.columns as column, index (index)}<div><dt class="second" dir="auto">{column.name}</dt> <dd dir="auto">{column.value || kNone}</dd></div>{/each}</dl>{/if}
+      {#if data.columns}<dl class="small-text facts" aria-label="Columns">{#each data.columns as column, index (index)}<div><dt class="second" dir="auto">{column.name}</dt> <dd dir="auto"><WithImages text={column.value || kNone} runs={[{ job, run }]} is_small /></dd></div>{/each}</dl>{/if}
       {#if data.grade}
         <p class="row baseline"><span class="verdict"><Verdict right={data.right} {grade} credit={data.credit} /></span>{#if grade?.reason && !is_overlap}<bdi>{grade.reason}</bdi>{/if}<span class="second small-text">{data.scored_by === 'submitter' ? 'as reported, ' : ''}by <bdi>{is_overlap ? kOverlapMetric : grading_metric(grade ?? {})}</bdi></span></p>
       {:else}
@@ -83,7 +84,7 @@
     {#if data.failure}<section class="card" aria-labelledby="cause-title"><h2 id="cause-title">Cause</h2><LongText text={data.failure} /></section>{/if}
     {#if data.text_status && data.text_status !== 'shown'}<p class="card second">{kNoText[data.text_status]}</p>
     {:else if data.messages}
-      <Conversation messages={data.messages} earlier={data.parent === undefined ? undefined : item_path(job, run, task, data.parent)} />
+      <Conversation messages={data.messages} images_of={{ job, run }} earlier={data.parent === undefined ? undefined : item_path(job, run, task, data.parent)} />
       <details><summary class="second small-text">The exact prompt, with the chat template</summary><Prompt item={data} show_all={() => (whole = true)} {raw} /></details>
     {:else if data.prompt !== ''}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
     {#if data.generation}<Generated generation={data.generation} grade={data.grade} other_grades={data.other_grades} />{/if}

@@ -2,6 +2,7 @@
   // The questions with each run's answer, side by side. Only a page of them is laid out at a time.
   import { count, counted } from '../lib/format.ts';
   import Empty from '../parts/display/Empty.svelte';
+  import { without_images } from '../parts/images/images.ts';
   import ComparedText from '../parts/items/ComparedText.svelte';
   import Notes from '../parts/scores/Notes.svelte';
   import { has_phrase, kFilters, type Run, type TaskAnswers } from './data.ts';
@@ -34,10 +35,10 @@
     <ul class="plain-list">
       {#each listed.slice(0, limit) as { task, question } (question)}
         <li class="stack tight">
-          <p class="question" dir="auto"><span class="second">{names.length > 1 ? `${task.task} ` : ''}{question.id}</span> {question.question}</p>
+          <p class="question" dir="auto"><span class="second">{names.length > 1 ? `${task.task} ` : ''}{question.id}</span> {without_images(question.question)}</p>
           {#if question.choices.length > 0}<p class="second small-text facts">{#each question.choices as choice, index (index)}<bdi>{choice}</bdi>{/each}</p>{/if}
           <p class="small-text facts">
-            {#each [...(question.target === '' ? [] : [['Target', question.target]]), ...question.columns] as [name, value], index (index)}<span><span class="second"><bdi>{name}</bdi>:</span> <bdi>{value}</bdi></span>{/each}
+            {#each [...(question.target === '' ? [] : [['Target', question.target]]), ...question.columns] as [name, value], index (index)}<span><span class="second"><bdi>{name}</bdi>:</span> <bdi>{without_images(value ?? '')}</bdi></span>{/each}
           </p>
           <div class="sides">
             {#each question.answers as answer, index (index)}

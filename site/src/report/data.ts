@@ -1,6 +1,7 @@
 // The data of a report, as src/results/report/report_data.cc writes it, and the search in its answers.
 import type { Schemas } from '../lib/api.ts';
 import type { PlottedSeries } from '../lib/sweep.ts';
+import { without_images } from '../parts/images/images.ts';
 import type { ShownAnswer } from '../parts/items/grades.ts';
 
 type Bounds = Pick<Schemas['Interval'], 'low' | 'high'>;
@@ -32,7 +33,7 @@ export const kFilters = {
 
 export function has_phrase(question: Question, phrase: string): boolean {
   const of_answers = question.answers.flatMap((answer) => (answer ? [answer.text.marked.before + answer.text.marked.answer + answer.text.marked.after, answer.text.thinking ?? ''] : []));
-  const texts = [question.question, question.target, ...question.choices, ...question.columns.map(([, value]) => value), ...of_answers];
+  const texts = [without_images(question.question), question.target, ...question.choices, ...question.columns.map(([, value]) => value), ...of_answers];
   const wanted = phrase.trim().toLowerCase();
   return texts.some((text) => text.toLowerCase().includes(wanted));
 }

@@ -6,6 +6,8 @@
   import { item_path } from '../../lib/words.ts';
   import Cell from './Cell.svelte';
   import Definition from '../display/Definition.svelte';
+  import { without_images } from '../images/images.ts';
+  import WithImages from '../images/WithImages.svelte';
   let { items, a, b, names, task }: { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; names: [string, string]; task: string } = $props();
   const has_samples = $derived(items.some((item) => item.a.samples ?? item.b.samples));
 </script>
@@ -19,9 +21,10 @@
   <thead><tr><th>{has_samples ? 'No.' : 'Item'}</th><th>Question</th><th class="choice">Target</th>{#each names as name, side (side)}<th class="choice"><bdi>{name}</bdi></th>{/each}{#if !has_samples}<th class="right margins"><Definition term="margin" text="Margins" /></th>{/if}</tr></thead>
   <tbody>
     {#each items as item (item.number)}
+      {@const question = item.question_text ?? item.question}
       <tr>
         <td>{item.number}</td>
-        <td class="question"><span class="lines" dir="auto" title={item.question_text ?? item.question}>{(item.question_text ?? item.question) || 'Text not shown'}</span></td>
+        <td class="question"><span class="lines" dir="auto" title={without_images(question)}><WithImages text={question || 'Text not shown'} runs={[a, b]} is_small /></span></td>
         <td class="choice"><span class="label">Target</span><span class="lines" dir="auto" title={item.gold_text ?? item.target}>{choice_words(item.gold, item.gold_text) ?? item.target ?? kNone}</span></td>
         <td class="choice">{@render said(item.a, item_path(a.job, a.run, task, item.a.samples?.first ?? item.number), 0)}</td>
         <td class="choice">{@render said(item.b, item_path(b.job, b.run, b.task ?? task, item.b.samples?.first ?? item.number_b ?? item.number), 1)}</td>

@@ -3,6 +3,9 @@
   import type { Schemas } from '../../lib/api.ts';
   import { place } from '../../lib/router.svelte.ts';
   import { item_path } from '../../lib/words.ts';
+  import { split_at_images } from '../images/images.ts';
+  import Picture from '../images/Picture.svelte';
+  import WithImages from '../images/WithImages.svelte';
   import { carrying } from '../scores/verdict.ts';
   import ComparedText from './ComparedText.svelte';
   interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; names: [string, string]; task: string; verdict: string | null; is_filtered: boolean }
@@ -23,9 +26,11 @@
 {#if marked_by}<p class="second small-text">Underlined: the answer that {marked_by.scorer === undefined ? 'lm-eval’s metric' : 'muster_acc'} found.</p>{/if}
 <ul class="plain-list">
   {#each items as item (item.number)}
+    {@const digests = split_at_images(item.question).flatMap(({ digest }) => digest ?? [])}
     <li>
       <details open={outcome(item) === '' || (verdict !== null && (is_filtered || item.a.right !== item.b.right))}>
-        <summary><span class="second">{item.number}</span> <bdi>{item.question || 'Text not shown'}</bdi> <span class="second small-text outcome">{outcome(item)}</span></summary>
+        <summary><span class="second">{item.number}</span> <bdi><WithImages text={item.question || 'Text not shown'} runs={[a, b]} is_small is_link={false} /></bdi> <span class="second small-text outcome">{outcome(item)}</span></summary>
+        {#if digests.length > 0}<div class="images">{#each digests as digest, index (index)}<Picture {digest} runs={[a, b]} />{/each}</div>{/if}
         {#if item.target}<p class="small-text"><span class="second">Target:</span> <bdi>{item.target}</bdi></p>{/if}
         <div class="pair">
           <ComparedText is_first name={names[0]} answer={item.a} href={path(a, item.a.samples?.first ?? item.number)} {verdict} />
@@ -40,6 +45,7 @@
   li { padding-block: 0.4rem; border-top: 1px solid var(--hairline) }
   summary { cursor: pointer; padding-block: 0.25rem }
   summary bdi { margin-inline: 0.35rem }
+  .images { --image-height: 11rem; display: flex; flex-wrap: wrap; gap: 0 0.5rem }
   .outcome { display: inline-block }
   .pair { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 0.5rem 1.5rem; align-items: start; margin-block: 0.35rem 0.5rem }
   @media (max-width: 639px) { .pair { grid-template-columns: minmax(0, 1fr) } }

@@ -3,16 +3,17 @@
   // `earlier` is the path of the item whose conversation this one continues.
   import type { Schemas } from '../../lib/api.ts';
   import { counted } from '../../lib/format.ts';
+  import type { RunOfImage } from '../images/images.ts';
   import Turn from './Turn.svelte';
   type Messages = NonNullable<Schemas['Item']['messages']>;
-  let { messages, earlier }: { messages: Messages; earlier?: string | undefined } = $props();
+  let { messages, images_of, earlier }: { messages: Messages; images_of: RunOfImage; earlier?: string | undefined } = $props();
 
   const first = $derived(messages[0]?.role === 'system' ? 1 : 0);
   const last = $derived(Math.max(first, messages.map(({ role }) => role).lastIndexOf('user')));
 </script>
 
 {#snippet turns(list: Messages)}
-  {#each list as message, index (index)}<Turn {message} />{/each}
+  {#each list as message, index (index)}<Turn {message} {images_of} />{/each}
 {/snippet}
 
 <section class="card" aria-labelledby="conversation-title">

@@ -7,6 +7,8 @@
   import { session } from '../../lib/session.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
+  import { without_images } from '../images/images.ts';
+  import WithImages from '../images/WithImages.svelte';
   import Cell from './Cell.svelte';
   import { with_filter } from './filters.ts';
   import { grade_behind, whole_words } from './grades.ts';
@@ -49,11 +51,12 @@
   </thead>
   <tbody>
     {#each items as item (item.number)}
-      {@const remark = remarks(item)}
+      {@const remark = without_images(remarks(item))}
+      {@const question = item.question_text ?? item.question}
       <tr onclick={(event) => open(event, item)}>
         <td class="number"><a href={path(item)} data-row>{item.number}</a></td>
         <td class="question">
-          <span class={['lines', remark !== '' && 'single', !item.question && 'second']} dir="auto" title={item.question_text ?? item.question}>{(item.question_text ?? item.question) || 'Text not shown'}</span>
+          <span class={['lines', remark !== '' && 'single', !item.question && 'second']} dir="auto" title={without_images(question)}><WithImages text={question || 'Text not shown'} runs={[{ job, run }]} is_small /></span>
           {#if remark !== ''}<span class="lines single caption" title={remark}>{remark}</span>{/if}
           {#if item.match && item.match.in !== 'answer'}<span class="second">In the {item.match.in}: <bdi><MarkedAnswer text={item.match.marked} /></bdi></span>{/if}
         </td>

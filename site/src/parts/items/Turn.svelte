@@ -2,7 +2,8 @@
   // One message of a conversation, with its thinking folded and its tool calls.
   import type { Schemas } from '../../lib/api.ts';
   import LongText from '../display/LongText.svelte';
-  let { message }: { message: NonNullable<Schemas['Item']['messages']>[number] } = $props();
+  import type { RunOfImage } from '../images/images.ts';
+  let { message, images_of }: { message: NonNullable<Schemas['Item']['messages']>[number]; images_of: RunOfImage } = $props();
 
   let shows_thinking = $state(false);  // It can be very long, so it is rendered on request.
 </script>
@@ -17,7 +18,7 @@
       </details>
     {/if}
     {#if message.tool !== undefined}<p class="small-text">Result of <code dir="auto">{message.tool}</code></p>{/if}
-    {#if message.content !== ''}<LongText text={message.content} />
+    {#if message.content !== ''}<LongText text={message.content} {images_of} />
     {:else if !message.tool_calls}<p class="second small-text">The message is empty.</p>{/if}
     {#each message.tool_calls ?? [] as call, index (index)}
       <p class="small-text">Calls <code dir="auto">{call.name}</code></p>
@@ -28,6 +29,7 @@
 
 <style>
   .turn { display: grid; grid-template-columns: 5rem minmax(0, 1fr); gap: 0.15rem 0.5rem; align-items: baseline; margin-top: 0.5rem }
+  .turn:has(:global(img)) { align-items: start }
   summary { cursor: pointer; padding-block: 0.25rem }
   @media (max-width: 639px) { .turn { grid-template-columns: minmax(0, 1fr) } }
 </style>
