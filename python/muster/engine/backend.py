@@ -5,11 +5,11 @@ from collections.abc import Callable, Collection
 
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.base.options import Options
-from muster.engine.base.requests import Generation, Loglikelihood, PoolGeneration, Request, Rolling
+from muster.engine.base.requests import Generate, Generation, Loglikelihood, PoolGeneration, Request, Rolling
 from muster.engine.cores import CoreShare
 from muster.engine.model.description import describe
 from muster.engine.model.digest import model_digest
-from muster.engine.scoring.encoding import Encoder, Prompt
+from muster.engine.scoring.encoding import Encoder, Prompt, PromptImages
 from muster.engine.scoring.sequences import ListedScores, Sequence, TokenScores
 
 Task = Sequence | Prompt
@@ -88,15 +88,22 @@ class Backend(abc.ABC):
         elif isinstance(request, Rolling):
             tasks = [*self.encoder.rolling(request, limit)]
         else:
-            tasks = [self.encoder.prompt(request, limit)]
+            tasks = [self.encoder.prompt(request, limit, self._images(request))]
         for task in tasks:
             self._check(task)
         self._tick()
         return tasks
 
+    def _images(self, request: Generate) -> PromptImages | None:
+        """An engine that reads images overrides this."""
+        return None
+
     def _check(self, task: Task) -> None:
         """An index beyond an embedding table would leave a GPU unusable for this process."""
-        if max(task.tokens + (task.targets if isinstance(task, Sequence) else ())) >= self.vocabulary:
+        tokens = task.tokens + (task.targets if isinstance(task, Sequence) else ())
+        if isinstance(task, Prompt) and task.images:  # Some models have no embedding for the image token.
+            tokens = tuple({*task.images.tokens} - {self.description.image_token}) + task.prefix
+        if max(tokens, default=0) >= self.vocabulary:
             raise EngineError(Code.DATA_LOSS, "the tokenizer gives an id beyond the model's vocabulary")
         length = len(task.tokens) + (0 if isinstance(task, Sequence) else task.max_new_tokens - 1)
         if length > self.max_input:

@@ -58,6 +58,7 @@ class Channel:
                     if len(prefix) < 4 or len(body) < size:
                         raise ValueError("it was cut short")
                     self._received.put(cbor2.loads(body))
+                    del body  # It may be large, and the next frame may be long in coming.
         except OSError:
             pass
         except (ValueError, cbor2.CBORError) as error:

@@ -2,18 +2,21 @@
 
 import functools
 from collections.abc import Callable, Collection
+from typing import TYPE_CHECKING
 
 import torch
 
+from muster import versions
 from muster.engine import self_check
 from muster.engine.backend import Backend, Outcomes, Task
-from muster.engine.base.errors import GpuFault, as_engine_error, is_out_of_memory, log
+from muster.engine.base.errors import Code, EngineError, GpuFault, as_engine_error, is_out_of_memory, log
 from muster.engine.base.options import Options
+from muster.engine.base.requests import Generate
 from muster.engine.base.throttle import Throttle
 from muster.engine.generation.scheduler import Capacity, Scheduler
 from muster.engine.model import cards, devices
 from muster.engine.model.weights import load_model
-from muster.engine.scoring.encoding import Prompt
+from muster.engine.scoring.encoding import Prompt, PromptImages
 from muster.engine.scoring.limits import length_limits
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.probe import PROBE_TEXT, Probe, probe_tokens
@@ -22,10 +25,15 @@ from muster.engine.scoring.scorer import Scorer
 from muster.engine.scoring.sequences import Sequence
 from muster.engine.scoring.token_lists import ListQueue
 
+if TYPE_CHECKING:
+    from muster.engine.images.vision import Vision
+
 # Tokens in one forward pass. On a CPU, larger passes spend more on masked attention than they gain in the products.
 _BATCH_TOKENS = {"cpu": 384, "cuda": 2048}
 _MIN_BATCH_TOKENS = 8
 _MAX_TEXTS = {"cpu": 64, "cuda": 256}
+# Steps between images then cost about a tenth of the images' time.
+_IMAGE_TOKENS_PER_STEP = {"cpu": 64, "cuda": 2048}
 _NOT_CAUSAL = "this model looks at later tokens; do not compare its log-likelihoods with a causal language model's"
 
 
@@ -36,6 +44,8 @@ class Engine(Backend):
 
     def __init__(self, options: Options, tick: Callable[[], None] = lambda: None) -> None:
         super().__init__(options, tick)
+        if options.processor and (problem := versions.unmet(versions.IMAGES, "images")):
+            raise EngineError(Code.FAILED, f"this engine cannot read images: {problem}")
         self._take_cores()
         loaded = load_model(options, self.description)
         self._network = Network(loaded.model, tick)
@@ -54,10 +64,12 @@ class Engine(Backend):
             raise as_engine_error(error).within(options.model) from error
         self._tolerance = functools.cache(functools.partial(self._probe.tolerance, self.description.parameters))
         cache_bytes = functools.partial(devices.cache_bytes, self._devices)
-        capacity = Capacity(self.batch_tokens, Throttle(1, _MAX_TEXTS[self.device]), cache_bytes)
+        self._vision = self._load_vision(options.processor) if options.processor else None
+        rows = Throttle(1, _MAX_TEXTS[self.device])
+        capacity = Capacity(self.batch_tokens, rows, cache_bytes, _IMAGE_TOKENS_PER_STEP[self.device])
         self._scores = ScoreQueue(self.scorer, self.batch_tokens, cache_bytes)
         self._lists = ListQueue(self._network)
-        self._texts = Scheduler(self._probe, self.description.tokenizer, self._tolerance, capacity)
+        self._texts = Scheduler(self._probe, self.description.tokenizer, self._tolerance, capacity, self._vision)
         if self.device == "cuda":
             for device in self._devices:
                 self_check.check_arithmetic(device, self._network.dtype)
@@ -95,6 +107,19 @@ class Engine(Backend):
         with torch.no_grad() if self.description.is_quantized else torch.inference_mode():
             return self._step(self._scores) | self._step(self._lists) | self._step(self._texts)
 
+    def _load_vision(self, option: str) -> "Vision":
+        """These modules need Pillow."""
+        from muster.engine.images.processor import Processor
+        from muster.engine.images.settings import load_processor
+        from muster.engine.images.vision import Vision
+
+        model = self.description
+        processor = Processor(load_processor(option, model.config, model.tokenizer), self.encoder, model.image_token)
+        return Vision(self._network, processor, devices.cache_bytes(self._devices) // 8)
+
+    def _images(self, request: Generate) -> PromptImages | None:
+        return self._vision.processor.encode(request) if self._vision else None
+
     def _step(self, work: ScoreQueue | ListQueue | Scheduler) -> Outcomes:
         try:
             return {} if work.is_idle else {task: outcome for task, outcome in work.step()}  # noqa: C416
@@ -106,6 +131,8 @@ class Engine(Backend):
         failed = work.recover(failure, is_shortage)
         self.scorer.clear_caches()
         self._texts.prefixes.clear()
+        if self._vision:
+            self._vision.features.clear()
         devices.release_memory()
         if self.device == "cuda":
             failure = GpuFault("the GPU is out of memory even for one request")

@@ -65,8 +65,9 @@ class _Session:
     def run(self) -> NoReturn:
         while True:
             set_process_name(at_work=bool(self._queue))
-            for message in self._channel.receive(wait=not self._queue):
-                self._accept(message)
+            messages = self._channel.receive(wait=not self._queue)
+            while messages:  # A loop variable would keep the last message's images.
+                self._accept(messages.pop(0))
             if self._queue:
                 set_process_name(at_work=True)
                 self._work()
@@ -75,11 +76,12 @@ class _Session:
         match message:
             case {"type": "load", "id": int()} if isinstance(message, dict):
                 self._queue.append(message)
-            case {"type": "score", "items": list(items)}:
+            case {"type": "score", "items": list(items), **rest}:
+                parsed = self._parse_items(items, rest.get("images"))
                 if self._queue and isinstance(last := self._queue[-1], Lease):
-                    last.extend(self._parse_items(items))
+                    last.extend(parsed)
                 else:
-                    self._queue.append(Lease(self._parse_items(items)))
+                    self._queue.append(Lease(parsed))
             case {"type": "withdraw", "ids": list(ids)} if all(isinstance(item, int) for item in ids):
                 for work in self._queue:
                     if isinstance(work, Lease):
@@ -87,13 +89,13 @@ class _Session:
             case _:
                 raise EngineError(Code.DATA_LOSS, "the worker sent an unknown or incomplete message")
 
-    def _parse_items(self, items: list[object]) -> dict[int, list[Request]]:
+    def _parse_items(self, items: list[object], images: object) -> dict[int, list[Request]]:
         parsed = {}
         for item in items:
             match item:
                 case {"id": int(number), "requests": list(requests)}:
                     try:
-                        parsed[number] = parse_protocol_requests(requests)
+                        parsed[number] = parse_protocol_requests(requests, images)
                     except EngineError as error:
                         self._send_failure(number, error)
                 case _:

@@ -29,6 +29,7 @@ class Options:
     add_bos_token: bool | None = _option(bool, "Add special tokens, true or false [as the tokenizer does]")
     prefix_token_id: int | None = _option(int, "Token for an empty context [begin, else end token]")
     tensor_parallel_size: int | None = _option(int, "GPUs to spread the model over [as few as it needs]", least=1)
+    processor: str | None = _option(str, "Settings of the model's processor as JSON, for prompts with images")
     safetensors_only: bool = False
 
     @property

@@ -1,5 +1,6 @@
 """The three kinds of request, and their results."""
 
+import hashlib
 import math
 import sys
 from collections.abc import Mapping
@@ -59,6 +60,17 @@ class CheckLimits:
 
 
 @dataclass(frozen=True)
+class ImageFile:
+    """`digest` is the SHA-256 of `data`, in hex."""
+
+    digest: str
+    data: bytes = field(compare=False, repr=False)
+
+    def __str__(self) -> str:
+        return f"the image {self.digest[:12]}"
+
+
+@dataclass(frozen=True)
 class Generate:
     """With `decoding` the result is a PoolGeneration. Without it the model's generation config applies."""
 
@@ -72,6 +84,7 @@ class Generate:
     segment_tokens: int = sys.maxsize
     fit_context: bool = False
     has_byte_limit: bool = True
+    images: tuple[ImageFile, ...] = ()  # In the order of the context's placeholders.
 
 
 @dataclass(frozen=True)
@@ -235,7 +248,22 @@ def parse_decoding(fields: Mapping[str, object]) -> Decoding:
     )
 
 
-def _parse_pool_generate_request(fields: Mapping[str, object]) -> Generate:
+def _parse_images(digests: object, files: object) -> tuple[ImageFile, ...]:
+    if not isinstance(digests, list):
+        raise EngineError(Code.DATA_LOSS, "'images' must be a list of digests")
+    images = []
+    for value in digests:
+        digest = as_text(value, "an image's digest")
+        data = files.get(digest) if isinstance(files, dict) else None
+        images.append(image := ImageFile(digest, data if isinstance(data, bytes) else b""))
+        if not isinstance(data, bytes):
+            raise EngineError(Code.DATA_LOSS, f"{image} did not come with its item")
+        if hashlib.sha256(data).hexdigest() != digest:
+            raise EngineError(Code.DATA_LOSS, f"the bytes of {image} do not match its digest")
+    return tuple(images)
+
+
+def _parse_pool_generate_request(fields: Mapping[str, object], images: object) -> Generate:
     drafts = fields.get("drafts", [])
     if not isinstance(drafts, list):
         raise EngineError(Code.DATA_LOSS, "'drafts' must be a list")
@@ -248,11 +276,12 @@ def _parse_pool_generate_request(fields: Mapping[str, object]) -> Generate:
         prefix=_token_ids(fields.get("prefix", []), "prefix"),
         segment_tokens=_whole_number(fields, "segment_tokens", sys.maxsize, low=1),
         fit_context=_flag(fields, "fit_context"),
+        images=_parse_images(fields.get("images", []), images),
     )
 
 
-def parse_protocol_request(value: object) -> Request:
-    """Reads a request of a `score` message."""
+def parse_protocol_request(value: object, images: object = None) -> Request:
+    """Reads a request of a `score` message. `images` is that message's field."""
     match value:
         case [context, continuation]:
             return Loglikelihood(as_text(context, "context"), as_text(continuation, "continuation"))
@@ -262,11 +291,11 @@ def parse_protocol_request(value: object) -> Request:
         case {"kind": "rolling", "text": text}:
             return Rolling(as_text(text, "text"))
         case {"kind": "generate"}:
-            return _parse_pool_generate_request(_as_fields(value))
+            return _parse_pool_generate_request(_as_fields(value), images)
     raise EngineError(Code.DATA_LOSS, "a request must be [context, continuation], or of kind rolling or generate")
 
 
-def parse_protocol_requests(values: list[object]) -> list[Request]:
+def parse_protocol_requests(values: list[object], images: object = None) -> list[Request]:
     """Reads the requests of one item. A null context is that of the previous pair."""
     requests: list[Request] = []
     context: str | None = None
@@ -275,7 +304,7 @@ def parse_protocol_requests(values: list[object]) -> list[Request]:
             case [None, continuation]:
                 request = parse_protocol_request([context, continuation])
             case _:
-                request = parse_protocol_request(value)
+                request = parse_protocol_request(value, images)
         if isinstance(request, Loglikelihood):
             context = request.context
         requests.append(request)

@@ -1,6 +1,6 @@
 """The texts that are being checked or generated together."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import numpy as np
@@ -8,13 +8,18 @@ import torch
 
 from muster.engine.generation.continuation import Continuation, advance
 from muster.engine.scoring.fork import ForkRunner, Input, PassLimits, Span
-from muster.engine.scoring.rows import Rows, State
+from muster.engine.scoring.rows import EMPTY, Rows, State
 from muster.engine.scoring.sequences import Tokens
 
 
 def known_length(row: Continuation) -> int:
     """The length of the model's input for the row's next token, or for the last token of its draft."""
     return len(row.prompt.tokens) + (len(row.tokens) if row.draft is None else len(row.draft) - 1)
+
+
+def context_keys(row: Continuation) -> Tokens:
+    """The row starts from the state of a prefix of these."""
+    return (*row.prompt.keys, *row.tokens)[:-1]
 
 
 class Batch:
@@ -32,9 +37,12 @@ class Batch:
         self.starting: dict[Input, Continuation] = {}
         self.running: list[Continuation] = []
 
-    def start(self, rows: list[Continuation], limits: PassLimits) -> None:
-        """Requires that no row is starting, and that a row without a draft has at least two tokens."""
-        self.starting = {_to_input(row): row for row in rows}
+    def start(self, rows: list[Continuation], limits: PassLimits, starts: Mapping[Continuation, State]) -> None:
+        """Requires that no row is starting, and that a row without a draft has at least two tokens.
+
+        For each row with images, `starts` has a state that covers them.
+        """
+        self.starting = {_to_input(row, starts.get(row, EMPTY)): row for row in rows}
         self._passes = self._runner.run(list(self.starting), limits, self._compute)
 
     def prefill(self) -> list[Continuation]:
@@ -45,7 +53,7 @@ class Batch:
                 self._ready.append(one)
                 continue
             checked.append(row := self.starting.pop(one))
-            if row.has_ended and (*row.prompt.tokens, *row.tokens[:-1]) == one.tokens:
+            if row.has_ended and (*row.prompt.keys, *row.tokens[:-1]) == one.tokens:
                 self._keep_for_next_segment(row, one.state)
         if len(self._ready) == len(self.starting):
             self._cache.join([one.state for one in self._ready])
@@ -85,8 +93,8 @@ class Batch:
 
     def _keep_for_next_segment(self, row: Continuation, state: State) -> None:
         if row.prompt.prefix:  # Keeping the state after every segment would take quadratic memory.
-            self._runner.prefixes.discard(row.prompt.tokens[:-1])
-        self._runner.remember((*row.prompt.tokens, *row.tokens), state)
+            self._runner.prefixes.discard(row.prompt.keys[:-1])
+        self._runner.remember((*row.prompt.keys, *row.tokens), state)
 
     def _compute(self, ids: list[Tokens], arguments: dict[str, Any], spans: list[Span]) -> None:
         rows = [position + span.offset for span in spans for position in range(span.begin, span.end)]
@@ -104,9 +112,10 @@ def _fills_segment(row: Continuation, count: int) -> bool:
     return row.prompt.last_ending == "segment" and count == row.prompt.max_new_tokens
 
 
-def _to_input(row: Continuation) -> Input:
+def _to_input(row: Continuation, start: State) -> Input:
     """The last known token is left to `decode`, so that samples of one prompt share a state and need no logits."""
-    context = (*row.prompt.tokens, *row.tokens)[:-1]
+    context = context_keys(row)
     if row.draft is None:
-        return Input(context, context, keeps_state=True)
-    return Input(row.prompt.tokens + row.draft[:-1], context, keeps_state=_fills_segment(row, len(row.draft)))
+        return Input(context, context, keeps_state=True, start=start)
+    keeps_state = _fills_segment(row, len(row.draft))
+    return Input(row.prompt.keys + row.draft[:-1], context, keeps_state=keeps_state, start=start)

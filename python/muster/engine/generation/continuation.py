@@ -79,7 +79,8 @@ class Continuation:
         )
 
     def _new_history(self) -> History:
-        return History(self.prompt.decoding or Decoding(), self.prompt.tokens, self.prompt.prefix)
+        known = (token for token in self.prompt.tokens if token < self._vocabulary)  # An image token may lie beyond.
+        return History(self.prompt.decoding or Decoding(), known, self.prompt.prefix)
 
     def _start_draft(self, first: int) -> None:
         """Skips the drafts that can be refuted without the model. After the last one, starts the repair."""

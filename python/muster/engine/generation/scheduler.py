@@ -1,10 +1,11 @@
 """Continuous batching: a text starts as soon as there is room for it, whichever lease it belongs to."""
 
 import collections
+import contextlib
 import functools
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 
@@ -12,13 +13,17 @@ from muster.engine.base.errors import EngineError, log
 from muster.engine.base.requests import Decoding, Generation, PoolGeneration
 from muster.engine.base.throttle import Throttle
 from muster.engine.generation import local, unbatched
-from muster.engine.generation.batch import Batch, known_length
+from muster.engine.generation.batch import Batch, context_keys, known_length
 from muster.engine.generation.continuation import Continuation, advance
-from muster.engine.scoring.encoding import Prompt
+from muster.engine.scoring.encoding import Prompt, PromptImages
 from muster.engine.scoring.fork import PassLimits
 from muster.engine.scoring.prefix_cache import PrefixCache
 from muster.engine.scoring.probe import Probe
 from muster.engine.scoring.rows import State
+from muster.engine.scoring.sequences import Tokens
+
+if TYPE_CHECKING:
+    from muster.engine.images.vision import Vision
 
 Finished = list[tuple[Prompt, Generation | PoolGeneration | EngineError]]
 
@@ -29,11 +34,15 @@ _RUNNING_SHARE, _STARTING_SHARE = 0.8, 0.2
 
 @dataclass(frozen=True)
 class Capacity:
-    """`cache_bytes` returns the memory for the model's cache, given the bytes that the cache already holds."""
+    """`cache_bytes` returns the memory for the model's cache, given the bytes that the cache already holds.
+
+    After an image, the running texts get one step for every `image_tokens_per_step` tokens before the next one starts.
+    """
 
     tokens: Throttle
     rows: Throttle
     cache_bytes: Callable[[int], int]
+    image_tokens_per_step: int
 
 
 class Scheduler:
@@ -42,12 +51,22 @@ class Scheduler:
     A text that must leave the batch keeps its tokens, and later starts again with them as part of its prompt.
     """
 
-    def __init__(self, probe: Probe, tokenizer: Any, tolerance: Callable[[], float], capacity: Capacity) -> None:
+    def __init__(
+        self,
+        probe: Probe,
+        tokenizer: Any,
+        tolerance: Callable[[], float],
+        capacity: Capacity,
+        vision: "Vision | None" = None,
+    ) -> None:
         self._probe = probe
         self._network = probe.network
         self._tokenizer = tokenizer
         self._tolerance = tolerance
         self._capacity = capacity
+        self._vision = vision
+        self._steps_until_image = 0
+        self._is_reading_images = False
         self._budget = 0
         self._waiting: collections.deque[Prompt] = collections.deque()
         self._rows: dict[Prompt, Continuation] = {}
@@ -76,7 +95,7 @@ class Scheduler:
 
     def add(self, prompts: list[Prompt]) -> None:
         """Checks go before all texts that have not started. Similar prompts of one call start together."""
-        self._waiting += sorted(prompts, key=lambda prompt: (-len(prompt.tokens), prompt.tokens))
+        self._waiting += sorted(prompts, key=_order)
         if any(prompt.drafts for prompt in prompts):
             self._waiting = collections.deque(sorted(self._waiting, key=self._is_new_text))
 
@@ -91,7 +110,7 @@ class Scheduler:
 
     def step(self) -> Finished:
         """Runs a pass for the starting texts. If none is left after it, advances the running ones by a token."""
-        self._is_decoding = False
+        self._is_decoding = self._is_reading_images = False
         if not self._active and not self._is_batched(self._waiting[0]):
             self._is_running_alone = True
             try:
@@ -120,6 +139,10 @@ class Scheduler:
 
     def recover(self, error: EngineError, is_shortage: bool) -> list[Prompt]:
         """Plans another attempt after a failed step. Returns the prompt at fault once it has failed alone."""
+        if self._is_reading_images and not (is_shortage and self._active):  # The batch is intact.
+            failed = [self._waiting[0]]
+            self.drop(failed)
+            return failed
         active = list(self._active.values())
         self._waiting.extendleft(reversed(active))
         self._active, self._batch = {}, None
@@ -163,6 +186,8 @@ class Scheduler:
     def _is_batched(self, prompt: Prompt) -> bool:
         if prompt in self._suspects or not (prompt.decoding or self._configured) or not self._can_batch:
             return False
+        if prompt.images and not (self._vision and self._vision.has_state(prompt.images) and self._probe.allows_fork):
+            return False
         row = self._row(prompt)
         length = known_length(row)
         return not row.has_ended and length < self._probe.limits.padded and self._probe.allows_cache_of(length)
@@ -170,11 +195,17 @@ class Scheduler:
     def _run_alone(self, prompt: Prompt) -> Finished:
         if prompt.decoding or self._configured:
             max_one_pass = self._probe.limits.stable if self._probe.is_causal else 0
-            unbatched.finish(self._network, self._row(prompt), max_one_pass, self._advance)
+            with self._showing(prompt.images) as arguments:
+                unbatched.finish(self._network, self._row(prompt), max_one_pass, self._advance, **arguments)
             return self._close(self._waiting.popleft())
         generation = local.generate_as_configured(self._network, self._tokenizer, prompt)
         self.generated_tokens += generation.tokens
         return [(self._waiting.popleft(), generation)]
+
+    def _showing(self, images: PromptImages | None) -> contextlib.AbstractContextManager[dict[str, Any]]:
+        if images and self._vision:
+            return self._vision.showing(images, len(images.tokens))
+        return contextlib.nullcontext({})
 
     def _advance(self, row: Continuation, logits: torch.Tensor) -> int:
         self.generated_tokens += 1
@@ -188,26 +219,48 @@ class Scheduler:
         self._budget = self._capacity.cache_bytes(held + self.prefixes.size_bytes)
         width, starting_bytes = max(map(_length_soon, batch.running), default=0), 0
         rows: list[Continuation] = []
+        starts: dict[Continuation, State] = {}
+        computed: dict[Tokens, State] = {}  # The prefix cache may have no room for it.
         while self._waiting and len(self._active) < self._capacity.rows.value and self._is_batched(self._waiting[0]):
             row = self._row(self._waiting[0])
             if row.draft is None and known_length(row) == 1:  # It has no state yet with which to join.
                 self._advance(row, next(self._network.last_logits(row.prompt.tokens, 1)))
                 continue
-            if not rows or row.draft or row.tokens or row.prompt.tokens != rows[-1].prompt.tokens:
+            if not rows or row.draft or row.tokens or row.prompt.keys != rows[-1].prompt.keys:
                 starting_bytes += self._bytes(1, known_length(row))
             if rows and starting_bytes > _STARTING_SHARE * self._budget:
                 break
             if not self._fits(len(self._active) + 1, max(width, _length_soon(row))):
                 break
+            if images := row.prompt.images:
+                keys = row.prompt.keys[: images.end]
+                start = self.prefixes.find(context_keys(row))[1] or computed.get(keys)
+                if not start and (rows or (batch.running and self._steps_until_image > 0)):
+                    break
+                if not start:
+                    start = computed[keys] = self._read_images(images)
+                starts[row] = start
             width = max(width, _length_soon(row))
             self._active[row] = self._waiting.popleft()
             rows.append(row)
         self._leave_rest_to_prefixes(len(self._active), width)
-        batch.start(rows, PassLimits(self._capacity.tokens.value, int(_STARTING_SHARE * self._budget)))
+        for keys, state in computed.items():
+            self.prefixes.add(keys, state, state.size_bytes())
+        batch.start(rows, PassLimits(self._capacity.tokens.value, int(_STARTING_SHARE * self._budget)), starts)
+
+    def _read_images(self, images: PromptImages) -> State:
+        """An image can take a minute on a CPU, so texts would not end for a long time if one followed another."""
+        assert self._vision is not None
+        self._is_reading_images = True
+        state = self._vision.state(images)
+        self._is_reading_images = False
+        self._steps_until_image = images.end // self._capacity.image_tokens_per_step
+        return state
 
     def _decode(self, batch: Batch) -> list[Continuation]:
         """Returns the rows that have left. If the rest has outgrown the memory, the latest to start leave too."""
         self._is_decoding = True
+        self._steps_until_image -= 1
         self.generated_tokens += batch.decode()
         limit = self._probe.limits.padded
         lengths = {row: known_length(row) for row in batch.running if not row.has_ended}
@@ -237,6 +290,10 @@ class Scheduler:
         except EngineError as error:
             return [(prompt, error)]
         return [(prompt, result if prompt.decoding else local.to_generation(self._tokenizer, prompt, result.token_ids))]
+
+
+def _order(prompt: Prompt) -> tuple[object, ...]:
+    return prompt.images.digests if prompt.images else (), -len(prompt.tokens), prompt.tokens
 
 
 def _length_soon(row: Continuation) -> int:

@@ -1,6 +1,7 @@
 """Runs one text through transformers' own generation loop, which knows the peculiarities of every model."""
 
 import contextlib
+import functools
 import math
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -12,6 +13,8 @@ from muster.engine.generation.continuation import Continuation
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.sequences import Tokens
 
+_Choose = Callable[[torch.Tensor], int | None]
+
 
 def generate(
     network: Network,
@@ -20,10 +23,12 @@ def generate(
     process: Callable[[torch.Tensor], torch.Tensor],
     has_ended: Callable[[list[int]], bool],
     beams: int = 1,
+    **arguments: Any,
 ) -> list[int]:
     """Returns up to `count` tokens, without sampling.
 
     `process` may change the logits, of shape (beams, vocabulary). `has_ended` receives the new tokens so far.
+    `arguments` are the model's further inputs, such as pixels.
     """
 
     def stops(input_ids: torch.Tensor, scores: object, **_: object) -> torch.Tensor:
@@ -45,17 +50,36 @@ def generate(
             cache_implementation=None,
             max_time=None,
             return_dict_in_generate=False,
+            **arguments,
         )
     generated: list[int] = output[0, len(tokens) :].tolist()
     return generated
 
 
 def finish(
-    network: Network, row: Continuation, max_one_pass: int, advance: Callable[[Continuation, torch.Tensor], int]
+    network: Network,
+    row: Continuation,
+    max_one_pass: int,
+    advance: Callable[[Continuation, torch.Tensor], int],
+    **arguments: Any,
 ) -> None:
-    """`max_one_pass` is the longest input for which one pass gives the same logits as generation does."""
+    """`max_one_pass` is the longest input for which one pass gives the same logits as generation does.
+
+    `arguments` are those of the prompt's images. They fit only the processor's tokens, so all later ones are steps.
+    """
+    start, prefix = (row.prompt.images.tokens, row.prompt.prefix) if row.prompt.images else (row.prompt.tokens, ())
+    max_one_pass = 0 if row.prompt.images else max_one_pass
+
+    def steer(at_once: int, count: int, choose: _Choose) -> None:
+        forced = iter(prefix)
+
+        def after_prefix(logits: torch.Tensor) -> int | None:
+            return choose(logits) if (token := next(forced, None)) is None else token
+
+        _steer(network, (*start, *row.tokens[:at_once]), len(prefix) + count, after_prefix, arguments)
+
     while row.draft is not None:
-        _check(network, row, row.draft, max_one_pass)
+        _check(network, row, row.draft, max_one_pass, functools.partial(steer, 0))
     if row.has_ended:
         return
     at_once = max(0, max_one_pass - len(row.prompt.tokens))
@@ -66,18 +90,20 @@ def finish(
             token = advance(row, logits)
         return None if row.has_ended else token
 
-    _steer(network, (*row.prompt.tokens, *row.tokens[:at_once]), row.prompt.max_new_tokens, choose)
+    steer(at_once, row.prompt.max_new_tokens, choose)
 
 
-def _check(network: Network, row: Continuation, draft: Tokens, max_one_pass: int) -> None:
+def _check(
+    network: Network, row: Continuation, draft: Tokens, max_one_pass: int, steer: Callable[[int, _Choose], None]
+) -> None:
     tokens, rest = row.prompt.tokens + draft[:-1], iter(draft)
     if len(tokens) <= max_one_pass:
         all(map(row.check, network.last_logits(tokens, len(draft))))
     else:
-        _steer(network, row.prompt.tokens, len(draft), lambda logits: next(rest) if row.check(logits) else None)
+        steer(len(draft), lambda logits: next(rest) if row.check(logits) else None)
 
 
-def _steer(network: Network, tokens: Tokens, count: int, choose: Callable[[torch.Tensor], int | None]) -> None:
+def _steer(network: Network, tokens: Tokens, count: int, choose: _Choose, arguments: dict[str, Any]) -> None:
     """Continues with the tokens that `choose` returns, until it returns None."""
     chosen: list[int | None] = []
 
@@ -88,7 +114,7 @@ def _steer(network: Network, tokens: Tokens, count: int, choose: Callable[[torch
         return forced
 
     with _without_generation_config(network.base):
-        generate(network, tokens, count, force, lambda _: chosen[-1] is None)
+        generate(network, tokens, count, force, lambda _: chosen[-1] is None, **arguments)
 
 
 @contextlib.contextmanager

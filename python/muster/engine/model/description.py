@@ -43,6 +43,10 @@ class Description:
     notes: list[str]
 
     @property
+    def image_token(self) -> int | None:
+        return getattr(self.config, "image_token_id", None)
+
+    @property
     def is_quantized(self) -> bool:
         return quantization_of(self.config) is not None
 
@@ -80,7 +84,7 @@ def describe(options: Options) -> Description:
     try:
         with rope_warnings() as warnings:
             config = _load_config(options)
-        auto_class = _auto_class(config)
+        auto_class = _image_auto_class(config) if options.processor else _auto_class(config)
         with torch.device("meta"):
             skeleton = auto_class.from_config(copy.deepcopy(config), trust_remote_code=False)
     except EngineError:
@@ -182,6 +186,15 @@ def _auto_class(config: Any) -> Any:
         if type(config) in transformers.MODEL_FOR_IMAGE_TEXT_TO_TEXT_MAPPING:
             return transformers.AutoModelForImageTextToText
     raise EngineError(Code.UNSUPPORTED, f"model_type {config.model_type} is not a causal language model")
+
+
+def _image_auto_class(config: Any) -> Any:
+    """For some families, the class for text leaves out the vision tower."""
+    _auto_class(config)
+    has_tower = getattr(config, "vision_config", True) is not None
+    if not has_tower or type(config) not in transformers.MODEL_FOR_IMAGE_TEXT_TO_TEXT_MAPPING:
+        raise EngineError(Code.UNSUPPORTED, f"this {config.model_type} model cannot read images")
+    return transformers.AutoModelForImageTextToText
 
 
 def _automatic_dtype(config: Any, checkpoint: Checkpoint, parameters: int) -> str:

@@ -1,11 +1,32 @@
 """Turns requests into token sequences, with the rules of lm-eval's `hf` backend (docs/reference/scoring.md)."""
 
+import functools
+import hashlib
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 from muster.engine.base.errors import Code, EngineError
-from muster.engine.base.requests import CheckLimits, Decoding, Ending, Generate, Loglikelihood, Rolling
+from muster.engine.base.requests import CheckLimits, Decoding, Ending, Generate, ImageFile, Loglikelihood, Rolling
 from muster.engine.scoring.sequences import Sequence, Tokens
+
+
+@dataclass(frozen=True, eq=False)
+class PromptImages:
+    """The processor makes `tokens` of `context` and `files`. The last image ends before index `end`."""
+
+    files: tuple[ImageFile, ...]
+    context: str
+    tokens: Tokens
+    end: int
+
+    @functools.cached_property
+    def digests(self) -> tuple[str, ...]:
+        return tuple(file.digest for file in self.files)
+
+    @functools.cached_property
+    def key(self) -> int:
+        """Identifies the prompt up to `end`. It is negative, unlike any token."""
+        return -1 - int(hashlib.sha256(repr((self.digests, self.tokens[: self.end])).encode()).hexdigest(), 16)
 
 
 @dataclass(frozen=True, eq=False)
@@ -23,6 +44,12 @@ class Prompt:
     has_byte_limit: bool = True
     last_ending: Ending = "limit"  # The ending after `max_new_tokens`.
     check: CheckLimits = field(default_factory=CheckLimits)
+    images: PromptImages | None = None
+
+    @functools.cached_property
+    def keys(self) -> Tokens:
+        """`tokens` for comparing prompts and finding their states. Different images have the same tokens."""
+        return (self.images.key, *self.tokens[1:]) if self.images else self.tokens
 
     def within(self, room: int) -> "Prompt":
         """Ends the text once its input has `room` tokens. It stays too long if its tokens or a draft exceed that."""
@@ -45,6 +72,12 @@ def _room_for_prompt(request: Generate, length: int, max_length: int) -> int:
             Code.UNSUPPORTED,
             f"max_gen_toks is {request.max_gen_toks}; it must be less than {max_length}, the model's length; "
             "lower it with --gen_kwargs max_gen_toks=N",
+        )
+    if request.images and not request.fit_context and length + request.max_gen_toks > max_length:
+        raise EngineError(
+            Code.UNSUPPORTED,
+            f"the prompt has {length} tokens with its images, and leaves no room for {request.max_gen_toks} more in "
+            f"the model's context of {max_length}; lower the processor's image size or max_gen_toks",
         )
     return length if request.fit_context else max_length - request.max_gen_toks
 
@@ -96,8 +129,12 @@ class Encoder:
             windows.append(Sequence(text[max(0, end - 1 - max_length) : end - 1], text[begin:end]))
         return windows
 
-    def prompt(self, request: Generate, max_length: int) -> Prompt:
-        tokens = self._encode(request.context, self._tokenizer.bos_token) or (self._prefix_token(),)
+    def prompt(self, request: Generate, max_length: int, images: PromptImages | None = None) -> Prompt:
+        """`images` has the tokens of a request with images. Such a prompt is never cut."""
+        if request.images and not images:
+            raise EngineError(Code.UNSUPPORTED, "the request has images, but its job lacks the model option processor")
+        tokens = images.tokens if images else self._encode(request.context, self._tokenizer.bos_token)
+        tokens = tokens or (self._prefix_token(),)
         kept = tokens[-_room_for_prompt(request, len(tokens), max_length) :]
         limits: dict[Ending, int] = {
             "limit": request.max_gen_toks - len(request.prefix),
@@ -122,11 +159,17 @@ class Encoder:
             has_byte_limit=request.has_byte_limit,
             last_ending=ending,
             check=request.check,
+            images=images,
         )
 
+    def adds_special_tokens(self, prompt: str) -> bool:
+        return self._adds(prompt, self._tokenizer.bos_token)
+
+    def _adds(self, text: str, begin_text: str | None) -> bool:
+        return self._add_special_tokens and not (begin_text is not None and text.startswith(begin_text))
+
     def _encode(self, text: str, begin_text: str | None) -> Tokens:
-        add = self._add_special_tokens and not (begin_text is not None and text.startswith(begin_text))
-        return tuple(self._tokenizer.encode(text, add_special_tokens=add))
+        return tuple(self._tokenizer.encode(text, add_special_tokens=self._adds(text, begin_text)))
 
     def _encode_pair(self, request: Loglikelihood) -> tuple[Tokens, Tokens]:
         if not request.context:

@@ -30,6 +30,7 @@ class Input:
 
     With `keeps_state`, `state` receives the latest state that padding has not spoiled. If no logits are needed, that
     is at most a few tokens short of the end. Setting `is_abandoned` skips the input's remaining passes.
+    `start` is the state of a prefix of `context`. The tokens that it covers never reach the model.
     """
 
     tokens: Tokens
@@ -37,6 +38,7 @@ class Input:
     keeps_state: bool = False
     state: State = EMPTY
     is_abandoned: bool = False
+    start: State = EMPTY
 
     @property
     def needs_logits(self) -> bool:
@@ -121,8 +123,8 @@ class ForkRunner:
         by_state: dict[State, list[Input]] = {}
         for one in sorted(inputs, key=lambda one: one.context):
             known, state = self.prefixes.find(one.context)
-            is_usable = self.continues or known == len(one.tokens)
-            by_state.setdefault(state if state and is_usable else EMPTY, []).append(one)
+            is_usable = known > one.start.length and (self.continues or known == len(one.tokens))
+            by_state.setdefault(state if state and is_usable else one.start, []).append(one)
         edges = []
         for state, group in by_state.items():
             for edge in self._branch(group, state, slack):

@@ -32,13 +32,17 @@ _KNOWN_LAYERS = (
 
 @dataclass(frozen=True, eq=False)
 class State:
-    """What the model keeps of the first `length` tokens of one input. It never changes."""
+    """What the model keeps of the first `length` tokens of one input. It never changes.
+
+    `offset` is added to the positions of later tokens. Qwen gives an image fewer positions than tokens.
+    """
 
     length: int = 0
     content: Any = None
+    offset: int = 0
 
     def size_bytes(self) -> int:
-        return _size_bytes(self.content, set())
+        return size_bytes(self.content)
 
 
 EMPTY = State()
@@ -68,8 +72,9 @@ class Rows:
         self._spare = spare
         self._cache = _Cache(network.base.config)
         self.lengths: list[int] = []
+        self._offsets: list[int] = []
         if states and not states[0].length:
-            self.lengths = [0] * len(states)
+            self.lengths, self._offsets = [0] * len(states), [0] * len(states)
         else:
             self.join(states)
 
@@ -79,7 +84,8 @@ class Rows:
         lengths = to_device(self.lengths, device)[:, None]
         arguments = {str(self._network.cache_name): self._cache, "use_cache": True}
         if "position_ids" in self._network.arguments:
-            arguments["position_ids"] = lengths + torch.arange(count, device=device)
+            starts = lengths + to_device(self._offsets, device)[:, None] if any(self._offsets) else lengths
+            arguments["position_ids"] = starts + torch.arange(count, device=device)
         if self._cache.columns and min(self.lengths) < width:
             arguments["attention_mask"] = (torch.arange(width + count, device=device) >= width - lengths).long()
         self.lengths = [length + count for length in self.lengths]
@@ -98,7 +104,7 @@ class Rows:
                 states[key] = states[key][row : row + 1].clone()
             if _attends(layer):
                 layer.keys, layer.values = take(layer.keys), take(layer.values)
-        return State(length, layers)
+        return State(length, layers, self._offsets[row])
 
     def join(self, states: list[State]) -> None:
         """Appends one row per state."""
@@ -108,6 +114,7 @@ class Rows:
         if not had_rows:
             self._cache.layers = [_shallow_copy(layer) for layer in states[0].content]
         self.lengths += [state.length for state in states]
+        self._offsets += [state.offset for state in states]
         width = max(self.lengths)
         for index, layer in enumerate(self._cache.layers):
             new = [state.content[index] for state in states]
@@ -126,6 +133,7 @@ class Rows:
         moves = {row: next(movable) for row in rows if row < count}
         order = [moves.get(row, row) for row in range(count)]
         self.lengths = [self.lengths[row] for row in order]
+        self._offsets = [self._offsets[row] for row in order]
         if not count:
             self._cache.layers, self._cache.columns = [], {}
         for index, layer in enumerate(self._cache.layers):
@@ -233,8 +241,12 @@ def _move_rows(tensor: torch.Tensor, moves: dict[int, int]) -> torch.Tensor:
     return tensor
 
 
-def _size_bytes(value: object, seen: set[int]) -> int:
+def size_bytes(value: object) -> int:
     """The memory of all tensors that `value` refers to."""
+    return _size_bytes(value, set())
+
+
+def _size_bytes(value: object, seen: set[int]) -> int:
     if id(value) in seen:
         return 0
     seen.add(id(value))

@@ -1,0 +1,1 @@
+"""Prompts with images. Only a job with the option `processor` imports Pillow."""
