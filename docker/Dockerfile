@@ -1,7 +1,7 @@
 # The images of muster. `docker-compose build` makes these:
 #   muster                      server, coordinator, website, mailer, every command, the native engine and lm-eval
 #   muster-worker               the same without muster-parquet and lm-eval; with --build-arg CUDA=1 it equals the next image
-#   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs; --build-arg VLLM=1 adds vLLM
+#   muster-worker-transformers  the same with the transformers engine too: any model, also with images, on CPUs and GPUs; --build-arg VLLM=1 adds vLLM
 #   muster-sql                  PostgreSQL 15
 # `docker-compose build llama-worker` makes one more:
 #   muster-worker-llama         muster-worker with llama.cpp: GGUF files, on CPUs and through Vulkan
@@ -104,11 +104,11 @@ USER 10001:10001
 # The transformers engine, in the place where muster-engine looks for it.
 FROM tools AS transformers
 COPY python python
-# A worker needs only the packages of the extra, and not those of the lm-eval plugin. vLLM pins its own PyTorch, and
+# A worker needs only the packages of the extra `images`, and not those of the lm-eval plugin. vLLM pins its own PyTorch, and
 # downloads its kernels with pip.
 ARG VLLM=0
 RUN python3 -m venv --without-pip /usr/lib/muster/transformers \
- && python3 -c 'import sys, tomllib; print(*tomllib.load(sys.stdin.buffer)["project"]["optional-dependencies"]["transformers"], sep="\n")' \
+ && python3 -c 'import sys, tomllib; print(*tomllib.load(sys.stdin.buffer)["project"]["optional-dependencies"]["images"], sep="\n")' \
       < python/pyproject.toml > engine-requirements.txt \
  && if [ "$VLLM" = 1 ]; then set -- pip "$(grep -o '^vllm==[0-9.]*' /pins.txt)"; else set -- -c python/constraints.txt; fi \
  && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir -r engine-requirements.txt "$@" \
