@@ -80,6 +80,13 @@ def test_a_template_that_cannot_take_images_is_refused(tmp_path: Path, content: 
     assert caught.value.code == Code.INVALID
 
 
+@pytest.mark.parametrize("system", ["{{ m.content | trim }}", "{{ m.content + '' }}"])
+def test_a_system_message_stays_a_string_if_the_template_needs_that(tmp_path: Path, system: str) -> None:
+    template = turns(f"{{% if m.role == 'system' %}}{system}{{% else %}}{PARTS}{{% endif %}}")
+    reply = render(tmp_path, template, said("system", "Look."), said("user", f"{FIRST}Sum?"))
+    assert reply["prompts"] == ["<|system|>Look.<|eot|><|user|><pic>(Sum?)<|eot|><|assistant|>"]
+
+
 def test_a_question_may_quote_a_list_of_parts(tmp_path: Path) -> None:
     quoted = """[{'type': 'image'}, {"type": "text"}]"""
     assert quoted in render(tmp_path, turns(PARTS), said("user", FIRST + quoted))["prompts"][0]

@@ -1,12 +1,13 @@
 """Applies a chat template as lm-eval's `hf` backend does."""
 
+import re
 from collections.abc import Callable
 from datetime import datetime
 from typing import Any
 
 from jinja2.exceptions import SecurityError, TemplateError
 
-from muster.chat.images import ImagesRefused, has_marker, render_with_images
+from muster.chat.images import ImagesRefused, render_with_images
 
 Messages = list[dict[str, str]]
 
@@ -25,13 +26,13 @@ def render_prompt(
     add_generation_prompt: bool | None,
     arguments: dict[str, Any],
     note: Callable[[str], None] | None,
-    has_images: bool = False,
+    image_marker: re.Pattern[str] | None = None,
 ) -> Prompt:
     """If the template refuses the conversation and there is a `note`, this drops the system message and reports that.
 
     Without a generation prompt the last message is continued, unless the argument is None. It is then finished.
     An argument `strftime_now` such as "2025-01-01" replaces the clock behind the template's function of that name.
-    With `has_images`, the template's placeholders replace the markers of images, and this may raise ImagesRefused.
+    The template's placeholders replace the matches of `image_marker`. With one, this may raise ImagesRefused.
     """
     if isinstance(arguments.get("strftime_now"), str):
         arguments = _with_fixed_clock(tokenizer, arguments)
@@ -42,15 +43,16 @@ def render_prompt(
         return str(tokenizer.apply_chat_template(given, tokenize=False, **ending, **arguments))
 
     try:
-        prompt = Prompt(render_with_images(render, messages, arguments) if has_images else render(messages))
+        text = render_with_images(render, messages, image_marker, arguments) if image_marker else render(messages)
     except TemplateError as error:
         others = [message for message in messages if message["role"] != "system"]
         if note is None or isinstance(error, SecurityError) or len(others) in (0, len(messages)):
             raise
-        if has_images and any(has_marker(message) for message in messages if message["role"] == "system"):
+        if image_marker and any(image_marker.search(one["content"]) for one in messages if one["role"] == "system"):
             raise ImagesRefused(f"it refuses a conversation whose system message has an image ({error})") from error
         note("the chat template refused a conversation, so it was rendered without the system message")
-        return render_prompt(tokenizer, others, add_generation_prompt, arguments, note, has_images)
+        return render_prompt(tokenizer, others, add_generation_prompt, arguments, note, image_marker)
+    prompt = Prompt(text)
     prompt.messages = messages
     return prompt
 

@@ -14,7 +14,7 @@ from jinja2.exceptions import SecurityError
 from muster.chat.dependencies import dependencies
 from muster.chat.gguf_metadata import GgufMetadata
 from muster.chat.gguf_tokenizer import build_gguf_tokenizer
-from muster.chat.images import ImagesRefused
+from muster.chat.images import MARKER, ImagesRefused
 from muster.chat.notes import TemplateNotes, hidden_thinking_end, notes_on_adapter, notes_on_marker
 from muster.chat.prompt import Messages, render_prompt
 from muster.chat.quick_import import import_only_chat_templates
@@ -50,12 +50,13 @@ _RESERVED_ARGUMENTS = {"add_generation_prompt", "continue_final_message", "conve
 class ChatTemplate:
     """A function like `apply_chat_template` of lm-eval's models. Creating it checks that the template exists."""
 
-    def __init__(self, request: Request, tokenizer: Any = None) -> None:
-        """Without `tokenizer`, it loads one if the template needs it."""
+    def __init__(self, request: Request, tokenizer: Any = None, image_marker: re.Pattern[str] = MARKER) -> None:
+        """Without `tokenizer`, it loads one if the template needs it. Markers count only in a request with images."""
         source, arguments = request.tokenizer, request.template_args
         name = f"{source.name}/{source.gguf_file}" if source.gguf_file else source.name
         self._subject = f"the chat template of {name}"
         self._request = request
+        self._image_marker = image_marker if request.has_images else None
         self._cpu_seconds_left = MAX_TOTAL_CPU_SECONDS
         if reserved := sorted(_RESERVED_ARGUMENTS & arguments.keys()):
             raise TaskError(Code.INVALID, f"chat_template_args cannot set {reserved[0]}; remove it")
@@ -186,7 +187,7 @@ class ChatTemplate:
         arguments = {**self._tokens, **given, "chat_template": self.text}
         if date := os.environ.get("MUSTER_TEMPLATE_DATE"):  # Of a local run that resumes on a later day.
             arguments.setdefault("strftime_now", date)
-        renderer, quote, has_images = _renderer(), "", self._request.has_images
+        renderer, quote = _renderer(), ""
         length = len(str(messages)) + len(str(given.get("tools") or ""))
         units = 1 + length // _LENGTH_UNIT
         cpu_seconds, memory_bytes = MAX_CPU_SECONDS * units, _MAX_MEMORY_BYTES * units
@@ -197,7 +198,7 @@ class ChatTemplate:
         started = time.thread_time()
         try:
             with process.memory_limit(process.allocated_bytes() + memory_bytes), process.cpu_limit(cpu_seconds):
-                prompt = render_prompt(renderer, messages, add_generation_prompt, arguments, note, has_images)
+                prompt = render_prompt(renderer, messages, add_generation_prompt, arguments, note, self._image_marker)
         except process.OutOfTime:
             problem = f"did not finish within {cpu_seconds:g} s"
         except MemoryError:
