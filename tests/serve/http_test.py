@@ -252,6 +252,7 @@ class Api(unittest.TestCase):
             ({"temperature": "hot"}, "temperature"),
         ]:
             self.assert_error(self.served.chat("Hello", model="llama3", **fields), 400, param, param)
+        self.assertIn("muster serve --images", self.served.chat(image, model="llama3").body["error"]["message"])
         for fields in ({"prompt": [1, 999]}, {"prompt": [[200]]}, {"echo": True}, {"logprobs": 0}, {"suffix": "x"}):
             (param,) = fields
             self.assert_error(self.served.post(TEXT, {"model": "llama3", "prompt": "a"} | fields), 400, param, param)

@@ -10,6 +10,7 @@ from muster.serve.formats.detection import find_reply_format
 from muster.serve.formats.parsing import Parsed
 from muster.serve.formats.reply_format import Start
 from muster.serve.inputs.errors import ApiError, unsupported
+from muster.serve.inputs.images import Image
 from muster.serve.inputs.request import Chat, Demand, Text
 from muster.serve.inputs.settings import Json, ModelSettings
 from muster.serve.model_files import ModelFiles
@@ -70,6 +71,8 @@ class Codec:
         added = {token.content: token.special for token in tokenizer.added_tokens_decoder.values()}
         templates = (self._files.chat_template(with_tools) for with_tools in (False, True))
         self._renderer, self._tool_renderer = (Renderer(one, added) if one else None for one in templates)
+        if settings.images and self._renderer:  # Otherwise the harness would start, and every request would fail.
+            self._renderer.render([{"role": "user", "content": f"{Image('0' * 64, '').place}Hello"}], [], True, {})
         marker = settings.think_end_token
         self._think_end_id = int(marker) if marker.isdecimal() else None
         marker = tokenizer.decode([int(marker)]) if marker.isdecimal() else marker

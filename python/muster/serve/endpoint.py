@@ -37,7 +37,7 @@ class Endpoint:
         self._access = Access(os.environ.get("MUSTER_API_KEY", ""), self._listener.getsockname()[0])
         self._ledger = SampleLedger(settings.ledger, settings.replays)
         self._models = [ServedModel(model, self._ledger) for model in settings.models]
-        self._routes = Routes(Names(self._models, settings.aliases), self._access, settings.ignored_fields)
+        self._routes = Routes(Names(self._models, settings.aliases), self._access, settings)
         self._runner = web.AppRunner(
             self._routes.application(),
             handler_cancellation=True,

@@ -16,6 +16,7 @@ from muster.serve.codec import Codec, Prepared
 from muster.serve.codec_process import CodecProcess
 from muster.serve.formats.parsing import Parsed
 from muster.serve.inputs.errors import ApiError, FatalError
+from muster.serve.inputs.images import with_markers
 from muster.serve.inputs.messages import transcript
 from muster.serve.inputs.request import Chat, Request, Text
 from muster.serve.inputs.settings import Json, ModelSettings
@@ -112,7 +113,9 @@ class ServedModel:
             for given, prepared in prompts:
                 for warning in prepared.warnings:
                     self._warn(warning)
-                key = _digest([self._weights, prepared.request])
+                # Different images have the same placeholders in a prompt.
+                digests = [image.digest for image in given.images] if isinstance(given, Chat) else []
+                key = _digest([self._weights, prepared.request, *digests])
                 samples = claims.enter_context(self._repeats.claim(key, request.n, prepared.request["do_sample"]))
                 orders += [_Order(given, prepared, sample) for sample in samples]
             self._admit([order.sample for order in orders])
@@ -183,9 +186,12 @@ class ServedModel:
         """A request that was already sent for this sample keeps its item."""
         items, name = order.sample.items, b"" if request is order.prepared.request else _digest(request)
         if name not in items:
-            line: Json = {"requests": [request | {"repeat": order.sample.repeat}]}
-            if isinstance(order.given, Chat):
-                line["messages"] = order.given.messages
+            asked = request | {"repeat": order.sample.repeat}
+            line: Json = {"requests": [asked]}
+            if isinstance(chat := order.given, Chat):
+                line["messages"] = list(map(with_markers, chat.messages)) if self._settings.images else chat.messages
+                if chat.images:
+                    asked["images"] = [image.url for image in chat.images]
             parent = next(reversed(items.values())).index if items else self._parents.find(order.text)
             if parent is not None:
                 line["parent"] = parent

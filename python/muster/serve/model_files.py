@@ -1,9 +1,11 @@
 """Loads the tokenizer and the chat templates of the model that the pool has pinned."""
 
+from dataclasses import replace
 from typing import Any
 
 from muster.chat.gguf_tokenizer import build_gguf_tokenizer
 from muster.serve.inputs.errors import ApiError
+from muster.serve.inputs.images import PLACE
 from muster.serve.inputs.settings import Json, ModelSettings
 from muster.tasks.errors import failures_of
 from muster.tasks.request import Request, TokenizerSource
@@ -36,11 +38,13 @@ class ModelFiles:
     def chat_template(self, with_tools: bool) -> ChatTemplate | None:
         """None if the model has none. A model may have a separate template for conversations with tools."""
         arguments, own = self._settings.template_arguments, self.tokenizer.chat_template
+        request = Request(tokenizer=self._source, model=self._model, template_args=arguments)
+        if self._settings.images:
+            return ChatTemplate(replace(request, has_images=True), self.tokenizer, PLACE)
         if not (own or arguments.get("chat_template")):
             return None
         name = "tool_use" if with_tools and isinstance(own, dict) and "tool_use" in own else ""
-        request = Request(tokenizer=self._source, model=self._model, template_args=arguments, template_name=name)
-        return ChatTemplate(request, self.tokenizer)
+        return ChatTemplate(replace(request, template_name=name), self.tokenizer)
 
     def max_new_tokens(self) -> int:
         """The model's own limit for a text, or 0."""

@@ -13,7 +13,7 @@ from muster.serve.access import Access
 from muster.serve.inputs.errors import ApiError
 from muster.serve.inputs.json_text import parse_json
 from muster.serve.inputs.request import read_request
-from muster.serve.inputs.settings import Json
+from muster.serve.inputs.settings import Json, Settings
 from muster.serve.names import Names
 from muster.serve.replies import Completion
 from muster.serve.terminal import say
@@ -32,12 +32,13 @@ _OTHER_ROUTES = {
 
 
 class Routes:
-    def __init__(self, names: Names, access: Access, ignored_fields: list[str]) -> None:
+    def __init__(self, names: Names, access: Access, settings: Settings) -> None:
         self.refused = 0  # Requests that cannot succeed.
         self.failed = 0  # Those that may.
         self._names = names
         self._access = access
-        self._ignored_fields = ignored_fields
+        self._ignored_fields = settings.ignored_fields
+        self._takes_images = settings.images
         self._created = int(time.time())
         self._open_requests = self._open_bytes = 0
         self._shown_errors: set[tuple[str, str | None]] = set()
@@ -84,7 +85,7 @@ class Routes:
     async def _complete(self, request: web.Request) -> web.StreamResponse:
         is_chat = request.path == _CHAT_PATH
         with self._admission(request.content_length):
-            asked = read_request(parse_json(await request.read()), is_chat, self._ignored_fields)
+            asked = read_request(parse_json(await request.read()), is_chat, self._ignored_fields, self._takes_images)
             model = self._names.find(asked.model)
             name = asked.model or model.name
             events = web.StreamResponse(headers={"Content-Type": "text/event-stream", "Cache-Control": "no-cache"})

@@ -4,18 +4,24 @@ import json
 from typing import Any
 
 from muster.serve.inputs.errors import ApiError, unsupported
+from muster.serve.inputs.images import Image, read_image
 from muster.serve.inputs.json_text import parse_json
 from muster.serve.inputs.settings import Json
 
 _ROLES = ("system", "developer", "user", "assistant", "tool")
 _UNSUPPORTED_KEYS = ("audio", "function_call")
+_LM_EVAL_PLACEHOLDER = "<image>"  # lm-eval leaves it in the text, although the images have parts of their own.
 
 
-def read_messages(given: object) -> list[Json]:
-    """Each message has a `role` and a text as `content`. The order of its keys does not depend on the client."""
+def read_messages(given: object, takes_images: bool) -> tuple[list[Json], list[Image]]:
+    """Each message has a `role` and a text as `content`, with the places of its images.
+
+    The order of its keys does not depend on the client.
+    """
     if not isinstance(given, list) or not given:
         raise ApiError("'messages' must be a list with at least one message", "messages")
-    return [_message(message, f"messages[{index}]") for index, message in enumerate(given)]
+    images: list[Image] | None = [] if takes_images else None
+    return [_message(message, f"messages[{index}]", images) for index, message in enumerate(given)], images or []
 
 
 def read_tools(given: object) -> list[Json]:
@@ -38,7 +44,7 @@ def transcript(messages: list[Json]) -> str:
     return "".join(map(json.dumps, turns))
 
 
-def _message(given: object, path: str) -> Json:
+def _message(given: object, path: str, images: list[Image] | None) -> Json:
     if not isinstance(given, dict):
         raise ApiError(f"'{path}' must be an object", path)
     if given.get("role") not in _ROLES:
@@ -49,7 +55,7 @@ def _message(given: object, path: str) -> Json:
     content = given.get("content")
     if content is None and given["role"] == "assistant":
         content = given.get("refusal") or ""
-    message = {"role": given["role"], "content": _content(content, f"{path}.content")}
+    message = {"role": given["role"], "content": _content(content, f"{path}.content", images)}
     for key in ("name", "tool_call_id", "reasoning", "reasoning_content"):
         if not isinstance(value := given.get(key), str | None):
             raise ApiError(f"'{path}.{key}' must be a string", f"{path}.{key}")
@@ -62,21 +68,39 @@ def _message(given: object, path: str) -> Json:
     return message
 
 
-def _content(given: object, path: str) -> str:
+def _content(given: object, path: str, images: list[Image] | None) -> str:
+    """Appends to `images`. Without that list, it refuses them."""
     if isinstance(given, str):
         return given
     if not isinstance(given, list):
-        raise ApiError(f"'{path}' must be a string or a list of text parts", path)
-    texts = []
-    for index, part in enumerate(given):
-        kind = part.get("type") if isinstance(part, dict) else None
-        if isinstance(kind, str) and kind not in ("text", "refusal"):
-            message = f"'{path}[{index}]' has the type '{kind}', and only text is supported"
-            raise ApiError(message, f"{path}[{index}]", "unsupported_parameter")
-        if not isinstance(kind, str) or not isinstance(part.get(kind), str):
-            raise ApiError(f"'{path}[{index}]' must have the type 'text' and a string in 'text'", f"{path}[{index}]")
-        texts.append(part[kind])
-    return "\n".join(texts)  # As vLLM joins them.
+        raise ApiError(f"'{path}' must be a string or a list of parts", path)
+    parts = [_part(part, f"{path}[{index}]", images is not None) for index, part in enumerate(given)]
+    own = [part for part in parts if isinstance(part, Image)]
+    pieces = []
+    for before, part in zip([None, *parts], parts, strict=False):
+        if isinstance(part, Image):
+            pieces.append(part.place)
+        else:
+            separator = "\n" if isinstance(before, str) else ""  # As vLLM joins texts.
+            pieces += [separator, part.replace(_LM_EVAL_PLACEHOLDER, "") if own else part]
+    if images is not None:
+        images += own
+    return "".join(pieces)
+
+
+def _part(given: Any, path: str, takes_images: bool) -> str | Image:
+    kind = given.get("type") if isinstance(given, dict) else None
+    if kind == "image_url" and takes_images:
+        return read_image(given, path)
+    if kind == "image_url":
+        message = f"'{path}' is an image; start the endpoint with 'muster serve --images'"
+        raise ApiError(message, path, "unsupported_parameter")
+    if isinstance(kind, str) and kind not in ("text", "refusal"):
+        supported = "'text' and 'image_url' are" if takes_images else "text is"
+        raise ApiError(f"'{path}' has the type '{kind}', and only {supported} supported", path, "unsupported_parameter")
+    if not isinstance(kind, str) or not isinstance(given.get(kind), str):
+        raise ApiError(f"'{path}' must have the type 'text' and a string in 'text'", path)
+    return str(given[kind])
 
 
 def _call(given: Any, path: str) -> Json:

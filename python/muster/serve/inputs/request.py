@@ -6,6 +6,7 @@ from typing import Any
 
 from muster.option_tables import APPLIED_SETTINGS
 from muster.serve.inputs.errors import ApiError, unsupported
+from muster.serve.inputs.images import Image
 from muster.serve.inputs.messages import read_messages, read_tools
 from muster.serve.inputs.settings import Json
 
@@ -112,6 +113,7 @@ class Chat:
     demand: Demand | None = None
     keeps_special_tokens: bool = False
     hides_reasoning: bool = False
+    images: list[Image] = field(default_factory=list)  # In the order of their places in the messages.
 
     @property
     def arguments(self) -> Json:
@@ -138,7 +140,7 @@ class Request:
     streams_usage: bool
 
 
-def read_request(body: object, is_chat: bool, ignored: Container[str] = ()) -> Request:
+def read_request(body: object, is_chat: bool, ignored: Container[str] = (), takes_images: bool = False) -> Request:
     """Raises an ApiError that names the field."""
     if not isinstance(body, dict):
         raise ApiError("the body must be a JSON object")
@@ -147,7 +149,7 @@ def read_request(body: object, is_chat: bool, ignored: Container[str] = ()) -> R
         is_neutral = key in _NEUTRAL and value == _NEUTRAL[key] and (value is False) == (_NEUTRAL[key] is False)
         if not (key in (_CHAT if is_chat else _TEXT) or key in _IGNORED or is_neutral):
             raise unsupported(key, _ADVICE.get(key, "remove it, or name it in --ignore_fields"))
-    inputs: list[Chat | Text] = [_chat(given)] if is_chat else [*_texts(given)]
+    inputs: list[Chat | Text] = [_chat(given, takes_images)] if is_chat else [*_texts(given)]
     n = _count(given, "n") or 1
     if n * len(inputs) > MAX_CHOICES:
         raise ApiError(f"the request asks for {n * len(inputs)} choices, and the limit is {MAX_CHOICES}", "n")
@@ -155,8 +157,9 @@ def read_request(body: object, is_chat: bool, ignored: Container[str] = ()) -> R
     return Request(_typed(given, "model", str, "a string"), inputs, _settings(given), n, _flag(given, "stream"), usage)
 
 
-def _chat(given: Json) -> Chat:
-    messages, tools = read_messages(given.get("messages")), read_tools(given.get("tools"))
+def _chat(given: Json, takes_images: bool) -> Chat:
+    messages, images = read_messages(given.get("messages"), takes_images)
+    tools = read_tools(given.get("tools"))
     choice = given.get("tool_choice", "auto")
     demand = _demanded_call(choice, tools) or _demanded_json(_typed(given, "response_format", dict, "an object"))
     max_calls = None if _flag(given, "parallel_tool_calls", True) and not isinstance(choice, dict) else 1
@@ -173,7 +176,7 @@ def _chat(given: Json) -> Chat:
         raise unsupported("continue_final_message", "a forced call or format needs a new message")
     max_calls = max_calls if tools and choice != "none" else 0
     keeps, hides = _keeps_special_tokens(given), not _flag(given, "include_reasoning", True)
-    return Chat(messages, tools, max_calls, arguments, continues, effort, demand, keeps, hides)
+    return Chat(messages, tools, max_calls, arguments, continues, effort, demand, keeps, hides, images)
 
 
 def _demanded_call(choice: object, tools: list[Json]) -> Demand | None:

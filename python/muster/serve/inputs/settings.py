@@ -15,6 +15,7 @@ class ModelSettings:
     defaults: Json = field(default_factory=dict)  # From --gen_kwargs and --seed, with the keys of `muster ask`.
     template_arguments: Json = field(default_factory=dict)
     think_end_token: str = ""
+    images: bool = False  # From Settings.
 
 
 @dataclass(frozen=True)
@@ -29,8 +30,10 @@ class Settings:
     ignored_fields: list[str]
     replays: bool
     ledger: str  # The file of SampleLedger.
+    images: bool = False
 
 
 def read_settings(text: str) -> Settings:
     given = json.loads(text)
-    return Settings(**given | {"models": [ModelSettings(**model) for model in given["models"]]})
+    models = [ModelSettings(**model, images=given.get("images", False)) for model in given["models"]]
+    return Settings(**given | {"models": models})
