@@ -16,6 +16,7 @@ from lm_eval_muster.cache_record import CacheRecord
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
 from lm_eval_muster.generation import VLLM_DEFAULTS, pool_settings, sets_token_limit
+from lm_eval_muster.image_tasks import refusal_of_media
 from lm_eval_muster.items import Instance, Item
 from lm_eval_muster.report import job_report, reported_settings
 from lm_eval_muster.scores import Results
@@ -203,6 +204,9 @@ class MusterLM(LM):  # type: ignore[misc]
         }
 
     def begin(self, evaluation: Evaluation) -> None:
+        for name, task in evaluation.tasks.items():
+            if refusal := refusal_of_media(name, vars(task.config), name, self._source.name):
+                raise MusterError(refusal)
         self._builder = dataclasses.replace(self._builder, tasks=evaluation.tasks)
         self._omits_template = not evaluation.arguments.get("apply_chat_template")
         self._applies_template = not self._omits_template

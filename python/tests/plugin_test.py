@@ -5,6 +5,7 @@ import json
 import subprocess
 import sys
 import sysconfig
+import types
 from pathlib import Path
 
 import lm_eval.tasks
@@ -12,11 +13,13 @@ import numpy as np
 import pytest
 from lm_eval.api.instance import Instance
 from lm_eval.api.model import CachingLM
+from lm_eval.config.task import TaskConfig
 from worker import ENVIRONMENT
 
 from lm_eval_muster import MusterError, MusterLM, client, items
 from lm_eval_muster.generation import pool_settings
 from muster.chat.prompt import Prompt
+from muster.lm_eval_adapter import Evaluation
 
 TEMPLATE = (
     "{% for m in messages %}{% if m.role == 'system' and strict %}{{ raise_exception('no') }}{% endif %}"
@@ -443,3 +446,14 @@ def test_the_hook_imports_nothing_and_tolerates_another_lm_eval(tmp_path):
     command = [sys.executable, "-S", "-c", script]
     done = subprocess.run(command, capture_output=True, text=True, env=ENVIRONMENT, cwd=tmp_path, timeout=60)
     assert (done.stdout, done.stderr) == ("lm_eval_muster_hook 4\n3\n", "")
+
+
+def test_a_task_with_images_is_refused_with_the_command_that_works(muster):
+    def begin(**settings):
+        task = types.SimpleNamespace(config=TaskConfig(task="charts", **settings))
+        MusterLM("lab/tiny").begin(Evaluation({"charts": task}, [], {}, {}))
+
+    with pytest.raises(MusterError, match="muster serve --images --local --llm_name lab/tiny .* --tasks charts "):
+        begin(doc_to_image=["image"])
+    with pytest.raises(MusterError, match="log-likelihoods with images"):
+        begin(doc_to_image=["image"], output_type="multiple_choice")

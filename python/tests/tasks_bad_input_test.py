@@ -163,7 +163,7 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
         ({"tasks": ["capitals"], "include_path": str(stock_tasks.OWN_FOLDER)}, ("unsupported", "own tasks", True)),
         ({"tasks": ["aime25"], "gen_kwargs": {"custom_generate": "lab/a"}}, ("unsupported", "custom_generate")),
         ({"tasks": ["sciq"], "template_args": {"enable_thinking": True}}, ("invalid argument", "run sciq without")),
-        ({"tasks": ["chartqa"]}, ("unsupported", "images")),
+        ({"tasks": ["chartqa"]}, ("unsupported", "muster serve --images --local")),
         ({"tasks": ["humaneval"], "stock_only": False}, ("invalid argument", "add --confirm_run_unsafe_code")),
         ({"tasks": ["humaneval"], "confirm_run_unsafe_code": True}, ("unsupported", "executes generated", True)),
         # lm-eval marks none of these as unsafe.

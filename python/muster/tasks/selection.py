@@ -11,6 +11,7 @@ import numpy as np
 from lm_eval.evaluator_utils import get_sample_size
 
 from lm_eval_muster.generation import pool_settings, with_defaults_applied
+from lm_eval_muster.image_tasks import refusal_of_media
 from lm_eval_muster.items import pool_task_name
 from lm_eval_muster.own_examples import noting_own_examples
 from muster import lm_eval_adapter
@@ -153,8 +154,8 @@ class Selection:
 
     def _admit(self, name: str, task: PlannedTask, code: TaskCode) -> None:
         request, settings = self._request, task.settings
-        if settings.get("doc_to_image") or settings.get("doc_to_audio"):
-            raise TaskError(Code.UNSUPPORTED, f"task {name} has images or audio, and muster evaluates only text")
+        if refusal := refusal_of_media(name, settings, request.tasks[0] if len(request.tasks) == 1 else name):
+            raise TaskError(Code.UNSUPPORTED, refusal)
         if request.files_command and task.kinds != ["generate_until"]:
             problem = f"task {name} needs log-likelihoods, which muster does not take from a server"
             raise TaskError(Code.UNSUPPORTED, f"{problem}; run the model's files: {request.files_command}")
