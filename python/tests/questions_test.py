@@ -18,7 +18,7 @@ ASKED = [{"role": "user", "content": "a?"}]
 
 def written(questions: Any) -> tuple[list[Any], list[str]]:
     """The file's rows, with each float as its spelling, and its index columns."""
-    with with_questions(None, questions) as tasks:
+    with with_questions(None, questions, {}) as tasks:
         assert isinstance(tasks, list)
         path = Path(tasks[0])
         settings = path.with_suffix(".task.json")

@@ -11,6 +11,8 @@ import uuid
 from collections.abc import Iterable, Mapping, Sequence, Set
 from typing import Any
 
+from muster.api.image_cells import ImageObject, is_image_object
+
 _MISSING_TYPES = ("NaTType", "NAType", "MaskedConstant")
 # Their str() is what pandas shows. Those of pandas and NumPy are named, because neither need be installed.
 _SHOWN_TYPES = (numbers.Number, datetime.timedelta, datetime.time, uuid.UUID, os.PathLike, enum.Enum)
@@ -45,7 +47,7 @@ def _plain(value: Any) -> Any:
         try:
             return value.decode()
         except UnicodeDecodeError:
-            return {"unsupported_type": "bytes that are not UTF-8"}
+            return _without_text(value, "bytes that are not UTF-8")
     if isinstance(value, Mapping):
         return {str(key): _plain(cell) for key, cell in value.items()}
     if isinstance(value, Set):  # Sorted, so that the job is the same in every process.
@@ -56,7 +58,11 @@ def _plain(value: Any) -> Any:
         return _plain(value.tolist())
     if isinstance(value, _SHOWN_TYPES) or kind in _SHOWN_TYPE_NAMES:
         return str(value).removesuffix(" 00:00:00")
-    return {"unsupported_type": kind}
+    return _without_text(value, kind)
+
+
+def _without_text(value: object, description: str) -> object:
+    return ImageObject(value, description) if is_image_object(value) else {"unsupported_type": description}
 
 
 def _shown_float(number: float) -> float | None:

@@ -72,7 +72,7 @@ def run(
     if isinstance(model, list | tuple):
         return sweep(model, tasks, questions=questions, quiet=quiet, **options)
     location = location_of(options)
-    with with_questions(tasks, questions) as named:
+    with with_questions(tasks, questions, options) as named:
         output = check_job(call("run", run_arguments(model, named, options), quiet), location=location)
     return read_result(output.events("done"), output.warnings, location)
 
@@ -91,7 +91,7 @@ def submit(
             place = "the job's wait()" if name in OutputOptions.__annotations__ else "muster.run"
             raise UsageError(f"muster.submit does not take {name}; pass it to {place}")
     grading = take_deferred_grading(options)
-    with with_questions(tasks, questions) as named:
+    with with_questions(tasks, questions, options) as named:
         output = check_job(call("run", ["--detach", *run_arguments(model, named, options)], quiet))
     connection = {name: value for name, value in options.items() if name in ConnectionOptions.__annotations__}
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))

@@ -89,6 +89,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     task_type: Literal["multiple_choice", "exact_match", "perplexity", "kl_divergence"] | None
     prompt: str | None
     system_column: str | None
+    image_column: str | None
     sheet: str | None
     columns: Sequence[str] | None
     choice_columns: Sequence[str] | None

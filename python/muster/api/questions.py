@@ -10,16 +10,17 @@ from typing import Any
 
 from muster.api.cells import plain_column
 from muster.api.errors import UsageError
+from muster.api.image_cells import ImageWriter
 from muster.api.options import Tasks
 
 # Rows as dictionaries, prompts as strings or conversations, a dictionary of columns, or a DataFrame.
 Questions = Iterable[Any] | None
-# The cells of each column, in JSON's types.
+# The cells of each column, in JSON's types or as an ImageObject.
 _Columns = dict[str, list[Any]]
 
 
 @contextlib.contextmanager
-def with_questions(tasks: Tasks, questions: Questions) -> Iterator[Tasks]:
+def with_questions(tasks: Tasks, questions: Questions, options: Mapping[str, object]) -> Iterator[Tasks]:
     """Yields the tasks, followed by a temporary file with the task `questions`."""
     named = [] if tasks is None else [tasks] if isinstance(tasks, str | os.PathLike) else list(tasks)
     if hasattr(tasks, "columns") or any(isinstance(task, Mapping) for task in named):
@@ -31,9 +32,11 @@ def with_questions(tasks: Tasks, questions: Questions) -> Iterator[Tasks]:
     columns |= index
     with tempfile.TemporaryDirectory(prefix="muster-") as folder:
         path = Path(folder) / "questions.jsonl"
+        images = ImageWriter(path.parent, options)
         with path.open("w") as file:
             for cells in zip(*columns.values(), strict=True):
-                print(json.dumps(dict(zip(columns, cells, strict=True))), file=file)
+                row = {name: images.cell(name, cell) for name, cell in zip(columns, cells, strict=True)}
+                print(json.dumps(row, default=images.encode), file=file)
         if index:
             path.with_suffix(".task.json").write_text(json.dumps({"index_columns": list(index)}))
         yield [*named, path]

@@ -78,7 +78,7 @@ def sweep(
     """
     if vary is not None and not vary:
         raise UsageError("vary is empty; give a setting and its values, such as {'num_fewshot': [0, 5]}")
-    with with_questions(tasks, questions) as named:
+    with with_questions(tasks, questions, {**options, **(vary or {})}) as named:
         output = check_job(call("run", sweep_arguments(models, named, vary or {}, options), quiet))
     if summaries := output.events("summary"):
         finished = {event["job"] for event in output.events("done") if event["state"] == "done"}
