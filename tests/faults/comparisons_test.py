@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.programs import NEOX
+from tests.support.schemas import described
 from tests.support.test_cases import PoolTest
 
 
@@ -30,7 +31,8 @@ def reviews(first: int) -> list[dict[str, Any]]:
 
 class Comparisons(PoolTest):
     def compared(self, *words: str, code: int = 0) -> Any:
-        return json.loads(self.out("compare", *words, "--json", "--grading", "default", code=code))
+        printed = self.out("compare", *words, "--json", "--grading", "default", code=code)
+        return described("comparison", json.loads(printed))
 
     def folder_of(self, name: str, date: str, model: str, tasks: dict[str, list[int]], **results: Any) -> str:
         """Adds a run to a folder, as lm-eval writes it. A task is the list of its documents' scores."""

@@ -10,6 +10,7 @@ import gguf
 
 from tests.llama.models import BEGIN_TOKEN, quantize, write_model
 from tests.support.programs import WITH_LLAMA
+from tests.support.schemas import described
 from tests.support.test_cases import PoolTest
 
 
@@ -31,7 +32,8 @@ class QuantizationCost(PoolTest):
         self.assertRegex(done.stdout, r"^quiz: acc_norm, 48 items\n\| *Run *\| *Model *\| *dtype *\| *Size")
 
         (plot,) = Path(self.path("out")).glob("summary_*.svg")
-        base, row = json.loads(plot.with_suffix(".json").read_text())["quantization"]["tasks"][0]["models"]
+        summary = described("sweep_summary", json.loads(plot.with_suffix(".json").read_text()))
+        base, row = summary["quantization"]["tasks"][0]["models"]
         (paired,) = json.loads(self.muster("compare", base["job"], row["job"], "--json").stdout)["tasks"]
         paired["flipped"] = (paired["counts"]["only_a"] + paired["counts"]["only_b"]) / 48
         self.assertGreater(paired["flipped"], 0)

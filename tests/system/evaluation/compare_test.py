@@ -7,6 +7,7 @@ import os
 import unittest
 
 from tests.support.programs import DATASETS, MODELS, NEOX
+from tests.support.schemas import described
 from tests.support.test_cases import PoolTest
 
 PYTHIA = os.path.join(MODELS, "pythia-14m")
@@ -26,7 +27,7 @@ class Compare(PoolTest):
     def compare(self, *arguments):
         done = self.muster("compare", *arguments, "--json")
         self.assertEqual(done.returncode, 0, done.stderr)
-        return {one["task"]: one for one in json.loads(done.stdout)["tasks"]}
+        return {one["task"]: one for one in described("comparison", json.loads(done.stdout))["tasks"]}
 
     def test_perplexities_and_groups_of_runs_with_different_limits(self):
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]], env={"MUSTER_DATA_DIR": DATASETS})

@@ -14,6 +14,7 @@ from unittest import mock
 
 from tests.support.processes import Process, free_port
 from tests.support.programs import BIN, NEOX, ROOT
+from tests.support.schemas import described
 from tests.support.test_cases import PoolTest
 
 sys.path.insert(0, str(ROOT / "python"))
@@ -31,7 +32,7 @@ class Decisions(PoolTest):
         return self.write(name, [{"question": one, "target": targets[one], "response": said[one]} for one in said])
 
     def compared(self, *words: str, code: int = 0) -> Any:
-        return json.loads(self.out("compare", *words, "--json", code=code))
+        return described("comparison", json.loads(self.out("compare", *words, "--json", code=code)))
 
     def evaluate(self, name: str, tasks: str, *flags: str) -> None:
         self.out("run", "--llm_name", NEOX, "--tasks", tasks, "--name", name, "--redundancy", "1", *flags)

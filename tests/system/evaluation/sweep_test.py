@@ -9,6 +9,7 @@ import signal
 import unittest
 
 from tests.support.programs import NEOX
+from tests.support.schemas import described
 from tests.support.test_cases import HubPoolTest, PagesTest
 
 JOB = ("--tasks", "tinyHellaswag", "--limit", "2")
@@ -61,7 +62,7 @@ class Sweep(HubPoolTest, PagesTest):
         self.assertEqual(failed["tinyHellaswag"], "")
         scores = read_json(last["results_file"])["results"]["tinyHellaswag"]
         self.assertEqual(float(last["tinyHellaswag"]), scores[last["tinyHellaswag_metric"] + ",none"])
-        summary = read_json(glob.glob(os.path.join(out, "summary_*.json"))[0])
+        summary = described("sweep_summary", read_json(glob.glob(os.path.join(out, "summary_*.json"))[0]))
         self.assertEqual([row["job"] for row in summary["models"]], [first["job"], None, last["job"]])
 
         again = self.muster("results", first["job"], last["job"][:8], "-o", self.path("again"), "--log_samples")

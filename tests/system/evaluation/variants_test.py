@@ -7,6 +7,7 @@ import unittest
 from pathlib import Path
 
 from tests.support.chat_pool import ChatPoolTest
+from tests.support.schemas import described
 
 CAPITALS = "question,answer\nFrance?,Paris\nPeru?,Lima\nItaly?,Rome\nChile?,Santiago\n"
 # The part that occurs last in a prompt chooses the reply, so each prompt ends with its own word.
@@ -26,7 +27,7 @@ class Variants(ChatPoolTest):
 
     def ranking(self, *words):
         summary = json.loads(self.succeed(*words, "--json").stdout.splitlines()[-1])
-        return summary["ranking"]["tasks"][0]["models"]
+        return described("sweep_summary", summary)["ranking"]["tasks"][0]["models"]
 
     def test_four_prompts_give_one_narrow_table(self):
         once = self.succeed(*self.job, "--prompt", PROMPTS[1], "--limit", "9", "--limit", "4", "--json")
