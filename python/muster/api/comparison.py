@@ -99,6 +99,7 @@ class Gate:
 class Comparison:
     """The differences between two runs, by task. `gate` is None without `max_drop`, and `overall` for one task.
 
+    `verdict` is the sentence with which `muster compare` ends, and `warnings` are those of the runs.
     `rows` and `groups` are as in a `Ranking`. With more than two models, there are only these and the `verdict`.
     """
 
@@ -107,7 +108,7 @@ class Comparison:
     gate: Gate | None = None
     overall: Overall | None = None
     warnings: tuple[str, ...] = ()
-    verdict: str = ""  # The sentence with which `muster compare` ends.
+    verdict: str = ""
     rows: list[Row] = field(default_factory=list, repr=False)
     groups: list[Row] = field(default_factory=list, repr=False)
     _group_lines: Sequence[str] = field(default=(), repr=False, compare=False)
@@ -135,7 +136,12 @@ class Comparison:
         return html_table(title, ("Task", "Metric", "Items", "B - A", "p", "Summary"), rows, notes)
 
     def answers(self, show: Literal["changed", "better", "worse", "texts", "all"] = "changed") -> list[Row]:
-        """One row per document, with both answers. "better" and "worse" describe run B."""
+        """One row per document, with both answers. "better" and "worse" describe run B.
+
+        A row has `task`, `doc_id`, `question`, `target`, `response_a`, `score_a`, `response_b`, `score_b` and the
+        file's own columns. Those texts are as the model was asked. `question_text`, `target_text`, `response_text_a`
+        and `response_text_b` are the forms for a person.
+        """
         tasks = _compared([*self._arguments, f"--show={show}"])["tasks"]
         return [_pair_row(task["task"], pair) for task in tasks for pair in task["answers"]]
 

@@ -52,13 +52,14 @@ class GroupScore:
 class TaskResult:
     """A task or a group.
 
-    A metric's name includes its filter, if any: "acc", "exact_match,strict-match". `votes` is the smallest number of
-    machines that agreed on an item. `num_fewshot` is None if a group's tasks differ. `note` explains omitted metrics.
+    A metric's name includes its filter, if any: "acc", "exact_match,strict-match". `task[METRIC]` needs no filter if
+    the metric has only one. `votes` is the smallest number of machines that agreed on an item. `num_fewshot` is None if
+    a group's tasks differ. `note` explains omitted metrics.
 
     `items` counts documents, and `samples` all their repeats. `cut_texts` and `unfinished_thinking` count samples.
     `misses` counts the generated texts that are not right, by cause, such as "no_answer".
     `reported` means that the submitter computed the scores, rather than the pool.
-    `groups` has the scores of the option group_by, by column and then by value.
+    `groups` has the scores of the option group_by, by column and then by value. `subtasks` names a group's children.
 
     Only in a partial result can a task be `incomplete`, and then it has no `metrics`, or `provisional`, which means
     that redundancy="auto" had not finished checking its answers.

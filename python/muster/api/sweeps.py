@@ -17,13 +17,17 @@ from muster.api.summary import group_lines, group_rows, read_verdict, score_rows
 
 @dataclass(frozen=True)
 class Ranking:
-    """The result of a sweep. It prints as the table of `muster run`.
+    """The result of a sweep. It prints as the table of `muster run`, followed by the `verdict`.
 
-    `rows` has a dictionary for each task and run, in the table's order, and `pandas.DataFrame` takes the list. `runs`
-    has the `model`, `variant` and `job` of each run, in the order of submission, even if its questions have no score.
-    `notes` has the runs' own warnings, such as a setting that a server refused. `means` has a row for each run if
-    several tasks can be averaged, and `verdict` is the text with which `muster run` ends. `groups` has a row for each
-    value of `group_by` and each run.
+    `rows` has a dictionary for each task and run, in the table's order, and `pandas.DataFrame` takes the list. Its keys
+    are `task`, `metric`, `model`, `variant`, `job`, `score`, `difference`, `low`, `high` and `is_baseline`. Variants
+    and quantized models add the keys of `ranked_run` in docs/schemas/sweep_summary.json, and other models add `trend`.
+
+    `means` has such a row for each run if several tasks can be averaged. `groups` has one for each value of `group_by`
+    and each run, with `column`, `value` and `questions` in place of `job`.
+
+    `runs` has the `model`, `variant` and `job` of each run, in the order of submission, even if its questions have no
+    score. `notes` has the runs' own warnings, such as a setting that a server refused.
     """
 
     rows: list[dict[str, Any]]
