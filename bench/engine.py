@@ -8,6 +8,18 @@ The cases gguf-* compare the llama engine with llama.cpp's own programs, on Smol
 gguf-long-texts has the texts and model of long-texts. gguf-limit compares two token limits on a narrow one.
 The cases MODEL-generate time the transformers engine beside lm-eval.
 Exits with 1 if the answers differ.
+
+The long texts are 8 whole texts of 1,536 tokens after prompts of 32, on a random Llama with 6 layers of width 1,024.
+llama-batched-bench has a separate cache for each text. One run on an Intel Xeon (2 GHz, AVX-512) gave:
+
+    case                                   tokens/s   llama.cpp   speed        on one thread, by CPU time
+    long-texts (native, bfloat16)          131        88          1.49 times   1.66 times
+    gguf-long-texts (llama engine, Q4_K_M)  61        70          0.87 times   0.99 times
+
+The benchmark runs each program in turn on two threads, so a machine whose speed varies distorts the ratio. For the last
+column, `muster-engine generate` and llama.cpp shared one core at the same time, which cancels that variation.
+Without its sorted cache, which hybrid models and GPUs do not get, the llama engine has 0.86 times llama.cpp's speed on
+one thread.
 """
 
 import argparse

@@ -1,6 +1,11 @@
 """Pools whose machines are far away, share an uplink, or have a long queue.
 
 Far is a round trip of 150 ms and 1 MB/s upstream, added by a relay on loopback. All engines sleep.
+
+Results of one run:
+
+    far-copy        Replacing a far storage node copies all of its 29 MB of records, and sends 1.00 bytes for each.
+    queue-traffic   An uninvolved machine gets 65 bytes at the first submission, and 65 at the 100th.
 """
 
 import contextlib

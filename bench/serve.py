@@ -1,6 +1,16 @@
 """Measures `muster serve` beside closed jobs of `muster ask` on the same pool: latency, engine CPU and throughput.
 
 The pools have two votes and no reuse, and their workers have loaded the model before a measurement.
+
+One run on two cores of an AMD EPYC (Zen 3) gave these figures. Both ways gave the same texts.
+
+    case         requests                                 endpoint             closed jobs
+    latency      pythia-14m, one token each, in sequence  median 25 ms         181 ms
+                 their CPU time outside the engines       25 ms                192 ms
+                 32 of those at once                      0.23 s               0.20 s
+    engine_cpu   SmolLM2-135M, 32 texts of 32 tokens      8.5 s of engine CPU  8.5 s
+    throughput   64 clients, texts of 10 to 200 tokens,   2,813 tokens/s       2,872 tokens/s
+                 eight sleeping engines with batches of 8
 """
 
 import argparse

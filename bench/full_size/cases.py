@@ -1,4 +1,18 @@
-"""Runs jobs of the real size on invented rows, and prints what they cost the pool."""
+"""Runs jobs of the real size on invented rows, and prints what they cost the pool.
+
+`./dev bench large --cases aime --scale 0.25` runs lm-eval's AIME task with SQLite, four workers and two votes. Stand-in
+engines return 30 x 16 texts with about 12 M tokens, which have 4.2 bytes each and compress 2.6 times. The coordinator
+is killed halfway. One run on two cores of an AMD EPYC (Zen 3) gave:
+
+    Texts generated again            9 of 480
+    Peak memory of the server        80 MB
+    Peak memory of the coordinator   343 MB, with the mapped pages of temporary files but without lm-eval's process
+    Database size                    2.8 bytes per token
+
+The coordinator keeps each item's state and votes in memory, so its size grows with the number of items. Short texts
+take more database bytes per token, because each item also has votes and index entries. PostgreSQL takes more than
+SQLite.
+"""
 
 import argparse
 import subprocess
