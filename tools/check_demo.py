@@ -6,6 +6,9 @@
 Run it from the repository's root. It configures the preset `demo` in the folder DEMO, and checks each translation unit
 of its programs, unless the build in SANITIZE compiles the same text with equivalent flags. The check is the demo's own
 command plus -fsyntax-only, which instantiates templates but generates no code. ccache skips what passed before.
+
+Equivalent flags may differ in warnings, debug information, optimization and sanitizers. The check finds no errors of
+code generation or linking, and takes about 2 CPU minutes.
 """
 
 import os

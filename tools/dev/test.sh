@@ -28,6 +28,38 @@
 #: test --rewrite      accept new output of the interaction scripts, and regenerate the tables of options and engines; then read the diff
 #: test reference      compute the reference values of the tests again, with transformers
 #: test reference statistics  only those of src/eval/statistics, with scipy and statsmodels
+#:
+#: The kinds of tests and their folders. CI omits the long tests in brackets, so run those after changing their subject.
+#:   *_test.cc           unit tests, beside the code
+#:   src/cli/runs        the gate and the verdict on drawn experiments, also in tests/system;
+#:                       MUSTER_GATE_SEED and MUSTER_GATE_CASES choose other experiments
+#:   tests/interaction   the interaction scripts
+#:   tests/fuzz          corpus replay and fixed mutations
+#:   tests/sim           100 simulated pools under faults, liars, large batches, 10,000 nodes [sim.liars]
+#:   tests/system        real processes, a short chaos run, a job of 2,000 large items [system.chaos]
+#:                       job options, failed jobs, generation in segments, the limits of items and messages
+#:                         [system.option_pairs, system.failed_routes, system.long_text, system.large_messages]
+#:                       hashing and sending a model's files [system.hashing, system.share_weights]
+#:                       the website's accounts and API [system.accounts, system.contract]
+#:                       workers with stand-in cards [system.gpu_cards, system.gpu_benchmark]
+#:                       ids, result files and API replies of every route, against their record (tests/data/README.md)
+#:                       built-in tasks against lm-eval, partly on stand-in rows (tests/data/README.md)
+#:                       the README's command for a pool
+#:   tests/docs          the guides' commands and output [docs.slow_examples]
+#:   tests/faults        unusual model files, Hub replies and machines
+#:   tests/insider       a malicious member against real processes [most]
+#:   tests/tokenizer     the native tokenizer against transformers [faults.tokens.05: every code point]
+#:   tests/llama         the llama engine [llama.architectures: llama.cpp's 150 test models]
+#:   tests/serve         muster serve with real clients and chat templates, and random requests
+#:                         [serve.harness, serve.slurm, serve.pool, serve.cache]
+#:   tests/served        served models and judges [served.real_servers]
+#:   tests/install       the wheel, the .deb and the tarball, each installed outside the checkout
+#:   python/tests        the native engine against transformers, as in bench/parity.py: a small random model of each
+#:                         family must have its scores within 1e-4 x (1 + tokens), and the same digest
+#:                       the transformers engine [models.architectures, models.files, models.process]
+#:                       lm-eval's tasks, chat templates and the plugin: alone, and against --model hf through a pool
+#:                         [models.lm_eval_pool, models.lm_eval_pool_tasks, system.gated_data]
+#:   site                the web pages [website.pages, in a browser; CI has system.journey]
 source tools/dev/lib/ctest.sh
 source tools/dev/lib/test_needs.sh
 source tools/dev/lib/versions.sh
