@@ -1,4 +1,8 @@
-"""The command `standby`: imports the libraries, and then waits for a step on the socket that is its standard input."""
+"""The command `standby`: imports the libraries, and then waits for a step on the socket that is its standard input.
+
+It first sends one byte on that socket. It waits up to 10 minutes for the message `STEP FOLDER`, and then runs this one
+step, with its output in FOLDER/log.
+"""
 
 import contextlib
 import importlib
