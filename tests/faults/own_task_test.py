@@ -10,6 +10,7 @@ from pathlib import Path
 from tests.served.mock_server import stream
 from tests.served.support import ServedTest
 from tests.support.programs import NEOX, WITH_LM_EVAL
+from tests.support.schemas import described
 
 LABELS = ["billing"] * 30 + ["bug"] * 10 + ["shipping"] * 16 + ["fraud"] * 12
 FERRY = "The ferry leaves the harbour every day at noon."
@@ -45,7 +46,7 @@ class OwnTask(ServedTest):
 
     def result(self, name):
         results = self.lines("results", "--local", name, "--json")[-1]["results"]
-        return results["results"]["own"], results["muster"].get("group_by", {}).get("own")
+        return results["results"]["own"], described("results_file", results["muster"]).get("group_by", {}).get("own")
 
     def classify(self, name, answer):
         rows = [{"text": f"Ticket {n}", "label": one, "prediction": answer(one)} for n, one in enumerate(LABELS)]

@@ -6,6 +6,7 @@ import unittest
 
 from tests.served.mock_server import Chat, Reply, error, stream
 from tests.served.support import KEY, ServedTest, sum_of
+from tests.support.schemas import described
 
 WORDS = {"101": "a hundred and one", "102": "seven"}
 
@@ -31,7 +32,7 @@ class Judge(ServedTest):
         done = self.muster(
             "score", "answers.jsonl", "--json", "--scorer", "judge:j", "--judge_args", f"base_url={url},{args}"
         )
-        return [json.loads(line) for line in done.stdout.splitlines()]
+        return [described("scored_text", json.loads(line)) for line in done.stdout.splitlines()]
 
     def test_it_judges_the_rules_misses_of_a_served_run_without_the_other_servers_key(self) -> None:
         self.environment["OPENAI_API_KEY"] = KEY

@@ -45,6 +45,6 @@ def _problems(value: Any, schema: Schema, definitions: dict[str, Schema], path: 
 def described(name: str, document: Any) -> Any:
     """Returns the document. Raises an AssertionError unless docs/schemas/NAME.json describes it."""
     schema = json.loads((ROOT / f"docs/schemas/{name}.json").read_text())
-    if problems := list(_problems(document, schema, schema["$defs"], "")):
+    if problems := list(_problems(document, schema, schema.get("$defs", {}), "")):
         raise AssertionError(f"docs/schemas/{name}.json: " + "; ".join(problems))
     return document

@@ -22,6 +22,7 @@ class Compare(PoolTest):
         (path,) = glob.glob(os.path.join(out, "*", "samples_lambada_openai_*.jsonl"))
         with open(path, encoding="utf-8") as samples:
             values = [json.loads(line)["perplexity"] for line in samples]
+        described("results_file", lines[-1]["results"]["muster"])
         return lines[0]["job"], lines[-1]["results"]["results"], values
 
     def compare(self, *arguments):

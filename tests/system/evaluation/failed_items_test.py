@@ -18,6 +18,7 @@ from tests.support import stand_in_lm_eval
 from tests.support.processes import RUN_S
 from tests.support.programs import MUSTER, NEOX, ROOT
 from tests.support.released import PASSWORD, USER
+from tests.support.schemas import described
 from tests.support.stand_in_engine import StandInEngine
 from tests.support.test_cases import PagesTest
 from tests.support.waiting import WAIT_S, eventually
@@ -85,7 +86,7 @@ class FailedItems(FailingPool):
         results = json.loads(self.written("results"))
         self.assertEqual(results["results"]["easy"]["acc,none"], 0.5)
         self.assertEqual(results["results"]["hard"], {"name": "hard", "alias": "hard", "sample_len": 249})
-        [incomplete] = results["muster"]["partial"]["incomplete"]
+        [incomplete] = described("results_file", results["muster"])["partial"]["incomplete"]
         self.assertEqual((incomplete["task"], incomplete["failed_items"], incomplete["items"]), ("hard", 1, 250))
         self.assertAlmostEqual(incomplete["metrics"][0]["value"], 125 / 249)
         samples = parse_lines(self.written("samples_hard"))

@@ -14,6 +14,7 @@ import unittest
 from tests.support.clocks import ClocksTest
 from tests.support.processes import Process, free_port
 from tests.support.programs import MUSTER, NEOX
+from tests.support.schemas import described
 from tests.support.stand_in_engine import StandInEngine
 from tests.support.test_cases import HubPoolTest, PagesTest, PoolTest
 from tests.support.waiting import eventually, until
@@ -211,6 +212,7 @@ class Disk(HubPoolTest):
 
         self.workers[0].stop()
         status = json.loads(self.muster("machine", "status", "--json", "--state_dir", self.workers[0].state).stdout)
+        described("worker_status", status)
         blobs = sum(os.path.getsize(blob) for blob in glob.glob(os.path.join(kept[0], "blobs", "*")))
         self.assertAlmostEqual(status["model_bytes"], blobs, delta=10_000)
         small = self.start("worker", "--disk", "10MB", state=self.workers[0].state, env=self.env)
