@@ -2,7 +2,18 @@
 
 Reports the measured tolerance, the largest difference between honest answers, and who was charged. Exits with 1
 if an honest worker was charged, or if the swapper was not charged where the gap exceeds the tolerance.
-Then does the same for long generated texts (text_agreement.py), and for a GGUF file (gguf_agreement.py)."""
+Then does the same for long generated texts (text_agreement.py), and for a GGUF file (gguf_agreement.py).
+
+The case `choices` has 200 items and three honest workers, which differ in engine, attention implementation, instruction
+set and threads. It gave:
+
+    model                    honest votes charged   largest honest difference / tolerance   swapped votes charged
+    pythia-14m, float32      0 of 411               0.24                                    161 of 161
+    SmolLM2-135M, bfloat16   0 of 463               0.68                                    93 of 170
+
+The second row adds `--model SmolLM2-135M-Instruct --dtype bfloat16 --tasks arc_easy`. Its tolerance was 0.36, and 84
+items had their two best choices within it.
+"""
 import argparse
 import json
 import os

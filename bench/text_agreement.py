@@ -1,6 +1,14 @@
 """Lets engines that compute differently check each other's long texts, and those of two cheats.
 
 The engines judge the drafts. Their log-probabilities are compared here, by the coordinator's rule and thresholds.
+
+There are 20 sampled texts of 1,024 tokens, from SmolLM2-135M-Instruct in bfloat16. The native engine and transformers
+with `sdpa` and `eager` attention each generate in batches, and the other two check each text alone. The results:
+
+- Honest machines had 0 of 40 checks refuted, with 2 repairs. Log-probabilities differed by at most 0.40 of the limit.
+- One that takes another allowed token whenever it can had 8 of 8 texts refuted by both checkers.
+- One that guesses -0.5 per token was caught in 20 of 20 texts, at 4.4 times the limit or more.
+- One that guesses the text's true median was caught in 20 of 20 texts, at 1.5 times the limit or more.
 """
 
 import contextlib
