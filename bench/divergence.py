@@ -1,4 +1,16 @@
-"""Measures the task kl_divergence on SmolLM2-135M-Instruct: its accuracy, its cost and its votes."""
+"""Measures the task kl_divergence on SmolLM2-135M-Instruct: its accuracy, its cost and its votes.
+
+`votes` compares the token lists of the four honest engines of gguf_agreement.py on 50 default texts. The limit is 0.92
+to 0.98 nats. Its factor of 1.5 was chosen from these honest votes, so other models may come closer to it.
+
+    votes                                                  beyond the limit
+    honest                                                 0 of 200; at most 0.60 of it
+    values given to other tokens                           50 of 50
+    another top token everywhere                           50 of 50
+    a temperature of 0.9                                   50 of 50
+    thresholds lowered by 1                                43 of 50
+    from a Q8_0 or Q4_0 file, with a forged model digest   49 and 50 of 50
+"""
 
 import argparse
 import dataclasses

@@ -1,4 +1,9 @@
-"""The step `score`: rebuilds the tasks and computes their metrics from the pool's answers."""
+"""The step `score`: rebuilds the tasks and computes their metrics from the pool's answers.
+
+It reads only the scored tasks' data, and holds the requests of one task at a time. The exception is a task that may
+draw random numbers: one whose source mentions them, as GPQA's does, or one of the user's own. Its documents can depend
+on every other task of the job, so the step loads all tasks and builds those that may draw first, in lm-eval's order.
+"""
 
 import json
 from pathlib import Path
