@@ -125,7 +125,7 @@ def run_gguf(options: argparse.Namespace) -> bool:
 
 def main() -> int:
     parts = {"choices": run_choices, "texts": run_texts, "gguf": run_gguf}
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="?", choices=parts, help="default: all")
     parser.add_argument("--model", help="a folder in build/models; default: pythia-14m, and SmolLM2 for texts")
     parser.add_argument("--dtype", help="default: float32, and bfloat16 for texts")

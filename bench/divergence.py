@@ -10,6 +10,10 @@ to 0.98 nats. Its factor of 1.5 was chosen from these honest votes, so other mod
     a temperature of 0.9                                   50 of 50
     thresholds lowered by 1                                43 of 50
     from a Q8_0 or Q4_0 file, with a forged model digest   49 and 50 of 50
+
+The lists take 239 bytes per token. With four runs, the kept database and its log had 278 per token and run. With
+`time --texts 6` on two cores of an AMD EPYC (Zen 3), the engine needs 1.08 times the CPU time of a perplexity for the
+original, and 1.03 times for Q4_K_M.
 """
 
 import argparse
@@ -144,7 +148,7 @@ def measure_votes(files: dict[str, Path], texts: Pairs, _folder: Path) -> bool:
 
 def main() -> int:
     parts = {"accuracy": measure_accuracy, "time": measure_time, "votes": measure_votes}
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="?", choices=parts, help="default: all")
     parser.add_argument("--texts", type=int, default=64, choices=range(3, 65), metavar="N", help="from 3 to 64")
     options = parser.parse_args()

@@ -20,6 +20,11 @@ The benchmark runs each program in turn on two threads, so a machine whose speed
 column, `muster-engine generate` and llama.cpp shared one core at the same time, which cancels that variation.
 Without its sorted cache, which hybrid models and GPUs do not get, the llama engine has 0.86 times llama.cpp's speed on
 one thread.
+
+On two cores of an AMD EPYC (Zen 3), gguf-limit generates 16 short replies on a narrow model with the KV cache of
+Qwen3 8B. They take 8.1 s of CPU time, whether the limit is 256 tokens or 32,768. For the 570 items of 5-shot MMLU in
+gguf-mmlu, the llama engine computes as many tokens as the native one. A worker adds about 300 at each load, to measure
+the tolerance.
 """
 
 import argparse
@@ -53,7 +58,7 @@ def positive(text: str) -> int:
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("bin", type=Path, help="Directory of muster and muster-engine")
     add("models", type=Path, help="Directory of the models")

@@ -195,7 +195,7 @@ CASES = {"latency": latency, "engine_cpu": engine_cpu, "throughput": throughput,
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--cases", default=",".join(CASES), help="Some of " + ", ".join(CASES))
     parser.add_argument("--items", type=int, default=640, help="The texts of the case throughput")
     parser.add_argument("--batch", type=int, default=8, help="The texts that a sleeping engine generates at once")

@@ -150,7 +150,9 @@ def stalls(bin_dir: str, scale: float) -> Iterator[str]:
 def main() -> int:
     functions = failure, sweep, waiting, prompts, backlog, scaling, aime, mmlu_pro, stalls
     cases = {function.__name__: function for function in functions}
-    parser = argparse.ArgumentParser(prog="./dev bench large", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog="./dev bench large", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--cases", type=lambda text: text.split(","), default=list(cases), help=", ".join(cases))
     parser.add_argument("--scale", type=float, default=1, help="the fraction of the real size")
     parser.add_argument("--bin", default=BIN, help="the folder of the programs, such as an earlier release's")
