@@ -295,6 +295,13 @@ class Role {
 
 // ---- Numbers that several roles hold in common (design: section 5 and 6).
 
+// The server counts any traffic as a heartbeat. It sends heartbeats only to nodes that are leaving:
+// HTTP/2 already acknowledges each message, and replies would nearly double the cost of an idle
+// machine. It also pings every 20 s (io/mesh/mesh_server.cc).
+// A node pings after 4 s without input, and reconnects after 8 s more. A client reconnects after 10
+// s of silence, and Watch repeats its last update every 2 s.
+// A process that wakes up kPauseNoticed late assumes that it was suspended, and resets all peer and
+// lease timeouts before it reads its queue.
 constexpr Duration kHeartbeatEvery = seconds(3);  // Of a node, to the server.
 constexpr Duration kSilence = seconds(8);         // Without any traffic: gone.
 constexpr Duration kServerGrace = seconds(15);    // After its start, for nodes to come back.

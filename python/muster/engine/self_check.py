@@ -1,4 +1,14 @@
-"""Compares an engine with a plain computation at load, so that untested hardware cannot give a wrong number."""
+"""Compares an engine with a plain computation at load, so that untested hardware cannot give a wrong number.
+
+On a GPU, the load fails as a fault of this machine unless these agree:
+
+- A matrix product and attention on each card, and those of the CPU in float64
+- Copies between all pairs of cards, and the original
+- A repeated pass and the first, within a fixed limit
+- The choice of tokens, and that of `choice.py` on the CPU
+- Three scored inputs, four batched texts and their checks, of up to 64 tokens, and plain passes on the GPU, within the
+  tolerance
+"""
 
 import itertools
 import math

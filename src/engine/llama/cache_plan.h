@@ -38,6 +38,14 @@ struct CacheCosts {
 };
 
 // Chooses the shapes of a model's contexts. A choice depends only on the arguments.
+//
+// A batch may always use 1 GB, if that is there. On the CPU, the cache grows with its batch. On
+// GPUs, it takes its whole bound at the load. With a sliding window, each fork copies its window,
+// because llama.cpp never reuses a shared cell.
+//
+// libllama's graph shows whether attention reads the whole cache, as on Vulkan, ROCm, cards before
+// Turing and float32 files. A batch then has at most kMaxMaskedTokens. Float32 files also hold 2 kB
+// of scores per head and cached token. What exceeds the scratch memory counts as cache.
 class CachePlan {
  public:
   struct Bounds {

@@ -21,6 +21,10 @@ bool is_recurrent(const llama_model* model);
 
 // A llama_context, and the tokens that each of its slots holds. A slot is busy from acquire() or
 // fork() until release(). Idle slots are a cache, and the least recently used one is evicted first.
+//
+// On the CPU, the newest cells are sorted by text every 32 steps, if RAM has room for a copy of
+// them. Attention then reads them as fast as libllama's separate streams, and prefixes stay shared.
+// The cells of hybrid models cannot be sorted.
 class Context {
   struct SlotState {
     std::vector<TokenId> tokens;

@@ -29,6 +29,15 @@ struct Answer {
 
 // Answers items of all kinds, one batch at a time. An answer depends only on its own item, and a
 // failing item does not affect the others.
+//
+// - Items to score are sorted by their text within a lease, which makes common prefixes adjacent. A
+//   batch may span leases.
+// - When the KV cache is full, the latest texts wait, and later compute what was evicted. The
+//   earliest text never waits, so all of them end.
+// - A text has the same log-likelihood, bit for bit, whether it was generated or checked as a
+//   draft. With LongRoPE, a check is split where the frequencies change.
+// - After a result that is not finite, the engine clears the cache and computes each sequence of
+//   the batch alone. Only the faulty item fails.
 class Scheduler {
  public:
   using Progress = std::function<void(int64_t item)>;

@@ -17,6 +17,18 @@ using wire::RunKey;
 
 // One promise of the pool that is looked at from outside, after every step that could break it.
 // Says what is wrong through `wrong`.
+//
+// These cases are not failures:
+// - A record is lost because every storage node that held it was lost, or because a fault corrupted
+//   it on that disk.
+// - An item or a job fails on one machine's report, after a quorum wait in which no other machine
+//   took a lease.
+// - A disputed item fails because too few honest machines were there for the whole quorum wait.
+// - A machine answers alone although it has lost its trust, after the database was restored from
+//   before that, or after the command was reported as failed.
+// - A result counts a record whose acknowledgements straddle the loss of the database.
+// - A storage node is reported while it is dead or wiped, or because the only copy of a record was
+//   corrupted after being fed. A coordinator cannot distinguish that from withholding.
 class Checker : public Observer {
  public:
   // `found` gets the first thing that any of them finds wrong. All outlive the object.

@@ -9,6 +9,12 @@ namespace muster::wire {
 // How many chunks a transfer of shared weights keeps in flight. The window grows while replies are
 // quick, and halves after a setback. On a slow link it stays at 1, so that no chunk misses its
 // deadline behind others.
+//
+// With one chunk at a time, a download needs about 25 kB/s to meet its deadline of 45 s per chunk.
+//
+// Uploaded chunks can overtake each other. The server keeps up to 64 early chunks in memory until
+// their gaps are filled. Before release 4, a server ignores them. The client notices that no reply
+// has counted a chunk, and sends it again with fewer in flight.
 class ChunkWindow {
  public:
   // Every release allows a connection 8 calls and 8 MiB of incomplete messages.

@@ -1,6 +1,11 @@
 """Chooses tokens for a batch on the device of its logits. `choice.py` is the plain version of the same rule.
 
 The vocabulary is never sorted, and noise is computed only for tokens that can still win.
+
+A GPU is idle while Python works, so a step reads its results in one copy, and decodes a text only where it may have a
+stop string. Sampling with top-k does not wait for the card, because it takes a fixed number of candidates. If tokens
+that tie at the border exceed them, that choice is repeated, and the text's later steps wait to count their candidates.
+`./dev bench steps` measures a step's Python time and waits on a CPU.
 """
 
 import array

@@ -9,6 +9,8 @@
 
 namespace muster::io {
 
+// The column `owner` says whom an answer serves. It begins with "1:" for an answer with one vote.
+
 // The table `answers` says which chunk has the answer to a request, so that later jobs can reuse it
 // (docs/internals/reuse.md). The functions throw what SOCI throws.
 

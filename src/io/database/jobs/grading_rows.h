@@ -15,6 +15,13 @@
 // throw what SOCI does.
 namespace muster::io {
 
+// - A row of `grades` has the values and grades of 256 items.
+// - A row of `gradings` has the scorer and its scores. Its `row` stays empty until all grades have
+//   arrived, so no reader sees half a grading. The id is a hash of the owner and the contents.
+// - A row of `judge_jobs` is one run's use of a judge's job. The transaction that removes the last
+//   such run removes that job too. If it is still running, the first change of any run after its
+//   end does.
+
 // Stores one part, and returns the grading's id. Call it in a transaction that has locked the run.
 // kPermission: the author is neither a submitter nor an operator. kDataLoss: the part does not fit
 // the run. kUnsupported: the run is not done, or has too many gradings.

@@ -12,6 +12,10 @@
 
 namespace muster::io {
 
+// A row of item_marks has one character for each of up to 1,024 items of a task. Maps and
+// comparisons read only these. A missing part has only open items.
+// A row of item_blobs is a PackedChunk (schema/packed_chunk.h).
+
 // What became of the items of a run: tables item_marks and item_blobs (schema.h). They throw what
 // SOCI does.
 

@@ -14,6 +14,11 @@
 // throws.
 namespace muster::io {
 
+// A row of `texts` has one generated text with its token ids, under their SHA-256. A row of
+// `run_texts` is one run's use of it, and a text without such a row is used by no chunk.
+// Texts, token ids and the rest of a chunk are compressed separately with zlib. A run that reuses a
+// short text stores it again.
+
 // From this size on, token ids included, a text has a row in `texts` that all runs share. Shorter
 // ones stay in their chunk, where they compress better together.
 constexpr size_t kMinSharedTextBytes = 8U << 10;

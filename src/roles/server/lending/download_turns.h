@@ -19,6 +19,14 @@ namespace muster::roles::server {
 // place in the job's VotingGroup or be able to finish its download before the job ends.
 //
 // The object is a snapshot for one decision. Building it costs a pass over the downloads.
+//
+// A set of files has one turn per vote, or one for every two whole copies, up to kMaxTurns. To
+// predict a download, the server takes the shortest one so far, and the coordinator reports the
+// job's time left. A download loses its turn after 15 s without a chunk, or below 256 KiB/s. It
+// continues, and another machine starts beside it.
+//
+// The order is random by owner, and seeded with the pool's secret. Colluders are therefore paired
+// as often as when all machines work, but for a whole short job instead of single items.
 class DownloadTurns {
  public:
   // The server serves 64 chunks at once, and a download asks for up to 6.

@@ -42,6 +42,24 @@ namespace muster::roles::server {
 // Invariants: members and joiners are each listed once, and never more of both than are wanted,
 // besides those that are leaving, have come back since or are short-lived; one change is being
 // written at a time.
+//
+// A storage node has a deadline for each duty. Each 12 KiB of records extend it by 1 s, which a
+// link of 16 KiB/s achieves (time_earned()). For a copy, that rate is divided by the live runs plus
+// two, and by four at most. For a feed it is divided by four. A node is suspended in these cases:
+// - It neither acknowledges nor feeds for 8 s while the server is reachable, or owes one record for
+//   10 s. The coordinator reports it with SilentStore.
+// - Its unfinished feed falls 32 s behind, which allows for large records of other transfers ahead
+//   of it. The only member is excused from these first two rules while a joiner gets its records
+//   fast enough.
+// - It feeds an unsigned record, or an answer that nobody requested in this epoch.
+// - It and another member differ for 60 s plus 20 s per live run. The one involved in more disputes
+//   is suspended, or else the one that lacks the record.
+// - As a joiner, it falls behind by 60 s plus 0.25 s per retained run. Both the joiner and the
+//   members must report the bytes (CopyWatch).
+// - Two joiners report that their copy from it fell 20 s behind. What it copies from them counts as
+//   progress too.
+// A suspended node leaves the view for a minute, doubled each further time, and keeps its other
+// duties. A disk that does not respond for 10 s counts as unwritable.
 class StorageView {
  public:
   // How far a joiner's copy may fall behind (CopyWatch), further each time it was in vain. Each
