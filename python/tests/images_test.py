@@ -7,12 +7,14 @@ import pytest
 import tiny
 import tiny_vision
 import torch
+import transformers
 from tiny_vision import ask, noise, option, reference
 
 from muster.engine.base.requests import Loglikelihood
 from muster.engine.images import processor as processor_module
 from muster.engine.images.vision import BATCHED_FAMILIES
 from muster.engine.lease import Lease
+from muster.engine.scoring import products
 
 FIRST, SECOND, TALL = noise(1), noise(2), noise(3, 16, 40)
 LONG = "Look closely, since this question is longer than the window of the attention layers: which is it?"
@@ -128,6 +130,19 @@ def test_answers_arrive_between_images_and_the_tower_reports_progress(qwen, monk
     assert ticks_in_tower == [len(tower.blocks)]
 
 
+@pytest.mark.skipif(not products._has_onednn(), reason="needs oneDNN")
+def test_products_of_onednn_equal_plain_ones(qwen, monkeypatch):
+    monkeypatch.setattr(products, "_MIN_WEIGHTS", 0)
+    monkeypatch.setattr(products, "_MAX_SCORES", 0)
+    attentions = count_calls(products, "_attention", monkeypatch)
+    directory, made, processor, files = qwen
+    engine = tiny.load(directory, processor=option(files, max_pixels=2048))
+    request = ask(processor, "@" + LONG, noise(4, 48, 40))
+    expected = reference(made, processor, request, size={"shortest_edge": 256, "longest_edge": 2048})
+    assert_equal(tiny.results(engine, [request]), [expected])
+    assert [query.shape[2] for query, _, _ in attentions] == [120, 120]
+
+
 def test_adapter_changes_the_text_as_in_peft(qwen, tmp_path):
     directory, made, processor, files = qwen
     request = ask(processor, "@Which?", FIRST)
@@ -139,6 +154,15 @@ def test_adapter_changes_the_text_as_in_peft(qwen, tmp_path):
     assert expected != reference(made, processor, request)
     engine = tiny.load(directory, processor=option(files), peft=tmp_path)
     assert_equal(tiny.results(engine, [request]), [expected])
+
+
+def test_adapter_of_the_class_for_text_applies_too(qwen, tmp_path):
+    directory, _, _, files = qwen
+    settings = peft.LoraConfig(target_modules=["q_proj", "up_proj"], init_lora_weights=False)
+    adapted = peft.get_peft_model(transformers.AutoModelForCausalLM.from_pretrained(directory), settings).eval()
+    adapted.save_pretrained(tmp_path)
+    engine = tiny.load(directory, processor=option(files), peft=tmp_path)
+    tiny.assert_equals_plain(engine, adapted, [Loglikelihood(LONG, " this one")])
 
 
 def test_option_changes_neither_the_digest_nor_scores_of_text(qwen):

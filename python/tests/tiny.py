@@ -111,11 +111,10 @@ def qwen_vision(model_type, text, vision):
         **{f"{role}_token_id": words.convert_tokens_to_ids(f"<|{name}|>") for role, name in names.items()},
     )
     images = transformers.Qwen2VLImageProcessorPil(patch_size=4, size={"shortest_edge": 256, "longest_edge": 1024})
-    if model_type == "qwen2_5_vl":
-        kind, videos = transformers.Qwen2_5_VLProcessor, transformers.Qwen2VLVideoProcessor()
-    else:
-        kind, videos = transformers.Qwen3VLProcessor, transformers.Qwen3VLVideoProcessor()
-    processor = kind(images, words, videos, chat_template=words.chat_template)
+    videos = (transformers.Qwen2VLVideoProcessor if "qwen2" in model_type else transformers.Qwen3VLVideoProcessor)()
+    processor = transformers.PROCESSOR_MAPPING[type(configuration)](
+        images, words, videos, chat_template=words.chat_template
+    )
     return from_config(configuration, transformers.AutoModelForImageTextToText), processor
 
 

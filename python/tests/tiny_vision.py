@@ -3,6 +3,7 @@
 import hashlib
 import io
 import json
+from unittest import mock
 
 import numpy as np
 import tiny
@@ -13,6 +14,9 @@ from PIL import Image
 from muster.engine.base.requests import Decoding, Generate, ImageFile
 
 MIXED = {"layer_types": ["sliding_attention", "full_attention"]}
+LINEAR = {"layer_types": ["linear_attention", "full_attention"]}
+POSITIONS = {"num_position_embeddings": 16}
+DEEP_STACK = POSITIONS | {"deepstack_visual_indexes": [0, 1]}
 SQUARE = {"height": 16, "width": 16}
 _FILES = ("preprocessor_config.json", "processor_config.json", "video_preprocessor_config.json")
 
@@ -35,6 +39,16 @@ def _idefics3():
     tower = _tower("idefics3_vision")
     made = _model("idefics3", words, "llama", {}, tower, image_token_id=words.image_token_id, pad_token_id=0)
     return made, transformers.Idefics3Processor(images, words, image_seq_len=4)
+
+
+def _smolvlm():
+    _, similar = _idefics3()
+    words, sizes = similar.tokenizer, {"size": {"longest_edge": 32}, "max_image_size": {"longest_edge": 16}}
+    tower = _tower("smolvlm_vision")
+    made = _model("smolvlm", words, "llama", {}, tower, image_token_id=words.image_token_id, pad_token_id=0)
+    images, videos = transformers.SmolVLMImageProcessorPil(**sizes), transformers.SmolVLMVideoProcessor()
+    with mock.patch("transformers.models.smolvlm.processing_smolvlm.num2words", str):
+        return made, transformers.SmolVLMProcessor(images, words, videos, image_seq_len=4)
 
 
 def _llava():
@@ -87,12 +101,12 @@ FAMILIES = {
     "llava_next": _llava_next,
     "mistral3": _mistral3,
     "qwen2_5_vl": lambda: tiny.qwen_vision("qwen2_5_vl", {}, {"window_size": 16, "fullatt_block_indexes": [1]}),
-    "qwen3_5": lambda: tiny.qwen_vision(
-        "qwen3_5", {"layer_types": ["linear_attention", "full_attention"]}, {"num_position_embeddings": 16}
-    ),
-    "qwen3_vl": lambda: tiny.qwen_vision(
-        "qwen3_vl", {}, {"num_position_embeddings": 16, "deepstack_visual_indexes": [0, 1]}
-    ),
+    "qwen2_vl": lambda: tiny.qwen_vision("qwen2_vl", {}, {"embed_dim": 32}),
+    "qwen3_5": lambda: tiny.qwen_vision("qwen3_5", LINEAR, POSITIONS),
+    "qwen3_5_moe": lambda: tiny.qwen_vision("qwen3_5_moe", LINEAR, POSITIONS),
+    "qwen3_vl": lambda: tiny.qwen_vision("qwen3_vl", {}, DEEP_STACK),
+    "qwen3_vl_moe": lambda: tiny.qwen_vision("qwen3_vl_moe", {}, DEEP_STACK),
+    "smolvlm": _smolvlm,
 }
 
 

@@ -48,7 +48,7 @@ class Engine(Backend):
             raise EngineError(Code.FAILED, f"this engine cannot read images: {problem}")
         self._take_cores()
         loaded = load_model(options, self.description)
-        self._network = Network(loaded.model, tick)
+        self._network = Network(loaded.model, tick, reads_images=bool(options.processor))
         self._devices = {parameter.device for parameter in loaded.model.parameters()}
         self_check.check_copies(self._devices)
         self.device = loaded.device

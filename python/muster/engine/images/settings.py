@@ -6,6 +6,7 @@ transformers' classes for models that read images, and set the values that those
 
 import inspect
 import json
+import sys
 from collections.abc import Mapping
 from typing import Any, NoReturn
 
@@ -57,6 +58,8 @@ def _build(files: Settings, arguments: Settings, config: Any, tokenizer: Any) ->
             _refuse(f"{name} is {value}, but may be at most {_MAX_COUNT}")
     parts = {"tokenizer": tokenizer, "image_processor": _image_processor(image_kind, for_images, image_arguments)}
     parts |= {name: _idle_part(name, config) for name in kind.get_attributes() if name not in parts}
+    if getattr(module := sys.modules[kind.__module__], "num2words", True) is None:
+        vars(module)["num2words"] = str  # SmolVLM2 refuses to load without this package, which only videos need.
     processor = kind(**parts, **own)
     # Some processors pass defaults of their own with every call, as Gemma 3 does for do_pan_and_scan.
     defaults = getattr(processor, "images_kwargs", {})
@@ -79,7 +82,7 @@ def _image_processor_class(settings: Settings, model_type: str) -> Any:
 
 def _choose(name: object, usual: Mapping[str, str], model_type: str, preferred_suffix: str = "") -> Any:
     """`usual` has each family's class. Like AutoProcessor, this takes it if transformers lacks the named one."""
-    exported = set(dir(transformers))
+    exported = transformers.__all__
     if not isinstance(name, str) or name not in exported:
         name = usual.get(model_type)
     if name is None:

@@ -15,10 +15,15 @@ from muster.engine.images.processor import Processor
 from muster.engine.scoring.encoding import PromptImages
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.prefix_cache import PrefixCache
+from muster.engine.scoring.products import fast_image_attention
 from muster.engine.scoring.rows import EMPTY, Rows, State, size_bytes
 
 # The tests show that these encode each image on its own, and treat what follows the last one as ordinary text.
-BATCHED_FAMILIES = frozenset("gemma3 gemma4 idefics3 llava mistral3 qwen2_5_vl qwen3_5 qwen3_vl".split())
+BATCHED_FAMILIES = frozenset(
+    "gemma3 gemma4 idefics3 llava mistral3 qwen2_5_vl qwen2_vl qwen3_5 qwen3_5_moe qwen3_vl qwen3_vl_moe "
+    "smolvlm".split()
+)
+_TILED_FAMILIES = ("idefics3", "smolvlm")
 _FEATURES = ("pooler_output", "deepstack_features")  # All that their language models read of the tower's output.
 
 
@@ -33,6 +38,9 @@ class Vision:
         self._towers = [module for module in network.base.modules() if hasattr(module, "get_image_features")][-1:]
         self._positioned = [module for module in network.base.modules() if hasattr(module, "rope_deltas")]
         self.features: PrefixCache[Any] = PrefixCache(max_bytes, can_cut=False)
+        if network.base.config.model_type in _TILED_FAMILIES and network.device.type == "cpu":
+            tower = network.base.model.vision_model
+            tower.forward = functools.partial(_tile_by_tile, tower.forward)
 
     def has_state(self, images: PromptImages) -> bool:
         """Whether `state` works. A batch computes the prompt's last token itself, so that must be text."""
@@ -91,7 +99,8 @@ class Vision:
         key = tuple(int(file.digest, 16) for file in files)
         known, features = self.features.find(key)
         if known < len(key):
-            features = encode()
+            with fast_image_attention():
+                features = encode()
             if self._is_batched:
                 features = type(features)(**{name: features[name] for name in _FEATURES if name in features})
             self.features.add(key, features, size_bytes(features))
@@ -102,6 +111,15 @@ class Vision:
             return tensor.to(self._network.device, self._network.dtype if tensor.is_floating_point() else None)
 
         return {name: move(value) if isinstance(value, torch.Tensor) else value for name, value in arguments.items()}
+
+
+def _tile_by_tile(
+    forward: Callable[..., Any], pixel_values: torch.Tensor, patch_attention_mask: torch.Tensor, **keywords: Any
+) -> Any:
+    """The activations of all tiles together take a gigabyte, whose page faults cost a quarter of the time."""
+    tiles = zip(pixel_values[:, None], patch_attention_mask[:, None], strict=True)
+    outputs = [forward(pixel_values=pixels, patch_attention_mask=mask, **keywords) for pixels, mask in tiles]
+    return type(outputs[0])(last_hidden_state=torch.cat([output.last_hidden_state for output in outputs]))
 
 
 def _join(parts: list[Any]) -> Any:

@@ -13,8 +13,13 @@ from muster.engine.model.unused_tensors import unused_notes
 _NAME = "default"
 
 
-def apply_adapter(model: Any, directory: Path, tokenizer_size: int) -> tuple[Any, list[str]]:
-    """Returns the adapted model, and notes on the parts of the adapter that have no effect."""
+def apply_adapter(
+    model: Any, directory: Path, tokenizer_size: int, is_for_text_class: bool = False
+) -> tuple[Any, list[str]]:
+    """Returns the adapted model, and notes on the parts of the adapter that have no effect.
+
+    With `is_for_text_class`, the model has a vision tower but the adapter was trained on its class for text.
+    """
     from peft import PeftModel  # Takes a second to import.
 
     torch.manual_seed(0)  # New embedding rows are random until the adapter replaces them.
@@ -22,9 +27,12 @@ def apply_adapter(model: Any, directory: Path, tokenizer_size: int) -> tuple[Any
     if vocabulary != tokenizer_size:
         model.resize_token_embeddings(tokenizer_size)  # As lm-eval does.
     new_rows = _embedding_rows(model, vocabulary, tokenizer_size)
-    adapted = PeftModel.from_pretrained(model, str(directory), torch_device="cpu", local_files_only=True).eval()
+    arguments: dict[str, Any] = {"torch_device": "cpu", "local_files_only": True}
+    if is_for_text_class:
+        arguments["key_mapping"] = {r"^model\.": "model.language_model."}
+    adapted = PeftModel.from_pretrained(model, str(directory), **arguments).eval()
     # from_pretrained() does not return this report.
-    report = adapted.load_adapter(str(directory), _NAME, torch_device="cpu", local_files_only=True)
+    report = adapted.load_adapter(str(directory), _NAME, **arguments)
     if report.missing_keys:
         raise EngineError(Code.DATA_LOSS, "the adapter lacks weights for this model; check that it is the right base")
     unused = [name.replace(f".{_NAME}.", ".") for name in report.unexpected_keys]

@@ -103,8 +103,11 @@ def _load(options: Options, description: Description, placement: dict[str, Any])
         notes += unused_notes(unused, "evaluate the model from safetensors")
     notes += description.notes + _head_notes(model, description)
     if options.peft:
+        stored = description.adapter.tensors if options.processor and description.adapter else ()
+        is_for_text_class = any(name.startswith("base_model.model.model.layers.") for name in stored)
+        is_for_text_class &= hasattr(model.base_model, "language_model")
         try:
-            model, adapter_notes = apply_adapter(model, options.peft, len(description.tokenizer))
+            model, adapter_notes = apply_adapter(model, options.peft, len(description.tokenizer), is_for_text_class)
         except Exception as error:
             raise as_engine_error(error, Code.UNSUPPORTED).within(options.peft) from error
         notes = adapter_notes + notes

@@ -10,7 +10,7 @@ import numpy.typing as npt
 import torch
 
 from muster.engine.base.transfers import to_device
-from muster.engine.scoring.products import fast_products, speed_up_few_rows
+from muster.engine.scoring.products import fast_products, speed_up_products
 from muster.engine.scoring.sequences import Indices, Tokens, TokenScores
 
 _MAX_CPU_LOGITS, _MAX_GPU_LOGITS = 1 << 25, 1 << 26  # Elements that the head computes at once.
@@ -25,7 +25,7 @@ class Network:
     follows the head, such as a soft cap. The probe turns it on after checking it.
     """
 
-    def __init__(self, model: Any, tick: Callable[[], None]) -> None:
+    def __init__(self, model: Any, tick: Callable[[], None], reads_images: bool = False) -> None:
         self.model = model
         self.base = base = model.get_base_model() if hasattr(model, "peft_config") else model
         self.arguments = frozenset(inspect.signature(base.forward).parameters)
@@ -44,7 +44,7 @@ class Network:
             if self.embeddings in module.modules() and self._head not in module.modules()
         ]
         self._body_outputs: dict[torch.nn.Module, Any] = {}
-        speed_up_few_rows(base)
+        speed_up_products(base, of_any_size=reads_images)  # Jobs without images keep the rounding of their results.
         for layers in base.modules():
             for layer in layers if isinstance(layers, torch.nn.ModuleList) else ():
                 if layer is not None:

@@ -1,8 +1,10 @@
-"""Speeds up matrix products on x86 CPUs: those with few rows, and 16-bit ones that lack instructions."""
+"""Speeds up matrix products on x86 CPUs: float32 ones through oneDNN, and 16-bit ones that lack instructions."""
 
 import contextlib
 import functools
+import itertools
 import platform
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -14,14 +16,18 @@ _NARROW = (torch.bfloat16, torch.float16)
 _MAX_BLOCK_ELEMENTS = 1 << 21  # Of a weight matrix, widened at once.
 _MIN_ROWS = 4  # With fewer, widening the weights costs more than it saves.
 _PRODUCTS = (functional.scaled_dot_product_attention, torch.matmul, torch.Tensor.matmul, torch.addmm, torch.bmm)
-_FEW_ROWS = range(2, 65)
+_FEW_ROWS, _ALL_ROWS = range(2, 65), range(2, sys.maxsize)
+_MAX_SCORES = 1 << 20  # Of attention, computed at once, so that they stay in the CPU's cache.
 _MIN_SWAPPED_ROWS, _MIN_SWAPPED_FEATURES = 16, 512
 _MIN_WEIGHTS = 1 << 17  # For smaller matrices, calling oneDNN costs more than it saves.
 
 
-def speed_up_few_rows(model: torch.nn.Module) -> None:
-    """Lets oneDNN compute the float32 products of a generation step, for which PyTorch's default library is slow."""
-    if platform.machine() != "x86_64" or not hasattr(torch.ops.mkldnn, "_linear_pointwise"):
+def speed_up_products(model: torch.nn.Module, of_any_size: bool) -> None:
+    """Lets oneDNN compute the float32 products of a generation step, for which PyTorch's default library is slow.
+
+    On AMD's CPUs, that library also takes twice as long for large products, since it does not use AVX-512 there.
+    """
+    if not _has_onednn():
         return
     for module in model.modules():
         if type(module) is not torch.nn.Linear or "forward" in vars(module):  # A quantizer may have replaced it.
@@ -29,22 +35,58 @@ def speed_up_few_rows(model: torch.nn.Module) -> None:
         weight = getattr(module, "weight", None)
         is_plain = type(weight) is torch.nn.Parameter and weight.is_cpu and weight.dtype == torch.float32
         if is_plain and module.weight.numel() >= _MIN_WEIGHTS:
-            vars(module)["forward"] = functools.partial(_few_rows_linear, module)
+            vars(module)["forward"] = functools.partial(_onednn_linear, module, _ALL_ROWS if of_any_size else _FEW_ROWS)
 
 
-def _few_rows_linear(module: torch.nn.Linear, inputs: torch.Tensor) -> torch.Tensor:
+def _has_onednn() -> bool:
+    return platform.machine() == "x86_64" and hasattr(torch.ops.mkldnn, "_linear_pointwise")
+
+
+def _onednn_linear(module: torch.nn.Linear, counts: range, inputs: torch.Tensor) -> torch.Tensor:
     count = inputs.numel() // module.in_features
-    if count not in _FEW_ROWS:
+    if count not in counts:
         return functional.linear(inputs, module.weight, module.bias)
     rows, product = inputs.reshape(count, -1).contiguous(), torch.ops.mkldnn._linear_pointwise
     output: torch.Tensor
-    if count < _MIN_SWAPPED_ROWS or module.in_features < _MIN_SWAPPED_FEATURES:
+    if count < _MIN_SWAPPED_ROWS or count not in _FEW_ROWS or module.in_features < _MIN_SWAPPED_FEATURES:
         output = product(rows, module.weight, None, "none", [], "")
     else:  # Passing the larger matrix first saves more than transposing the result costs.
         output = product(module.weight, rows, None, "none", [], "").T.contiguous()
     if module.bias is not None:
         output.add_(module.bias)
     return torch.reshape(output, (*inputs.shape[:-1], -1))
+
+
+def fast_image_attention() -> contextlib.AbstractContextManager[object]:
+    """A context for a vision tower, in which oneDNN also computes float32 attention without a mask."""
+    return _UnmaskedAttention() if _has_onednn() else contextlib.nullcontext()
+
+
+class _UnmaskedAttention(TorchFunctionMode):
+    def __torch_function__(
+        self, func: Callable[..., Any], types: Any, args: tuple[Any, ...] = (), kwargs: dict[str, Any] | None = None
+    ) -> Any:
+        kwargs = kwargs or {}
+        if func is functional.scaled_dot_product_attention and len(args) == 3:
+            query, key, value = args
+            settings = [one for name, one in kwargs.items() if name != "scale"]
+            is_plain = not any(isinstance(one, torch.Tensor) or one for one in settings)
+            is_plain &= query.is_cpu and query.dtype == torch.float32 and query.shape == key.shape == value.shape
+            if is_plain and query.ndim == 4 and query.shape[2] ** 2 >= _MIN_WEIGHTS:
+                return _attention(query * (kwargs.get("scale") or query.shape[3] ** -0.5), key, value)
+        return func(*args, **kwargs)
+
+
+def _attention(query: torch.Tensor, key: torch.Tensor, value: torch.Tensor) -> torch.Tensor:
+    """All have the shape (images, heads, patches, features)."""
+    product, output = torch.ops.mkldnn._linear_pointwise, torch.empty_like(query)
+    step = max(_FEW_ROWS.stop, _MAX_SCORES // key.shape[2])
+    for head in itertools.product(*map(range, query.shape[:2])):
+        keys, values = key[head].contiguous(), value[head].T.contiguous()
+        for begin in range(0, query.shape[2], step):
+            weights = product(query[head][begin : begin + step].contiguous(), keys, None, "none", [], "").softmax(-1)
+            output[head][begin : begin + step] = product(weights, values, None, "none", [], "")
+    return output
 
 
 def fast_products(device: torch.device, dtype: torch.dtype) -> contextlib.AbstractContextManager[object]:
