@@ -5,7 +5,8 @@ both use the first visible card. 16-bit rounding and sampling then change single
 documents must find no difference. Exits with 1 if the scores differ, or if muster did not use the expected engine.
 
 In the case `labels`, muster builds the prompts of a plain `text,label` file and lm-eval those of a task file, so these
-must be equal too.
+must be equal too. The same holds for `images`, in which lm-eval has `--model hf-multimodal`. That case also runs
+`one_question`, in which no two questions share an image.
 
 muster's first run starts with an empty cache directory, and its later runs keep it. No run reuses an answer.
 lm_eval first evaluates one document untimed, so that neither program waits for a download, the disk or Python's
@@ -14,9 +15,11 @@ compiler. That also fills vLLM's cache of kernels, so muster's later runs are th
 
 import argparse
 import collections
+import functools
 import json
 import math
 import os
+import re
 import statistics
 import subprocess
 import sys
@@ -27,7 +30,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from bench import command_labels
+from bench import command_images, command_labels
 from bench.contenders.cases import DEPS, ROOT, SMOL
 from bench.engine import cpu_name, names_from, positive
 
@@ -46,6 +49,7 @@ class Case:
     engine: str = ""  # What muster's numeric class must contain.
     # Writes muster's benchmark file and lm-eval's task into a folder, and returns the former. Their prompts must match.
     write_task: Callable[[Path], Path] | None = None
+    has_images: bool = False
 
 
 _INSTRUCT, _BASE = str(ROOT / "build/models" / SMOL), str(DEPS / "bench-models/SmolLM2-135M")
@@ -58,6 +62,15 @@ _SAMPLED = (
     "--apply_chat_template",
     "--gen_kwargs=max_gen_toks=1024,do_sample=True,temperature=0.6,top_k=20,top_p=0.95,repetition_penalty=1.0",
 )
+
+
+def _image_case(title: str, task: str, questions: int) -> Case:
+    model, items = str(DEPS / "bench-models/SmolVLM-256M-Instruct"), command_images.IMAGES * questions
+    flags = ("--apply_chat_template", f"--gen_kwargs=max_gen_toks={command_images.TOKEN_LIMIT}")
+    write_task = functools.partial(command_images.write_task, questions=questions)
+    return Case(title, model, task, items, "8", flags, write_task=write_task, has_images=True)
+
+
 CASES = {
     "cpu": {
         "whole": Case("A whole benchmark", _BASE, "arc_easy", _ALL_ARC_EASY, "16"),
@@ -72,6 +85,8 @@ CASES = {
             _LABELS,
             write_task=command_labels.write_task,
         ),
+        "images": _image_case("Images", "charts", command_images.QUESTIONS),
+        "one_question": _image_case("One question per image", "charts_once", 1),
     },
     "cuda": {
         "scoring": Case("Multiple choice", _FOR_GPU, "arc_easy", _ALL_ARC_EASY, "auto", engine="cuda"),
@@ -128,9 +143,9 @@ class Commands:
             "MUSTER_DATA_DIR": str(self._data),
             "XDG_STATE_HOME": str(scratch / "state"),
         }
+        self._with_transformers = {"MUSTER_TRANSFORMERS_ENGINE": str(transformers / "muster-engine-transformers")}
         if self._device == "cuda":
-            self._environment |= {
-                "MUSTER_TRANSFORMERS_ENGINE": str(transformers / "muster-engine-transformers"),
+            self._environment |= self._with_transformers | {
                 "MUSTER_VLLM_ENGINE": str(vllm / "muster-engine-vllm"),
                 # muster would use every card, and lm-eval only one.
                 "CUDA_VISIBLE_DEVICES": os.environ.get("CUDA_VISIBLE_DEVICES", "0").partition(",")[0],
@@ -157,12 +172,16 @@ class Commands:
     def muster(self, case: Case) -> Run:
         tasks = case.write_task(self._scratch / case.task) if case.write_task else case.task
         program = [self._muster, "run", "--local", "--no_keep", f"--device={self._device}", f"--tasks={tasks}"]
-        return self._run(program, case)
+        arguments = json.dumps(command_images.PROCESSOR_ARGUMENTS, separators=(",", ":"))
+        return self._run(program, case, f",processor_args={arguments}" if case.has_images else "")
 
     def lm_eval(self, case: Case) -> Run:
         program = [str(self._bin / "lm_eval"), f"--batch_size={case.batch_size}", f"--tasks={case.task}"]
         if case.write_task:
             program.append(f"--include_path={case.write_task(self._scratch / case.task).parent}")
+        if case.has_images:
+            model = command_images.with_processor_arguments(Path(case.model), self._scratch / "unsplit")
+            return self._run([*program, "--model=hf-multimodal", "--device=cpu"], replace(case, model=str(model)))
         if self._device == "cpu":
             return self._run([*program, "--model=hf", "--device=cpu"], case)
         # vLLM does not reserve the memory for the log-probabilities of prompts.
@@ -181,9 +200,15 @@ class Commands:
         command = [*program, f"--model_args=pretrained={case.model},dtype={self._dtype}{model_args}"]
         command += [f"--limit={case.items}", "--num_fewshot=0", *case.flags]
         command += [f"--output_path={output}", "--log_samples"]
+        engines = self._with_transformers if case.has_images else {}
         start = time.perf_counter()
-        self._output(command, XDG_CACHE_HOME=str(self._scratch / case.title.replace(" ", "-")))
+        self._output(command, XDG_CACHE_HOME=str(self._scratch / case.title.replace(" ", "-")), **engines)
         return read_run(output, case.task, time.perf_counter() - start)
+
+
+def _prompt_of(request: dict[str, Any]) -> str:
+    """muster's samples name an image by its digest."""
+    return re.sub(r"<image:[0-9a-f]{64}>", "<image>", request["arg_0"])
 
 
 def read_run(output: Path, task: str, seconds: float) -> Run:
@@ -198,7 +223,7 @@ def read_run(output: Path, task: str, seconds: float) -> Run:
         {name: value for name, value in results["results"][task].items() if name in values},
         values,
         {sample["doc_id"]: [response[0] for response in sample["resps"]] for sample in samples},
-        {sample["doc_id"]: [request["arg_0"] for request in sample["arguments"].values()] for sample in samples},
+        {sample["doc_id"]: list(map(_prompt_of, sample["arguments"].values())) for sample in samples},
         results.get("muster", {}).get("classes", []),
     )
 
@@ -273,7 +298,11 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("bin", type=Path, help="Directory of muster and muster-engine")
     add("--device", choices=CASES, default="cpu", help="[cpu]")
-    add("--cases", default="scoring,chat", help="scoring, chat, on a CPU also whole and labels, or all [scoring,chat]")
+    add(
+        "--cases",
+        default="scoring,chat",
+        help="scoring, chat, on a CPU also whole, labels and images, or all [scoring,chat]",
+    )
     add("--model", help=f"A directory or a name on the Hub [SmolLM2, and on a GPU {_FOR_GPU}]")
     add("--dtype", help="[float32, and on a GPU bfloat16; a T4 needs float16]")
     add("--items", type=positive, help="The most items per case [the case's own number]")
@@ -286,6 +315,8 @@ def parse_arguments() -> argparse.Namespace:
         arguments.cases = names_from(CASES[arguments.device])(arguments.cases)
     except argparse.ArgumentTypeError as error:
         parser.error(f"--cases: {error}")
+    if "images" in arguments.cases and "one_question" not in arguments.cases:
+        arguments.cases.append("one_question")
     if arguments.model and os.path.isdir(arguments.model):
         arguments.model = os.path.abspath(arguments.model)
     arguments.dtype = arguments.dtype or ("float32" if arguments.device == "cpu" else "bfloat16")

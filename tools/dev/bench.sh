@@ -49,6 +49,10 @@ setup_command_bench() {  # FLAG...
   setup_transformers
   tools matplotlib
   if wants_cuda "$@"; then setup_vllm; else hub_model $DEPS/bench-models HuggingFaceTB/SmolLM2-135M "${PRETRAINED_FILES[@]}"; fi
+  if [[ $* =~ --cases[\ =][a-z_,]*(images|one_question|all) ]]; then
+    hub_model $DEPS/bench-models HuggingFaceTB/SmolVLM-256M-Instruct "${PRETRAINED_FILES[@]}" \
+      {chat_template,generation_config,preprocessor_config,processor_config}.json
+  fi
 }
 
 cmd_bench() {
