@@ -2,7 +2,7 @@
 # Tests the Python code at both ends of the ranges in python/muster/versions.py.
 ENDS=$PWD/build/versions
 VERSIONS_TESTS=(tests/{api,architectures,bad_input,batching,cards,convert,digest,formats,generation,native_families}_test.py
-  tests/{notes,plugin,serve,sharing,trainer,versions}_test.py)
+  tests/{bad_images,images,notes,plugin,serve,sharing,trainer,versions}_test.py)
 
 versions_environment() {  # NAME PACKAGE...
   [ -x "$ENDS/$1/bin/uv" ] ||
@@ -17,8 +17,8 @@ setup_versions() {
   command -v micromamba > /dev/null || { say "this test needs micromamba, which installs its versions of Python"; return 1; }
   say "installing the oldest and the newest supported packages into $ENDS (about 9 GB)"
   local project=(--all-extras -r python/pyproject.toml ./python --reinstall-package lm-eval-muster)
-  versions_environment oldest python=3.11 pytorch-cpu=2.6 numpy=1.26
-  uv_install oldest "${project[@]}" --resolution lowest-direct 'pyarrow>=21'  # The latest pyarrow needs NumPy 2.
+  versions_environment oldest python=3.11 pytorch-cpu=2.6 torchvision=0.21 numpy=1.26
+  uv_install oldest "${project[@]}" --resolution lowest-direct 'torchvision>=0.21' 'pyarrow>=21'  # The latest pyarrow needs NumPy 2.
   versions_environment newest python=3.15
   uv_install newest "${project[@]}" --upgrade
   # The plugin and the callback accept an older transformers than the engine does.
