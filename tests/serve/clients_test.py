@@ -1,16 +1,20 @@
-"""Six further harnesses, unchanged, with the commands of docs/guides/serve.md on local rows and a scripted engine.
+"""Further harnesses, unchanged, with the commands of docs/guides/serve.md on local rows and a scripted engine.
 
-`./dev test clients` installs each one into an environment of its own. They run offline.
+`./dev test clients` installs each one into an environment of its own. They run offline. Tasks with images use a tiny
+random model, because a script cannot show that an image arrived.
 """
 
 import json
+import shlex
+import subprocess
 import unittest
 from pathlib import Path
 
 from tests.serve.script import say
-from tests.serve.support import Json, ServePool
+from tests.serve.support import ENDPOINT, Json, Served, ServePool
+from tests.support.pictures import png
 from tests.support.processes import free_port
-from tests.support.programs import ROOT
+from tests.support.programs import ROOT, WITH_LM_EVAL, WITH_TRANSFORMERS
 
 MODEL = "lab/chat"
 ROWS = [{"question": say(f"<think>Hm.</think>{word}"), "answer": "yes"} for word in ("yes", "no", "yes", "yes")]
@@ -45,16 +49,13 @@ def words():
 """
 
 
-class Clients(unittest.TestCase):
+class InOwnHome(unittest.TestCase):
     def setUp(self) -> None:
         self.pool = ServePool()
         self.addCleanup(self.pool.close)
-        self.pool.start_scripted(1)
-        self.model = self.pool.model(context=32_768)
         self.home = Path(self.pool.path("home"))
         self.address = f"127.0.0.1:{free_port()}"
         self.url = f"http://{self.address}/v1"
-        self.write("rows/test.jsonl", *ROWS)
         for name in ("punkt/PY3", "punkt_tab"):  # Otherwise an import would download them.
             (self.home / "nltk_data/tokenizers" / name).mkdir(parents=True)
 
@@ -66,18 +67,31 @@ class Clients(unittest.TestCase):
         (file,) = self.home.rglob(pattern)
         return file.read_text()
 
-    def run_client(self, package: str, command: str, *flags: str, **variables: str) -> None:
-        program, *words = command.split()
+    def offline(self, **variables: str) -> list[str]:
+        """The words before a harness's command."""
         # Nothing listens at this proxy, so a download fails on this machine.
         proxies = dict.fromkeys(("http_proxy", "https_proxy"), f"http://127.0.0.1:{free_port()}")
         folders = dict.fromkeys(("HOME", "HF_HOME", "XDG_CACHE_HOME", "XDG_DATA_HOME"), str(self.home))
         settings = OFFLINE | proxies | folders | {"no_proxy": "127.0.0.1"} | variables
-        harness = ["env", "-C", str(self.home), *(f"{name}={value}" for name, value in settings.items())]
-        harness += [str(ROOT / f"build/deps/client-{package}/bin" / program), *words]
-        own = ["--redundancy=1", f"--alias={MODEL}", f"--listen={self.address}", *flags]
-        served = self.pool.serve([self.model], *own, "--", *harness)
+        return ["env", "-C", str(self.home), *(f"{name}={value}" for name, value in settings.items())]
+
+    def assert_succeeds(self, served: Served) -> None:
         outcome = served.wait(900), served.count("got the status"), served.count("no replies")
         self.assertEqual(outcome, (0, 0, 0), "\n".join(served.printed[-30:] + served.lines[-40:]))
+
+
+class Clients(InOwnHome):
+    def setUp(self) -> None:
+        super().setUp()
+        self.pool.start_scripted(1)
+        self.model = self.pool.model(context=32_768)
+        self.write("rows/test.jsonl", *ROWS)
+
+    def run_client(self, package: str, command: str, *flags: str, **variables: str) -> None:
+        program, *words = command.split()
+        harness = [*self.offline(**variables), str(ROOT / f"build/deps/client-{package}/bin" / program), *words]
+        own = ["--redundancy=1", f"--alias={MODEL}", f"--listen={self.address}", *flags]
+        self.assert_succeeds(self.pool.serve([self.model], *own, "--", *harness))
 
     def test_evalplus_adds_new_samples(self) -> None:
         problem = {"task_id": "HumanEval/0", "prompt": "def one():\n", "entry_point": "one", "contract": "", "atol": 0}
@@ -131,6 +145,44 @@ class Clients(unittest.TestCase):
         self.assertEqual(
             json.loads(self.read("*_words_*.json"))["results"]["scores"][0]["metrics"]["mean"]["value"], 0.75
         )
+
+
+class Images(InOwnHome):
+    def setUp(self) -> None:
+        super().setUp()
+        self.model, self.programs = self.pool.path("vision"), Path(ENDPOINT).parent
+        subprocess.run([self.programs / "python", ROOT / "python/tests/tiny.py", self.model], check=True)
+        self.pool.environment |= WITH_LM_EVAL | WITH_TRANSFORMERS
+
+    def write_charts(self, data_set: str, row: Json) -> None:
+        """The package datasets prefers a folder to the repository of the same name. Only the images differ."""
+        files = [png(1), png(2), png(1)]
+        self.write(f"{data_set}/test/metadata.jsonl", *(row | {"file_name": f"{n}.png"} for n in range(len(files))))
+        for number, file in enumerate(files):
+            (self.home / data_set / f"test/{number}.png").write_bytes(file)
+
+    def assert_images_decide(self, own: list[str], harness: list[str]) -> None:
+        logged = [*self.offline(), *harness, "--output_path", "out", "--log_samples"]
+        self.assert_succeeds(self.pool.serve([self.model], *own, "--", *logged))
+        samples = sorted(map(json.loads, self.read("*samples_chartqa*.jsonl").splitlines()), key=lambda s: s["doc_id"])
+        one, other, one_again = (sample["filtered_resps"] for sample in samples)
+        self.assertEqual(one, one_again)
+        self.assertNotEqual(one, other)
+
+    def test_lm_eval_with_the_command_of_the_refusal(self) -> None:
+        self.write_charts("HuggingFaceM4/ChartQA", {"query": "How many?", "label": ["3"]})
+        command = [self.pool.program, "run", "--local", self.model, "--tasks", "chartqa"]
+        refused = Served(command, env=self.pool.address())
+        self.assertEqual(refused.wait(300), 78, refused.lines)
+        advice = "\n".join(refused.lines).partition("run: muster serve ")[2].replace("127.0.0.1:8000", self.address)
+        own, _, harness = advice.replace("--llm_name MODEL", "").partition(" -- lm_eval ")
+        self.assert_images_decide(shlex.split(own), [str(self.programs / "lm_eval"), *shlex.split(harness)])
+
+    def test_lmms_eval(self) -> None:
+        self.write_charts("lmms-lab-encoder/ChartQA", {"question": "How many?", "answer": "3", "type": "human_test"})
+        harness = [str(ROOT / "build/deps/client-lmms-eval/bin/lmms-eval"), "--tasks", "chartqa", "--model", "openai"]
+        own = ["--images", "--local", f"--alias={MODEL}"]
+        self.assert_images_decide(own, [*harness, "--model_args", f"model={MODEL}"])
 
 
 if __name__ == "__main__":

@@ -1,16 +1,15 @@
 """`muster serve --images`, above a stand-in for `muster ask`. The tests share one endpoint."""
 
-import hashlib
 import json
 import unittest
 from pathlib import Path
 
-from tests.serve.pictures import data_url, image_part, png
 from tests.serve.script import say
 from tests.serve.support import TEXT, Json, Reply, ServePool, abandon, user
+from tests.support.pictures import data_url, marker, png
 from tests.support.waiting import eventually
 
-RED, BLUE = png(255, 0, 0), png(0, 0, 255)
+ONE, OTHER = png(1), png(2)
 # Like SmolVLM's, it shows nothing of a content that is a string.
 TEMPLATE = (
     "{% for m in messages %}<|im_start|>{{ m.role }}:{% for part in m.content %}"
@@ -19,8 +18,8 @@ TEMPLATE = (
 )
 
 
-def marker(file: bytes) -> str:
-    return f"<image:{hashlib.sha256(file).hexdigest()}>"
+def image_part(url: str) -> Json:
+    return {"type": "image_url", "image_url": {"url": url, "detail": "auto"}}
 
 
 def asking(*parts: bytes | str | Json) -> Json:
@@ -50,14 +49,14 @@ class Images(unittest.TestCase):
         self.assertIn(words, reply.body["error"]["message"])
 
     def test_a_line_has_placeholders_markers_and_files(self) -> None:
-        mislabelled = image_part(data_url(BLUE, "image/jpeg").replace("AAAA", "AA\nAA"))
-        earlier = [asking(RED, "<image>Look."), {"role": "assistant", "content": "Yes, <image>."}]
-        line = self.line_for(*earlier, asking("And", "now", mislabelled, RED))
+        mislabelled = image_part(data_url(OTHER).replace("image/png", "image/jpeg").replace("AAAA", "AA\nAA"))
+        earlier = [asking(ONE, "<image>Look."), {"role": "assistant", "content": "Yes, <image>."}]
+        line = self.line_for(*earlier, asking("And", "now", mislabelled, ONE))
         (request,) = line["requests"]
         turns = ["user:[IMG]Look.", "assistant:Yes, <image>.", "user:And\nnow[IMG][IMG]", "assistant:"]
         self.assertEqual(request["context"], "<|im_end|>".join(f"<|im_start|>{turn}" for turn in turns))
-        self.assertEqual(request["images"], [data_url(file) for file in (RED, BLUE, RED)])
-        contents = [f"{marker(RED)}Look.", "Yes, <image>.", f"And\nnow{marker(BLUE)}{marker(RED)}"]
+        self.assertEqual(request["images"], [data_url(file) for file in (ONE, OTHER, ONE)])
+        contents = [f"{marker(ONE)}Look.", "Yes, <image>.", f"And\nnow{marker(OTHER)}{marker(ONE)}"]
         self.assertEqual([message["content"] for message in line["messages"]], contents)
         self.assertIn("--images", self.pool.recorded("arguments")[0])
 
@@ -67,36 +66,36 @@ class Images(unittest.TestCase):
         self.assertEqual(self.served.post(TEXT, {"prompt": say("B")}).text, "B")
 
     def test_a_typed_marker_stays_text(self) -> None:
-        schema = {"type": "json_schema", "json_schema": {"schema": {"type": "object", "description": marker(RED)}}}
-        line = self.line_for(asking(RED, marker(RED)), response_format=schema, temperature=0)
+        schema = {"type": "json_schema", "json_schema": {"schema": {"type": "object", "description": marker(ONE)}}}
+        line = self.line_for(asking(ONE, marker(ONE)), response_format=schema, temperature=0)
         (request,) = line["requests"]
-        counts = request["context"].count("[IMG]"), request["context"].count(marker(RED)), len(request["images"])
+        counts = request["context"].count("[IMG]"), request["context"].count(marker(ONE)), len(request["images"])
         self.assertEqual(counts, (1, 2, 1))
-        self.assertEqual(line["messages"][0]["content"].count(marker(RED)), 1)
+        self.assertEqual(line["messages"][0]["content"].count(marker(ONE)), 1)
 
     def test_samples_are_numbered_for_each_image(self) -> None:
-        lines = [self.line_for(asking(file, "Numbered?")) for file in (RED, BLUE, RED)]
+        lines = [self.line_for(asking(file, "Numbered?")) for file in (ONE, OTHER, ONE)]
         self.assertEqual([line["requests"][0]["repeat"] for line in lines], [0, 0, 1])
 
     def test_an_abandoned_text_is_not_given_to_another_image(self) -> None:
         self.pool.gate.touch()
         for temperature in (0, 1):
             before = len(self.pool.recorded("lines"))
-            body = {"messages": [asking(RED, "HOLD")], "temperature": temperature}
+            body = {"messages": [asking(ONE, "HOLD")], "temperature": temperature}
             connection = self.served.send("/chat/completions", body)
             eventually(lambda before=before: len(self.pool.recorded("lines")) > before, "the item has not arrived")
             abandon(connection)
         self.pool.gate.unlink()
         for temperature in (0, 1):
-            line = self.line_for(asking(BLUE, "HOLD"), temperature=temperature)
-            self.assertEqual(line["requests"][0]["images"], [data_url(BLUE)])
+            line = self.line_for(asking(OTHER, "HOLD"), temperature=temperature)
+            self.assertEqual(line["requests"][0]["images"], [data_url(OTHER)])
             self.assertEqual(line["requests"][0]["temperature"], temperature)
 
     def test_a_conversation_continues_only_with_its_own_image(self) -> None:
         question, later = f"Turns? {say('A')}", [{"role": "assistant", "content": "A"}, user("Why?")]
-        first = self.line_for(asking(RED, question))
-        self.assertNotIn("parent", self.line_for(asking(BLUE, question), *later))
-        self.assertEqual(self.line_for(asking(RED, question), *later)["parent"], first["index"])
+        first = self.line_for(asking(ONE, question))
+        self.assertNotIn("parent", self.line_for(asking(OTHER, question), *later))
+        self.assertEqual(self.line_for(asking(ONE, question), *later)["parent"], first["index"])
 
     def test_what_is_no_image_in_a_data_url_is_refused(self) -> None:
         where = "messages[0].content[0].image_url.url"
@@ -104,13 +103,13 @@ class Images(unittest.TestCase):
             (f"{self.served.url}/chart.png", "fetches no address"),
             ("chart.png", "fetches no address"),
             ("data:image/png;base64,é", "not valid base64"),
-            (data_url(b"GIF89a", "image/gif"), "neither a PNG nor a JPEG"),
+            (data_url(b"GIF89a"), "neither a PNG nor a JPEG"),
         ]:
             self.assert_refused(self.served.chat(asking(image_part(url))), where, words)
         self.assert_refused(self.served.chat(asking({"type": "image_url"})), where, "data:image/png;base64")
         self.assert_refused(self.served.chat(asking({"type": "input_audio"})), "messages[0].content[0]", "input_audio")
-        self.assert_refused(self.served.chat(asking(RED), logprobs=True), "logprobs", "not supported")
-        self.assertEqual(self.served.chat(asking(RED, "FAIL invalid ")).status, 400)
+        self.assert_refused(self.served.chat(asking(ONE), logprobs=True), "logprobs", "not supported")
+        self.assertEqual(self.served.chat(asking(ONE, "FAIL invalid ")).status, 400)
 
     def test_a_template_for_text_ends_the_command(self) -> None:
         model = self.pool.model("text")
