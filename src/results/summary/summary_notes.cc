@@ -281,7 +281,10 @@ std::string summary_caption(std::span<const ModelResult> models, const Experimen
         return row.metric.starts_with(wire::kOverlapMetric);
       }))
     text += fmt::format(" {}.", wire::kOverlapNote);
-  if (summary.has_losses()) text += " The loss is that on the right answers.";
+  if (summary.has_losses())
+    text +=
+        " Loss: the second model's cross-entropy on the right answers, divided by the first's; "
+        "above 1x is worse.";
   if (std::ranges::any_of(summary.tasks, &SummaryScore::is_at_chance))
     text += fmt::format(" *{} is not clearly above guessing.", summary.models[0].name);
   return text;

@@ -368,8 +368,9 @@ ResultNotes result_notes(const pb::JobResult& result, NoteLevel lowest, bool is_
       notes.add({kWarning, group.group(), "each metric covers only the tasks that have it"});
   }
   if (std::ranges::any_of(result.tasks(), is_unscored))
-    notes.add({kSetting, "",
-               "The pool answered the uploaded requests; their client computes the metrics."});
+    notes.add(
+        {kSetting, "",
+         "This run has answers but no metrics; the program that sent its requests computes them."});
   notes.add({kSetting, "", reported_line(result), NoteKind::kReported});
   notes.add({kDetail, "", usage_line(result)});
   notes.add({kWarning, "", float32_line(result)});
