@@ -3,8 +3,8 @@ add_subdirectory(files)
 add_subdirectory(statistics)
 add_subdirectory(values)
 # muster-large replaces the object of bundle.cc.
-muster_library(eval FOLDERS tasks ALONE bundle.cc
-  DEPS muster_base LIBS onig utf8proc)
+muster_library(eval FOLDERS images tasks ALONE bundle.cc
+  DEPS muster_base LIBS crypto onig utf8proc z)
 
 # tools/make_bundle.py writes this folder.
 set(bundle "${CMAKE_SOURCE_DIR}/build/deps/bundle")

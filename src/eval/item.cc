@@ -50,6 +50,7 @@ void add_request_text(const Request& request, bool is_plain, Hasher& hasher) {
   hasher.add_field(request.context);
   hasher.add_field(request.continuation);
   if (request.lists_tokens) hasher.add_field(kTokenListsTag);
+  for (const Image& image : request.images) hasher.add_field("image " + image.digest.hex());
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/json.h"
+#include "eval/images/image.h"
 
 namespace muster::eval {
 
@@ -54,8 +55,9 @@ struct Generation {
 struct Request {
   std::string context, continuation;
   Kind kind = Kind::kLoglikelihood;
-  Generation generation;      // With kGenerate.
-  bool lists_tokens = false;  // As in pb::Request.
+  Generation generation;        // With kGenerate.
+  bool lists_tokens = false;    // As in pb::Request.
+  std::vector<Image> images{};  // The same.
   bool operator==(const Request&) const = default;
 };
 

@@ -10,13 +10,27 @@
 namespace muster::eval {
 namespace {
 
+uint64_t short_hash_of(std::string_view bytes) {
+  uint64_t hash = 0;
+  std::memcpy(&hash, sha256(bytes).bytes.data(), sizeof hash);
+  return hash;
+}
+
 uint64_t prefix_hash_of(std::string_view context) {
   constexpr size_t kSharedPrefixBytes = 256;
   if (context.size() < kSharedPrefixBytes) return 0;
-  const Digest digest = sha256(context.substr(0, kSharedPrefixBytes));
-  uint64_t hash = 0;
-  std::memcpy(&hash, digest.bytes.data(), sizeof hash);
-  return hash;
+  return short_hash_of(context.substr(0, kSharedPrefixBytes));
+}
+
+void measure_images(const std::vector<Image>& images, ItemFacts& facts) {
+  constexpr uint32_t kRefBytes = 48;
+  if (images.empty()) return;
+  std::string digests;
+  for (const Image& image : images) digests += image.digest.view();
+  facts.prefix_hash = short_hash_of(digests);
+  facts.images = static_cast<uint32_t>(images.size());
+  facts.image_bytes = static_cast<uint32_t>(image_bytes(images));
+  facts.settings_bytes += kRefBytes * facts.images;
 }
 
 const char* end_of_format(const ThinkingFormat* format) {
@@ -56,6 +70,7 @@ ItemFacts measure_item(const Item& item) {
     facts.kind = std::max(facts.kind, request.kind);
     facts.lists_tokens |= request.lists_tokens;
     if (request.kind == Kind::kGenerate) measure_generation(request, facts);
+    measure_images(request.images, facts);
   }
   return facts;
 }

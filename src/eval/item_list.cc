@@ -28,7 +28,8 @@ bool are_samples(const Item& a, const Item& b) {
     return !item.requests.empty() && item.requests.front().kind == Kind::kGenerate;
   };
   return generates(a) && generates(b) && a.doc_id == b.doc_id &&
-         a.requests.front().context == b.requests.front().context;
+         a.requests.front().context == b.requests.front().context &&
+         a.requests.front().images == b.requests.front().images;
 }
 
 }  // namespace

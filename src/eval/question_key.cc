@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "eval/images/markers.h"
 
 namespace muster::eval {
 
@@ -17,6 +18,9 @@ uint64_t extended_key(uint64_t key, std::string_view text) {
 
 uint64_t question_key(const Item& item, bool has_examples) {
   uint64_t key = extended_key(0, item.target);
+  // An imported sample has its images only in its document.
+  if (const std::string markers = markers_of_document(item.doc); !markers.empty())
+    key = extended_key(key, markers);
   const auto is_blank = [](const Request& one) {
     return one.context.empty() && one.continuation.empty();
   };
@@ -37,6 +41,7 @@ uint64_t question_key(const Item& item, bool has_examples) {
     const std::string_view context = request.context;
     key = extended_key(key, context.substr(std::min(examples, context.size())));
     key = extended_key(key, request.continuation);
+    for (const Image& image : request.images) key = extended_key(key, image.digest.view());
   }
   return key;
 }

@@ -25,6 +25,8 @@ inline constexpr char kScorerKey[] = "scorer";
 inline constexpr char kLabelsKey[] = "labels";
 // Another, which is true if a file has tool calls in OpenAI's or ShareGPT's layout.
 inline constexpr char kCallsKey[] = "has_tool_calls";
+// Another, which is true if some row of a file has an image.
+inline constexpr char kImagesKey[] = "has_images";
 // A key of Item::doc for such a file: the row's tools, in OpenAI's format.
 inline constexpr char kToolsKey[] = "tools";
 // Of a chat task in a job without --repeats: its own number of samples.
@@ -71,6 +73,8 @@ struct TaskData {
   // Of lm-eval's tasks: the outermost requested group that has it, if any. Not stored in pages.
   std::string requested_group{};
   std::optional<FileFacts> file{};  // Set if it was just read from a file. Not stored in pages.
+
+  [[nodiscard]] bool has_images() const { return config.contains(kImagesKey); }
 };
 
 }  // namespace muster::eval

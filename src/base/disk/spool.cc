@@ -25,6 +25,24 @@ std::string spool_folder() {
   return ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
 }
 
+Result<Descriptor> create_spool_file() {
+  std::string name = spool_folder() + "/muster-spool-XXXXXX";
+  Descriptor file(::mkostemp(name.data(), O_CLOEXEC));
+  if (file.fd < 0) return fail(spool_error());
+  ::unlink(name.c_str());
+  return file;
+}
+
+Status write_spool_file(int fd, size_t offset, std::string_view bytes) {
+  for (size_t done = 0; done < bytes.size();) {
+    const ssize_t count =
+        ::pwrite(fd, bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
+    if (count < 0 && errno != EINTR) return fail(spool_error());
+    if (count > 0) done += static_cast<size_t>(count);
+  }
+  return {};
+}
+
 Status Spool::append(std::string_view bytes) {
   buffer_ += bytes;
   return buffer_.size() > kMemoryBytes ? flush() : Status();
@@ -32,17 +50,10 @@ Status Spool::append(std::string_view bytes) {
 
 Status Spool::flush() {
   if (!file_) {
-    std::string name = spool_folder() + "/muster-spool-XXXXXX";
-    const int opened = ::mkostemp(name.data(), O_CLOEXEC);
-    if (opened < 0) return fail(spool_error());
-    file_.emplace(opened);
-    ::unlink(name.c_str());
+    MUSTER_TRY(Descriptor created, create_spool_file());
+    file_.emplace(std::move(created));
   }
-  for (std::string_view rest = buffer_; !rest.empty();) {
-    const ssize_t count = ::write(file_->fd, rest.data(), rest.size());
-    if (count < 0 && errno != EINTR) return fail(spool_error());
-    if (count > 0) rest.remove_prefix(static_cast<size_t>(count));
-  }
+  MUSTER_TRY_STATUS(write_spool_file(file_->fd, written_, buffer_));
   written_ += buffer_.size();
   buffer_.clear();
   return {};

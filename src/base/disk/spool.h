@@ -14,6 +14,9 @@ namespace muster {
 
 // For large temporary files: TMPDIR, or else /var/tmp if possible, since /tmp is often memory.
 std::string spool_folder();
+// A nameless file there, and a write to it. The errors have the code kDisk.
+Result<Descriptor> create_spool_file();
+Status write_spool_file(int fd, size_t offset, std::string_view bytes);
 
 // Collects bytes that may not fit in memory. Beyond kMemoryBytes they go to a nameless file, which
 // is then mapped. The kernel can evict its pages, and frees it even if the process is killed.

@@ -29,6 +29,7 @@ struct Problem {
   // Any of them is right. One may be a worked solution that ends with "#### 70" or "\boxed{70}".
   std::vector<std::string> targets;
   bool is_array = false;  // The file has the targets as an array, even if there is only one.
+  std::string images{};   // Their markers, which `question` lacks so that no rule reads the digits.
 };
 
 // What a user's file asks for (target_kind.h). The values are those of pb::TargetKind.

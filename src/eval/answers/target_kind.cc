@@ -43,7 +43,7 @@ bool have_same_choices(std::span<const Problem> problems) {
 bool are_labels(std::span<const Problem> problems, bool in_label_column) {
   constexpr size_t kMaxLabelBytes = 200, kShortBytes = 80, kShortWords = 7;
   struct Use {
-    std::string_view target, question;
+    std::string_view target, question, images;
     size_t rows = 0;
     bool is_repeated = false;
   };
@@ -52,9 +52,12 @@ bool are_labels(std::span<const Problem> problems, bool in_label_column) {
     if (problem.targets.size() != 1 || problem.is_array || !problem.choices.empty()) return false;
     const std::string_view target = trimmed(problem.targets[0]);
     if (target.empty() || target.size() > kMaxLabelBytes || has(target, "\n")) return false;
-    Use& use = uses.try_emplace(label_key(target), Use{target, problem.question}).first->second;
+    Use& use = uses.try_emplace(label_key(target), Use{target, problem.question, problem.images})
+                   .first->second;
     // Rows with the same question are its samples.
-    use.is_repeated |= use.rows++ > 0 && (use.question.empty() || use.question != problem.question);
+    use.is_repeated |=
+        use.rows++ > 0 && ((use.question.empty() && use.images.empty()) ||
+                           use.question != problem.question || use.images != problem.images);
   }
   size_t unlike = 0;
   for (const auto& [key, use] : uses) {

@@ -1,0 +1,97 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "eval/images/data_url.h"
+#include "eval/images/files_for_test.h"
+#include "eval/images/image_check.h"
+#include "eval/images/markers.h"
+#include "eval/item.h"
+#include "eval/question_key.h"
+
+namespace muster::eval {
+namespace {
+
+using testing::HasSubstr;
+
+TEST(Images, NoBeginningOfAFilePasses) {
+  for (const std::string& file : {png_for_test(3, 2), jpeg_for_test(3, 2)}) {
+    EXPECT_EQ(check_image(file).value().digest, sha256(file));
+    EXPECT_TRUE(check_image(file + "a phone's video"));
+    for (size_t size = 0; size < file.size(); ++size)
+      EXPECT_FALSE(check_image(file.substr(0, size))) << size;
+  }
+}
+
+TEST(Images, TheEndOfAThumbnailIsNotTheEndOfItsPhoto) {
+  const std::string thumbnail = jpeg_for_test(1, 1), photo = jpeg_for_test(9000, 9000);
+  const std::string start =
+      std::string("\xff\xd8\xff\xe1") + '\0' + static_cast<char>(thumbnail.size() + 2) + thumbnail;
+  EXPECT_THAT(check_image(start).error().message, HasSubstr("cut off"));
+  EXPECT_THAT(check_image(start + photo.substr(2)).error().message, HasSubstr("9000 x 9000"));
+}
+
+TEST(Images, EveryChangedByteOfAPngIsFound) {
+  const std::string file = png_for_test(3, 2);
+  for (size_t at = 0; at < file.size(); ++at) {
+    std::string changed = file;
+    changed[at] ^= 4;
+    EXPECT_FALSE(check_image(changed)) << at;
+  }
+}
+
+TEST(Images, HaveAtMostFortyMegapixels) {
+  for (const auto make :
+       {+[](uint32_t w, uint32_t h) { return png_for_test(w, h); }, jpeg_for_test}) {
+    EXPECT_TRUE(check_image(make(8000, 5000)));
+    EXPECT_FALSE(check_image(make(8000, 5001)));
+    EXPECT_FALSE(check_image(make(0, 5)));
+  }
+  EXPECT_FALSE(check_image(png_for_test(1U << 16, 1U << 16)));  // The product has 33 bits.
+}
+
+TEST(Images, Base64MayHaveLineBreaksAndLackItsPadding) {
+  for (const char* end : {"", "a", "ab"}) {
+    const std::string file = png_for_test(3, 2) + end;
+    std::string text = to_base64(file);
+    EXPECT_EQ(decode_inline_image(to_data_url(file)), file);
+    EXPECT_TRUE(is_inline_image(text));
+    std::erase(text, '=');
+    EXPECT_EQ(decode_inline_image(text.insert(40, "\r\n")), file);
+    EXPECT_FALSE(decode_inline_image(text.insert(30, "!")));
+  }
+  EXPECT_FALSE(is_inline_image(to_base64(std::string(100, 'x'))));
+}
+
+TEST(Images, OnlyAWholeMarkerCounts) {
+  const std::string marker = image_marker(sha256("a")), text = "<image:" + marker + "x" + marker;
+  EXPECT_EQ(replace_image_markers(text, "_"), "<image:_x_");
+  EXPECT_FALSE(find_image_marker(marker.substr(0, marker.size() - 1) + " >"));
+  for (size_t at = 0; at <= text.size(); ++at) {
+    const size_t start = at > 7 && at < 79 ? 7 : at > 80 && at < text.size() ? 80 : at;
+    EXPECT_EQ(outside_image_marker(text, at), start);
+  }
+}
+
+TEST(Images, TellEqualPromptsApart) {
+  const auto item_with = [](std::vector<Image> images) {
+    return Item{
+        .requests = {{.context = "?", .kind = Kind::kGenerate, .images = std::move(images)}}};
+  };
+  const Image a{sha256("a"), 1}, b{sha256("b"), 1};
+  std::set<Digest> digests;
+  std::set<uint64_t> keys;
+  for (const Item& item :
+       {item_with({}), item_with({a}), item_with({b}), item_with({a, b}), item_with({b, a})}) {
+    digests.insert(request_digest(item.requests));
+    digests.insert(sample_digests(item.requests, 2).back());
+    keys.insert(question_key(item, /*has_examples=*/false));
+  }
+  EXPECT_EQ(digests.size(), 10U);
+  EXPECT_EQ(keys.size(), 5U);
+}
+
+}  // namespace
+}  // namespace muster::eval
