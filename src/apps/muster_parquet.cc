@@ -1,4 +1,5 @@
-// muster-parquet FILE: prints the rows of a Parquet file as JSON lines (host/tasks/parquet_rows.h).
+// muster-parquet FILE [--binary]: prints the rows of a Parquet file as JSON lines
+// (host/tasks/parquet_rows.h).
 //
 // It is a separate program because Arrow exports protobuf symbols that clash with gRPC's, and
 // because a process can be held to limits on memory and time.
@@ -121,6 +122,8 @@ std::string without_time_padding(std::string text) {
 // Prints rows, and ends the program when they exceed a limit.
 class RowPrinter {
  public:
+  explicit RowPrinter(bool keeps_binary) : keeps_binary_(keeps_binary) {}
+
   void print(const arrow::StructArray& rows, int64_t index) {
     if (++rows_ > limits::kMaxRows) refuse_above(limits::kMaxRows, "rows");
     line_.clear();
@@ -158,8 +161,18 @@ class RowPrinter {
 
   // Some writers store text without marking it as such.
   void add_binary(std::string_view bytes) {
-    if (!arrow::util::ValidateUTF8(bytes)) return add("null");
-    add_string(bytes);
+    if (arrow::util::ValidateUTF8(bytes)) return add_string(bytes);
+    if (!keeps_binary_) return add("null");
+    add(std::string("{\"") + limits::kBinaryValueKey + "\":[" + std::to_string(binary_bytes_) +
+        "," + std::to_string(bytes.size()) + "]}");
+    binary_bytes_ += std::ssize(bytes);
+    if (binary_bytes_ > limits::kMaxBinaryBytes)
+      refuse_above(limits::kMaxBinaryBytes >> 30, "GiB of binary values");
+    while (!bytes.empty()) {
+      const ssize_t written = ::write(limits::kBinaryFd, bytes.data(), bytes.size());
+      if (written <= 0) refuse(1, "cannot write a temporary file; free some space, or set TMPDIR");
+      bytes.remove_prefix(static_cast<size_t>(written));
+    }
   }
 
   template <typename Real>
@@ -251,23 +264,27 @@ class RowPrinter {
     add_string(scalar.ToString());
   }
 
+  bool keeps_binary_;
   std::string line_;
-  int64_t rows_ = 0, values_ = 0, bytes_ = 0;
+  int64_t rows_ = 0, values_ = 0, bytes_ = 0, binary_bytes_ = 0;
 };
 
-void print_file(const std::string& path) {
+void print_file(const std::string& path, bool keeps_binary) {
   parquet::ArrowReaderProperties properties(/*use_threads=*/false);
   properties.set_pre_buffer(false);
   properties.set_batch_size(kBatchRows);
   parquet::arrow::FileReaderBuilder builder;
-  require(builder.OpenFile(path));
+  // A row group with images can exceed the memory limit, so it is read page by page.
+  parquet::ReaderProperties reading;
+  reading.enable_buffered_stream();
+  require(builder.OpenFile(path, /*memory_map=*/false, reading));
   if (builder.raw_reader()->metadata()->num_rows() > limits::kMaxRows) {
     refuse_above(limits::kMaxRows, "rows");
   }
   const auto file = value_of(builder.properties(properties)->Build());
   const auto batches = value_of(file->GetRecordBatchReader());
   require_valid_names(batches->schema()->fields());
-  RowPrinter printer;
+  RowPrinter printer(keeps_binary);
   while (const auto batch = value_of(batches->Next())) {
     require(batch->ValidateFull());  // Includes the UTF-8 of strings.
     const auto rows = value_of(batch->ToStructArray());
@@ -278,10 +295,11 @@ void print_file(const std::string& path) {
 }  // namespace
 
 int main(int argc, char** argv) try {
-  if (argc != 2) refuse(2, "usage: muster-parquet FILE");
+  const bool keeps_binary = argc == 3 && std::string_view(argv[2]) == limits::kBinaryFlag;
+  if (argc != 2 && !keeps_binary) refuse(2, "usage: muster-parquet FILE [--binary]");
   limit_this_process();
   arrow::util::InitializeUTF8();
-  print_file(argv[1]);
+  print_file(argv[1], keeps_binary);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) refuse(1, "cannot write the rows");
   return 0;
 } catch (const std::bad_alloc&) {

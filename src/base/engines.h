@@ -23,6 +23,9 @@ std::string transformers_engine_conflict();
 // The end of a message about this machine's missing engine: that conflict, or how to install it.
 std::string transformers_engine_advice();
 
+inline constexpr char kInstallImages[] =
+    "install it with './dev install --extras images', or with the wheel's extra [images]";
+
 inline constexpr char kInstallVllmEngine[] =
     "install it with './dev install --extras vllm', or with the wheel's extra [vllm]";
 std::filesystem::path find_vllm_engine();

@@ -12,7 +12,8 @@ struct ModelOption {
     kText,
     kNumber,  // From 0 to 2^31 - 1.
     kBool,
-    kSource,  // A directory or a Hub repository, as a pb::ModelPart.
+    kSource,     // A directory or a Hub repository, as a pb::ModelPart.
+    kProcessor,  // JSON that the client composes; see wire/model/processor.h.
   };
   const char* name;   // In --model_args, as a flag of muster-engine and in the engine protocol.
   const char* field;  // Of pb::ModelOptions. Its pb::Feature has the same name.
@@ -39,6 +40,8 @@ inline constexpr ModelOption kModelOptions[] = {
      "Token that stands for an empty context", "give a token's id as a whole number, such as 0"},
     {"tensor_parallel_size", "tensor_parallel_size", ModelOption::Type::kNumber,
      "Number of GPUs for each copy of the model", "give a number of GPUs, such as 2"},
+    {"processor", "processor", ModelOption::Type::kProcessor,
+     "Settings of the image processor, as JSON"},
 };
 
 }  // namespace muster

@@ -15,6 +15,8 @@ namespace {
 
 bool has_result(uint32_t marks) { return wire::is_settled(marks) || wire::is_failed(marks); }
 
+size_t parts_for(size_t bytes) { return (bytes + wire::kMostPageBytes - 1) / wire::kMostPageBytes; }
+
 }  // namespace
 
 bool is_outage(const Error& error) {
@@ -39,10 +41,16 @@ Result<OpenJob::Room> OpenJob::stage(const wire::StreamedItem& line) {
     item.set_parent(parent->second);
   item = items_.shortened(std::move(item));
   const size_t bytes = page_bytes_ + item.ByteSizeLong() + kFramingBytes;
-  const size_t parts = (bytes + wire::kMostPageBytes - 1) / wire::kMostPageBytes;
+  const size_t parts = parts_for(bytes);
   if (has_staged() && (parts > 1 || std::cmp_equal(page_.items_size(), wire::kMostPageItems)))
     return Room::kPageFull;
-  if (!items_.has_room_for(item) || sent_parts_ + parts > wire::kMaxAppendedPages) {
+  eval::ImageMap images = staged_images_;
+  for (const auto& image : line.images) {
+    if (!sent_images_.contains(image.first)) images.insert(image);
+  }
+  size_t image_parts = 0;
+  for (const auto& [digest, image] : images) image_parts += parts_for(image.size);
+  if (!items_.has_room_for(item) || sent_parts_ + parts + image_parts > wire::kMaxAppendedPages) {
     if (items_.size() == 0) return fail(Code::kDataLoss, "the item is too large for an open job");
     return has_staged() ? Room::kPageFull : Room::kJobFull;
   }
@@ -51,26 +59,32 @@ Result<OpenJob::Room> OpenJob::stage(const wire::StreamedItem& line) {
   numbers_[line.index] = number;
   *page_.add_items() = std::move(item);
   page_bytes_ = bytes;
+  staged_images_ = std::move(images);
   const std::lock_guard lock(mutex_);
-  unanswered_[number] = {line.index, line.task, line.doc_id, line.parent, pb::PageItem()};
+  unanswered_[number] = {line.index,  line.task,      line.doc_id,
+                         line.parent, pb::PageItem(), line.images};
   return Room::kStaged;
 }
 
 Status OpenJob::send() {
   wire::PageWriter writer;
   MUSTER_TRY(const pb::PageRef ref, writer.add(page_.SerializeAsString(), page_.items_size()));
+  pb::Append append = empty_append();
+  append.set_first(static_cast<uint32_t>(items_.size()) - ref.items());
+  *append.mutable_page() = wire::to_appended_page(ref);
+  for (const auto& [digest, image] : staged_images_) {
+    MUSTER_TRY(*append.mutable_page()->add_images(), writer.add(image));
+  }
   MUSTER_TRY(const wire::PackedJob packed, writer.finish());
   for (const wire::PackedPage& part : packed.pages) {
     pb::PutPage put;
     put.set_digest(part.digest);
-    put.set_packed(std::string(part.packed));
+    MUSTER_TRY(*put.mutable_packed(), part.read());
     MUSTER_TRY_STATUS(pool_.put_page(put));
   }
-  pb::Append append = empty_append();
-  append.set_first(static_cast<uint32_t>(items_.size()) - ref.items());
-  *append.mutable_page() = wire::to_appended_page(ref);
   MUSTER_TRY_STATUS(pool_.append(append));
   sent_parts_ += packed.pages.size();
+  for (const auto& image : std::exchange(staged_images_, {})) sent_images_.insert(image.first);
   page_.Clear();
   page_bytes_ = 0;
   return {};
@@ -81,6 +95,7 @@ std::vector<wire::StreamedItem> OpenJob::unstage() {
   std::vector<wire::StreamedItem> lines = take_from(first);
   for (const wire::StreamedItem& line : lines) numbers_.erase(line.index);
   items_.truncate(first);
+  staged_images_.clear();
   page_.Clear();
   page_bytes_ = 0;
   return lines;

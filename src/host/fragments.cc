@@ -7,6 +7,7 @@
 #include "wire/bounds.h"
 #include "wire/job_limits.h"
 #include "wire/lease_id.h"
+#include "wire/pages/item_requests.h"
 #include "wire/records/run_key.h"
 
 namespace muster::host {
@@ -14,8 +15,10 @@ namespace {
 
 bool has_large_prompt(const pb::ItemRequests& item) {
   size_t bytes = 0;
-  for (const pb::Request& request : item.requests())
-    bytes += request.context().size() + request.continuation().size();
+  for (const pb::Request& request : item.requests()) {
+    bytes += request.context().size() + request.continuation().size() +
+             eval::image_bytes(wire::images_of(request));
+  }
   return bytes > wire::kMaxOrdinaryItemBytes;
 }
 

@@ -92,6 +92,8 @@ struct ScoreItem {
   uint64_t id = 0;
   pb::ItemRequests
       requests;  // As granted, with its digest and drafts (wire/pages/item_requests.h).
+  // The files of its grant, by their SHA-256. Null if there are none.
+  std::shared_ptr<const std::map<std::string, std::string>> images{};
 };
 // Score these items with the loaded model, in addition to those that were requested before. Each is
 // answered by its own ItemScored, in any order.

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/model_options.h"
 #include "base/printable.h"
+#include "eval/images/image.h"
 #include "wire/generation_limits.h"
 #include "wire/job_limits.h"
 #include "wire/job_options.h"
@@ -79,6 +80,8 @@ const std::vector<Bound> kListedBounds = {
     name("Settled.model_digest"),
     {"Request.context", kPrompt},
     {"Request.continuation", kPrompt},
+    list("Request.images", eval::kMaxItemImages),
+    binary("ImageRef.digest"),
     binary("ItemRequests.digest"),
     list("ItemRequests.requests", kRequests),
     list("ItemRequests.drafts", kDrafts),
@@ -144,6 +147,7 @@ const std::vector<Bound> kListedBounds = {
     name("ModelPart.commit"),
     {"ModelPart.revision", kClass},
     name("ModelOptions.dtype"),
+    {"ModelOptions.processor", kMaxProcessorBytes},
     {"SharedFile.name", kModel},
     name("SharedFile.digest"),
     list("SharedWeights.files", kSharedFiles),
@@ -368,6 +372,9 @@ const std::vector<Bound> kListedBounds = {
     name("Append.job"),
     binary("AppendedPage.digest"),
     {"AppendedPage.more_parts", kBinary, kItems},
+    list("AppendedPage.images", kMaxAppendedPages),
+    binary("StoredImage.digest"),
+    {"StoredImage.parts", kBinary, kItems},
     list("Appended.pages", kMaxAppendedPages),
     list("JobRow.appended", kMaxAppendedPages),
     list("JobUpdate.committed_items", kMaxOpenJobItems),
@@ -435,6 +442,7 @@ const std::vector<Bound> kListedBounds = {
     text("Ready.fallback"),
     list("HeldLease.items", kMostLeaseItems),
     list("Grant.items", kMostLeaseItems),
+    {"Grant.images", eval::kMaxImageBytes, kMostLeaseItems* eval::kMaxItemImages},
     binary("Grant.batch_key"),
     list("Progress.more_leases", kMaxLeasesOfWorker),
     list("Withdraw.items", kMostLeaseItems),

@@ -18,6 +18,7 @@ constexpr size_t kMaxJobBytes = size_t{16} << 30;  // Of all stored items. Sampl
 constexpr size_t kMaxUnpackedItemBytes = 128U << 20, kMaxUnpackedJobBytes = size_t{64} << 30;
 constexpr size_t kMaxManifestBytes = 32U << 20;
 constexpr size_t kMaxTemplateFilesBytes = 128U << 10;  // pb::LmEvalOptions::template_files.
+constexpr size_t kMaxProcessorBytes = 16U << 10;       // pb::ModelOptions::processor.
 // Of an open job. Its row lists every page, and is committed again with each. Each part of a large
 // page counts as a page. Its readers keep the stored bytes in memory.
 constexpr size_t kMaxOpenJobItems = 16'384, kMaxAppendedPages = 2048;

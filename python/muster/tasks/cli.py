@@ -28,7 +28,7 @@ def main() -> int:
         order = wait_for_step()
         return run(*order) if order else 0
     parser = argparse.ArgumentParser("muster-lm-eval", description="Builds and scores lm-eval's tasks for muster.")
-    parser.add_argument("step", choices=("list", "resolve", "build", "score", "render", "math"))
+    parser.add_argument("step", choices=("list", "resolve", "build", "score", "render", "processor", "math"))
     parser.add_argument("folder", type=Path, help="holds request.json and receives reply.json")
     arguments = parser.parse_args()
     if not arguments.folder.is_dir():

@@ -10,6 +10,7 @@ from typing import Any
 import lm_eval
 
 from muster.chat.dependencies import dependencies
+from muster.chat.processor_files import find_processor_files
 from muster.chat.tasks import CHAT_FOLDER
 from muster.chat.tokens import control_tokens
 from muster.tasks.request import Request
@@ -71,10 +72,18 @@ def _render(request: Request, folder: Path, scratch: Path) -> Reply:
     return reply
 
 
+def _processor(request: Request, folder: Path, scratch: Path) -> Reply:
+    model, tokenizer = (TokenizerFiles(source, request.stock_only) for source in (request.model, request.tokenizer))
+    if not (files := find_processor_files(model.settings_in, tokenizer.settings_in)):
+        model.check_complete("image processor")
+    return {"version": lm_eval.__version__, "files": files, "depends_on": dependencies.paths()}
+
+
 STEPS: dict[str, Callable[[Request, Path, Path], Reply]] = {
     "list": _list,
     "resolve": _resolve,
     "build": _build,
     "score": _score,
     "render": _render,
+    "processor": _processor,
 }

@@ -53,11 +53,15 @@ class TokenizerFiles:
         file = "chat_template.jinja" if name == "default" else f"additional_chat_templates/{name}.jinja"
         return self._text(file) or _template_in(self._settings.get("chat_template"), name)
 
-    def check_complete(self) -> None:
+    def settings_in(self, file: str) -> dict[str, Any]:
+        """Empty if there is no such file."""
+        return self._object(file)
+
+    def check_complete(self, wanted: str = "chat template") -> None:
         """Fails if a file that was looked for may be missing only because of offline mode."""
         if self._uncached:
             file, name = self._uncached[0], self._source.name
-            message = f"{name} has no chat template in the Hugging Face cache; unset HF_HUB_OFFLINE to look for {file}"
+            message = f"{name} has no {wanted} in the Hugging Face cache; unset HF_HUB_OFFLINE to look for {file}"
             raise TaskError(Code.NOT_FOUND, message, needs_client=True)
 
     def special_tokens(self) -> dict[str, str | None]:

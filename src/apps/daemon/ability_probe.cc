@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/byte_size.h"
@@ -13,6 +14,7 @@
 #include "engine/cores/usable_memory.h"
 #include "wire/bounds.h"
 #include "wire/model/capabilities.h"
+#include "wire/model/processor.h"
 #include "wire/model/quantization_packages.h"
 
 namespace muster::apps {
@@ -107,8 +109,9 @@ Result<AbilityProbe> AbilityProbe::create(const WorkerOptions& options) {
         continue;
       }
     } else if (!spec.is_native()) {
-      const auto packages =
-          client::installed_packages(spec.find_program(), wire::quantization_packages());
+      std::set<std::string> optional = wire::quantization_packages();
+      optional.insert(std::begin(wire::kImagePackages), std::end(wire::kImagePackages));
+      const auto packages = client::installed_packages(spec.find_program(), optional);
       offer.mutable_packages()->Assign(packages.begin(), packages.end());
     }
     probe.engines_.push_back(

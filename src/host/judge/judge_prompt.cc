@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/lower_case.h"
+#include "eval/images/markers.h"
 
 namespace muster::host {
 namespace {
@@ -205,9 +206,10 @@ std::string judge_question(const std::string& rubric, const Json& shown, const S
   const eval::answers::Problem& problem = *sample.problem;
   std::string text = rubric.empty() ? "" : judge_field("Rubric", rubric);
   if (shown.is_array() && !shown.empty()) {
-    text += shown_fields(shown);
-  } else if (!problem.question.empty()) {
-    text += judge_field("Question", problem.question);
+    text += eval::replace_image_markers(shown_fields(shown), eval::kImageLabel);
+  } else if (!problem.question.empty() || !problem.images.empty()) {
+    text += judge_field("Question", eval::replace_image_markers(problem.images, eval::kImageLabel) +
+                                        problem.question);
   }
   for (size_t i = 0; i < problem.choices.size(); ++i) {
     const std::string name =

@@ -97,6 +97,9 @@ std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem>
   size_t bytes = 0, messages = 0, in_part = 0;
   for (const auto& [task, item] : items) {
     if (bytes >= kRenderBatchBytes || messages >= kRenderBatchMessages) break;
+    // A template gets other messages if they may have images, and may even be another one.
+    if (task->has_images() != items.front().task->has_images()) break;
+    if (task->has_images()) request["has_images"] = true;
     if (tasks.empty() || tasks.back() != task) {
       tasks.push_back(task);
       request["parts"].push_back({{"generates", task->scoring.output == eval::Output::kGenerate}});
@@ -139,6 +142,9 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
     return fail(
         Code::kUnsupported,
         std::string("muster's Python package is too old for tool calls; ") + kInstallLmEval);
+  if (request.contains("has_images") && get_or_null(reply, "takes_images") != true)
+    return fail(Code::kUnsupported,
+                std::string("muster's Python package is too old for images; ") + kInstallLmEval);
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
@@ -255,6 +261,19 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
   if (const uint32_t length = job.model().options().max_length()) context_length = length;
   for (eval::TaskData& task : tasks) raise_chat_token_limit(context_length, task);
   return {};
+}
+
+Result<Json> read_processor_files(const LmEvalSettings& settings, pb::JobRow job) {
+  // The step gets the model's own files only with a template.
+  *job.mutable_request()->mutable_lm_eval() = {};
+  job.mutable_request()->mutable_lm_eval()->set_apply_chat_template(true);
+  MUSTER_TRY(const Json all, step_request(settings, job));
+  Json request;
+  for (const char* key : {"model", "tokenizer"}) {
+    if (all.contains(key)) request[key] = all[key];
+  }
+  MUSTER_TRY(const Json reply, run_cached_step(settings, "processor", request));
+  return get_or_null(reply, "files");
 }
 
 Result<Json> describe_chat_template(const LmEvalSettings& settings, const pb::JobRow& job) {

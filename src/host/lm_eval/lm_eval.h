@@ -44,4 +44,7 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
 // think_end (docs/internals/task-protocol.md). An older Python package omits these two.
 Result<Json> describe_chat_template(const LmEvalSettings& settings, const pb::JobRow& job);
 
+// The `files` of wire/model/processor.h for the job's model. Empty if it cannot read images.
+Result<Json> read_processor_files(const LmEvalSettings& settings, pb::JobRow job);
+
 }  // namespace muster::host

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "eval/files/table.h"
+#include "eval/images/markers.h"
+#include "eval/text.h"
 #include "eval/values/list_literal.h"
 
 namespace muster::host {
@@ -23,7 +25,10 @@ std::string question_in(const Json& doc, std::string_view prompt) {
       break;
     }
   }
-  return std::string(prompt.substr(prompt.size() - std::min(prompt.size(), kMaxQuestionBytes)));
+  const std::string text = eval::find_image_marker(prompt)
+                               ? eval::strip(eval::replace_image_markers(prompt, ""))
+                               : std::string(prompt);
+  return text.substr(text.size() - std::min(text.size(), kMaxQuestionBytes));
 }
 
 std::vector<std::string> choices_in(const Json& doc) {
@@ -56,6 +61,7 @@ eval::answers::Problem problem_of(const Json& doc, const std::string& target,
   eval::answers::Problem problem{.question = question_in(doc, prompt),
                                  .choices = choices_in(doc),
                                  .targets = is_text ? std::vector{target} : targets_in(target)};
+  problem.images = eval::markers_of_document(doc);
   problem.is_array = !problem.targets.empty() && problem.targets[0] != target;
   return problem;
 }

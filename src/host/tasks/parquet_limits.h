@@ -15,6 +15,12 @@ inline constexpr int64_t kMaxMemoryBytes = int64_t{768} << 20;
 inline constexpr int kMaxCpuSeconds = 20;
 inline constexpr int kMaxSeconds = 120;
 
+// With this flag after the file, binary values go to this descriptor
+// (eval/files/images/image_cells.h).
+inline constexpr char kBinaryFlag[] = "--binary", kBinaryValueKey[] = "muster_binary";
+inline constexpr int kBinaryFd = 3;
+inline constexpr int64_t kMaxBinaryBytes = int64_t{16} << 30;
+
 // Exit codes. The reason is one line on stderr.
 inline constexpr int kInvalidFile = 65;
 inline constexpr int kOverLimit = 78;

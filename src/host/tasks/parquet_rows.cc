@@ -16,12 +16,19 @@ namespace muster::host {
 namespace {
 
 // Runs muster-parquet to its end. The program limits its own time.
-Result<ChildOutput> run_parquet_program(const Path& file, const Descriptor& out) {
+Result<ChildOutput> run_parquet_program(const Path& file, const Descriptor& out,
+                                        BlobFile* binary_values) {
   // In its own process group, it survives the Ctrl-C that makes a coordinator drain.
-  auto ended = run_child({.arguments = {engine_program().replace_filename("muster-parquet"), file},
-                          .descriptors = {{STDOUT_FILENO, out.fd}},
-                          .group = ProcessGroup::kOwn,
-                          .inherits_signals = true});
+  ChildOptions child{.arguments = {engine_program().replace_filename("muster-parquet"), file},
+                     .descriptors = {{STDOUT_FILENO, out.fd}},
+                     .group = ProcessGroup::kOwn,
+                     .inherits_signals = true};
+  if (binary_values != nullptr) {
+    MUSTER_TRY(const int fd, binary_values->descriptor());
+    child.arguments.emplace_back(parquet_limits::kBinaryFlag);
+    child.descriptors.insert(child.descriptors.end(), {parquet_limits::kBinaryFd, fd});
+  }
+  auto ended = run_child(child);
   if (ended) return ended;
   if (ended.error().code == Code::kNotFound) {
     return fail(Code::kUnsupported,
@@ -65,7 +72,7 @@ Path descriptor_path(const Descriptor& file) { return "/proc/self/fd/" + std::to
 
 }  // namespace
 
-Result<std::vector<Json>> read_parquet(const Path& path) {
+Result<std::vector<Json>> read_parquet(const Path& path, BlobFile* binary_values) {
   std::error_code error;
   if (!std::filesystem::exists(path, error)) return fail(Code::kNotFound, "no such file");
   if (!std::filesystem::is_regular_file(path, error)) {
@@ -75,7 +82,7 @@ Result<std::vector<Json>> read_parquet(const Path& path) {
   // Nothing is parsed until the whole file has proved to be within the limits.
   const Descriptor out(::memfd_create("rows", MFD_CLOEXEC));
   if (out.fd < 0) return fail(Code::kFailed, std::string("memfd_create: ") + std::strerror(errno));
-  MUSTER_TRY(const ChildOutput ended, run_parquet_program(path, out));
+  MUSTER_TRY(const ChildOutput ended, run_parquet_program(path, out, binary_values));
   if (!ended.exit.succeeded()) return fail(parquet_error(ended.exit, ended.err));
   MUSTER_TRY(const MappedFile lines, MappedFile::open(descriptor_path(out)));
   return parse_row_lines(lines.bytes());

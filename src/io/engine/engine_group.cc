@@ -34,7 +34,10 @@ bool cannot_generate(const Json& ready) {
 
 std::string first_prompt(const roles::ScoreItem& item) {
   const auto requests = wire::unpack_requests(item.requests.requests());
-  return requests.empty() ? "" : requests.front().context;
+  if (requests.empty()) return "";
+  // The questions on one image belong to one engine, which then encodes it once.
+  const std::vector<eval::Image>& images = requests.front().images;
+  return images.empty() ? requests.front().context : images.back().digest.hex();
 }
 
 // 0 if the message lacks it.
@@ -306,14 +309,13 @@ void EngineGroup::send_changes(Copy& copy) {
   std::map<uint64_t, Json> by_lease;
   for (auto& [id, pending] : copy.items) {
     if (std::exchange(pending.is_sent, true)) continue;
-    by_lease[pending.lease].push_back(item_message(pending.item));
+    add_to_score_message(pending.item, by_lease[pending.lease]);
     for (const pb::Request& request : pending.item.requests.requests()) {
       if (tight_room_ == 0 && request.generation().max_tokens() >= copy.room_tokens)
         tight_room_ = copy.room_tokens;
     }
   }
-  for (auto& [lease, items] : by_lease)
-    copy.child->send({{"type", "score"}, {"items", std::move(items)}});
+  for (const auto& [lease, message] : by_lease) copy.child->send(message);
 }
 
 // Answers that follow each other closely share one wake-up and one check of the model's files,

@@ -50,6 +50,7 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
                {"end_tokens", settings.end_tokens},
                {"noise_seed", noise_seed_of(item)},
                {"drafts", Json::array()}};
+  for (const eval::Image& image : request.images) message["images"].push_back(image.digest.hex());
   if (!settings.suppressed_tokens.empty())
     message["suppressed_tokens"] = settings.suppressed_tokens;
   if (!settings.think_end.empty()) message["think_end"] = settings.think_end;
@@ -57,6 +58,9 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
   if (settings.do_sample) message["do_sample"] = *settings.do_sample;
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
     setting.write(settings, message);
+  // Only the engine knows how many tokens the images take, so no client can leave room for the
+  // text.
+  if (!request.images.empty()) message["fit_context"] = true;
   if (settings.max_tokens > wire::kSegmentTokens) {
     message["fit_context"] = true;
     message["segment_tokens"] = wire::kSegmentTokens;
@@ -187,6 +191,20 @@ Json item_message(const roles::ScoreItem& item) {
     }
   }
   return {{"id", item.id}, {"requests", std::move(requests)}};
+}
+
+void add_to_score_message(const roles::ScoreItem& item, Json& message) {
+  message["type"] = "score";
+  message["items"].push_back(item_message(item));
+  if (item.images == nullptr) return;
+  for (const pb::Request& request : item.requests.requests()) {
+    for (const pb::ImageRef& ref : request.images()) {
+      const auto file = item.images->find(ref.digest());
+      const std::string key = to_hex(ref.digest());
+      if (file == item.images->end() || get_or_null(message, "images").contains(key)) continue;
+      message["images"][key] = Json::binary({file->second.begin(), file->second.end()});
+    }
+  }
 }
 
 Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& item) {

@@ -21,6 +21,8 @@ Json load_message(const pb::ModelPin& pin, const ModelFolders& folders);
 
 // One element of a `score` message's items.
 Json item_message(const roles::ScoreItem& item);
+// Adds the item and its images to a `score` message, which may still be null.
+void add_to_score_message(const roles::ScoreItem& item, Json& message);
 
 // The scores in a `scores` message. kFailed unless it has one valid result for each request.
 Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& item);

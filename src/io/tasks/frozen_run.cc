@@ -12,8 +12,10 @@
 #include "io/tasks/find_reusable.h"
 #include "io/unix_time.h"
 #include "wire/pages/item_spool.h"
+#include "wire/pages/manifest.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
+#include "wire/pages/stored_images.h"
 #include "wire/route.h"
 
 namespace muster::io {
@@ -55,7 +57,17 @@ Status check_upload_matches(const pb::JobRequest& request, const roles::FrozenTa
 }
 
 Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& server) {
-  return wire::unpack_pages(wire::manifest_of(row), run_page_reader(row, server));
+  const wire::PageReader read = run_page_reader(row, server);
+  MUSTER_TRY(roles::FrozenTasks tasks, wire::unpack_pages(wire::manifest_of(row), read));
+  if (row.model().options().processor().empty()) return tasks;
+  MUSTER_TRY(const pb::Manifest manifest, wire::read_manifest(wire::manifest_of(row), read));
+  wire::ImageDownloads images;
+  for (const pb::ManifestTask& entry : manifest.tasks())
+    MUSTER_TRY_STATUS(images.add(entry.images(), read));
+  for (eval::TaskData& task : tasks) {
+    MUSTER_TRY(task.items, images.attach_to(task.items));
+  }
+  return tasks;
 }
 
 Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& data,
@@ -134,6 +146,8 @@ std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_ev
   pb::JobRow key;
   key.set_manifest(wire::manifest_of(row));
   key.set_researcher(wire::page_owner(row));
+  if (!row.model().options().processor().empty())  // Only such a job loads the images.
+    key.mutable_model()->add_features(pb::FEATURE_PROCESSOR);
   if (!wire::manifest_of(row).empty()) return key.SerializeAsString();
   pb::JobRequest& request = *key.mutable_request() = row.request();
   request.clear_model();
@@ -158,6 +172,13 @@ wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server) {
     MUSTER_TRY(pb::GetPageReply reply, retried_unless_final(server.get(asked)));
     return std::move(*reply.mutable_packed());
   };
+}
+
+Status check_takes_images(const pb::ModelPin& model, const eval::ItemList& items) {
+  const auto has_images = [](const eval::ItemFacts& item) { return item.images > 0; };
+  if (!model.options().processor().empty() || std::ranges::none_of(*items.facts(), has_images))
+    return {};
+  return fail(Code::kUnsupported, "a request has images, but the job was not made for images");
 }
 
 bool needs_data_sets(const pb::JobRow& row) {
@@ -187,6 +208,8 @@ Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, P
   for (eval::TaskData& task : own->tasks)
     eval::apply_unawaited_think_end(row.request().think_end_token(), task.items);
   const std::vector<Digest> digests = digest_items(own->tasks);
+  for (const eval::TaskData& task : own->tasks)
+    MUSTER_TRY_STATUS(check_takes_images(row.model(), task.items));
   roles::RequestsFrozen frozen{.run = command.run,
                                .tasks = std::shared_ptr<const roles::FrozenTasks>(own, &own->tasks),
                                .manifest = has_pages ? row.manifest() : loaded->pages.manifest,

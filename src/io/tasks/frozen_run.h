@@ -16,6 +16,10 @@ std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_ev
 // Reads a run's pages; both arguments outlive it. kTryLater: the failure is not the job's fault.
 wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server);
 
+// kUnsupported if an item has images and the job lacks the option `processor`. Only that option
+// keeps a job from the engines that would ignore its images.
+Status check_takes_images(const pb::ModelPin& model, const eval::ItemList& items);
+
 // Whether freeze_run() reads data sets, which may mean a long download.
 bool needs_data_sets(const pb::JobRow& row);
 

@@ -9,6 +9,7 @@
 #include "io/tasks/page_server.h"
 #include "roles/role.h"
 #include "wire/pages/appended_items.h"
+#include "wire/pages/stored_images.h"
 
 namespace muster::io {
 
@@ -21,10 +22,15 @@ class OpenRuns {
   Result<roles::AppendedRead> read(const roles::ReadAppended& command, PageServer& server);
 
  private:
-  Result<std::shared_ptr<wire::AppendedItems>> items_before(const pb::JobKey& run, size_t count);
+  struct Stored {
+    wire::AppendedItems items;
+    wire::ImageDownloads images;
+  };
+
+  Result<std::shared_ptr<Stored>> items_before(const pb::JobKey& run, size_t count);
 
   std::mutex mutex_;
-  std::map<std::string, std::weak_ptr<wire::AppendedItems>> items_;  // By serialized pb::JobKey.
+  std::map<std::string, std::weak_ptr<Stored>> items_;  // By serialized pb::JobKey.
 };
 
 }  // namespace muster::io

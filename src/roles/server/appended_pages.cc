@@ -19,6 +19,8 @@ Status check_appended_page(const pb::AppendedPage& page) {
   const auto is_digest = [](const std::string& part) {
     return Digest::from_bytes(part).has_value();
   };
+  if (!std::all_of(page.images().begin(), page.images().end(), wire::is_valid_image))
+    return fail(Code::kInvalidArgument, "an image needs a digest and at most 16 parts");
   if (page.items() >= 1 && page.items() <= wire::kMostPageItems &&
       parts.size() <= wire::kMaxPageParts && std::ranges::all_of(parts, is_digest))
     return {};
@@ -44,8 +46,8 @@ Status check_next_page(const pb::JobRow& run, const pb::Append& append) {
                                             " items, so a new page cannot begin with item " +
                                             std::to_string(append.first()));
   }
-  size_t parts = 1 + append.page().more_parts_size();
-  for (const pb::AppendedPage& page : run.appended()) parts += 1 + page.more_parts_size();
+  size_t parts = wire::parts_of(append.page()).size();
+  for (const pb::AppendedPage& page : run.appended()) parts += wire::parts_of(page).size();
   if (items + append.page().items() <= wire::kMaxOpenJobItems && parts <= wire::kMaxAppendedPages)
     return {};
   return fail(Code::kFailed,

@@ -389,6 +389,11 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   effects.detail("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
                      (lease.items.size() == 1 ? " item" : " items"),
                  {.job = lease.key.job(), .lease = name_of(id)});
+  if (!grant.images().empty()) {
+    std::map<std::string, std::string> files;
+    for (const std::string& file : grant.images()) files.emplace(sha256(file).view(), file);
+    lease.images = std::make_shared<const decltype(files)>(std::move(files));
+  }
   lease.is_urgent = grant.is_urgent();
   joins_progress_ = grant.reads_more_leases();
   leases_.emplace(id, std::move(lease));
@@ -475,7 +480,7 @@ void Worker::score_next(Effects& effects) {
     in_engine_.push_back(id);
     ScoreItems score;
     for (const auto& [item_id, item] : lease.items) {
-      score.items.push_back({item_id, item});
+      score.items.push_back({item_id, item, lease.images});
       lease_of_item_.emplace(item_id, id);
     }
     effects.run.push_back(std::move(score));

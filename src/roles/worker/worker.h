@@ -69,6 +69,7 @@ class Worker final : public Role {
     bool is_urgent = false;  // As in pb::Grant.
     Instant
         renewed{};  // By its last answer, or later while its answers wait for the storage nodes.
+    decltype(ScoreItem::images) images{};
   };
 
   [[nodiscard]] size_t scoring_leases_in_engine() const;

@@ -65,6 +65,7 @@ bool has_engine_feature(const EngineSpec& engine, int feature) {
   if (feature >= pb::FEATURE_PAGES) return false;
   if (feature == pb::FEATURE_PACKED) return engine.runs_packed;
   if (engine.is_native()) return is_native_feature(feature);
+  if (feature == pb::FEATURE_PROCESSOR) return !engine.runs_packed && !engine.is_for_generation;
   if (engine.runs_packed) {
     return feature != pb::FEATURE_PICKLE && feature != pb::FEATURE_ADAPTER &&
            feature != pb::FEATURE_TOKENIZER && feature != pb::FEATURE_TENSOR_PARALLEL_SIZE;

@@ -6,6 +6,7 @@
 
 #include "base/byte_size.h"
 #include "compat/pins.h"
+#include "wire/model/processor.h"
 
 namespace muster::wire {
 namespace {
@@ -43,6 +44,14 @@ Status refuse_needs(const pb::Engine& engine, const Needs& needs, const pb::Mode
   return fail(Code::kUnsupported, std::string("needs the ") + kFallbackEngine.name +
                                       " engine, because " + why + "; " +
                                       kFallbackEngine.install_advice);
+}
+
+bool reads_images(const pb::Engine& engine) {
+  const auto& installed = engine.packages();
+  return supports(engine.capabilities(), needs_of(pb::FEATURE_PROCESSOR)) &&
+         std::ranges::all_of(kImagePackages, [&](const char* package) {
+           return std::find(installed.begin(), installed.end(), package) != installed.end();
+         });
 }
 
 bool packs_weights(const pb::Engine& engine, const pb::ModelPin& model) {
@@ -180,6 +189,10 @@ const google::protobuf::RepeatedPtrField<pb::Engine>& offers_for(const pb::Abili
 
 Status can_run(const pb::Engine& engine, const pb::ModelPin& model) {
   const Needs needs = needs_of(model);
+  if (needs.features[pb::FEATURE_PROCESSOR] && !reads_images(engine)) {
+    return fail(Code::kUnsupported,
+                std::string("lacks the extra that reads images; ") + kInstallImages);
+  }
   if (!supports(engine.capabilities(), needs)) return refuse_needs(engine, needs, model);
   MUSTER_TRY_STATUS(check_packages(engine, model));
   return check_memory_suffices(engine, model);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "wire/model/processor.h"
 
 namespace muster::wire {
 namespace {
@@ -24,6 +25,7 @@ OptionValue value_of(const ModelOption& option, const pb::ModelOptions& options)
   const auto* field = field_of(option);
   switch (option.type) {
     case ModelOption::Type::kText:
+    case ModelOption::Type::kProcessor:
       return {&option, reflection->GetString(options, field)};
     case ModelOption::Type::kNumber:
       return {&option, reflection->GetUInt32(options, field)};
@@ -64,11 +66,24 @@ std::vector<OptionValue> option_values(const pb::ModelOptions& options) {
   return values;
 }
 
+std::vector<OptionValue> typed_option_values(const pb::ModelOptions& options) {
+  static constexpr ModelOption kChanges{kProcessorArgs, "processor", ModelOption::Type::kText, ""};
+  std::vector<OptionValue> values = option_values(options);
+  if (options.processor().empty()) return values;
+  std::erase_if(values, [](const OptionValue& entry) {
+    return entry.option->type == ModelOption::Type::kProcessor;
+  });
+  if (Json args = processor_args(options); !args.empty())
+    values.push_back({&kChanges, std::move(args)});
+  return values;
+}
+
 void set_option(const ModelOption& option, const Json& value, pb::ModelOptions& options) {
   const auto* reflection = pb::ModelOptions::GetReflection();
   const auto* field = field_of(option);
   switch (option.type) {
     case ModelOption::Type::kText:
+    case ModelOption::Type::kProcessor:
       return reflection->SetString(&options, field, value.get<std::string>());
     case ModelOption::Type::kNumber:
       return reflection->SetUInt32(&options, field, value.get<uint32_t>());

@@ -24,6 +24,9 @@ struct OptionValue {
 // The options that are set, in the table's order.
 std::vector<OptionValue> option_values(const pb::ModelOptions& options);
 
+// The same as --model_args would have them, which is with only the user's changes to the processor.
+std::vector<OptionValue> typed_option_values(const pb::ModelOptions& options);
+
 // `value` has the option's type. A source takes its name.
 void set_option(const ModelOption& option, const Json& value, pb::ModelOptions& options);
 

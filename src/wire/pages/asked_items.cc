@@ -1,6 +1,7 @@
 #include "wire/pages/asked_items.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -9,8 +10,11 @@
 #include "base/printable.h"
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
+#include "eval/images/data_url.h"
+#include "eval/images/image_check.h"
 #include "wire/json_fields.h"
 #include "wire/pages/item_requests.h"
+#include "wire/pages/stored_images.h"
 
 namespace muster::wire {
 namespace {
@@ -99,10 +103,30 @@ Status read_asked_rolling(const Json& json, pb::Request& out) {
   return {};
 }
 
-Status read_asked_generate(const Json& json, pb::Request& out) {
+// Takes each checked image with its file.
+using ImageKeeper = std::function<Status(eval::Image image, std::string bytes)>;
+
+Status read_asked_images(const Json& urls, const ImageKeeper& keep, pb::Request& out) {
+  const auto is_data_url = [](const Json& url) {
+    return url.is_string() && url.get_ref<const std::string&>().starts_with("data:");
+  };
+  if (urls.is_null()) return {};
+  if (!urls.is_array() || !std::all_of(urls.begin(), urls.end(), is_data_url))
+    return fail(Code::kDataLoss, "images must be a list of data URLs");
+  for (const Json& url : urls) {
+    auto bytes = eval::decode_inline_image(url.get_ref<const std::string&>());
+    const auto image = bytes.and_then(eval::check_image);
+    if (!image) return fail(image.error().in("image " + std::to_string(out.images_size() + 1)));
+    *out.add_images() = to_message(*image);
+    MUSTER_TRY_STATUS(keep(*image, *std::move(bytes)));
+  }
+  return {};
+}
+
+Status read_asked_generate(const Json& json, const ImageKeeper& keep, pb::Request& out) {
   std::vector<std::string_view> keys = {
-      "kind", "context", "until",           "max_tokens",      "do_sample",
-      "seed", "repeat",  "suppress_tokens", "think_end_token", "end_tokens"};
+      "kind",   "context",         "until",           "max_tokens", "do_sample", "seed",
+      "repeat", "suppress_tokens", "think_end_token", "end_tokens", "images"};
   for (const auto& setting : eval::kGenerationSettings) keys.emplace_back(setting.name);
   const bool may_sample = get_or_null(json, "do_sample") != false;
   for (const ForeignSetting& foreign : kForeignSettings) {
@@ -115,14 +139,15 @@ Status read_asked_generate(const Json& json, pb::Request& out) {
   MUSTER_TRY(*out.mutable_context(), get_string(json, "context"));
   MUSTER_TRY(const eval::Generation generation, read_asked_generation(json));
   *out.mutable_generation() = to_message(generation);
-  return {};
+  return read_asked_images(get_or_null(json, "images"), keep, out);
 }
 
-Status read_asked_request(const Json& json, std::optional<std::string>& context, pb::Request& out) {
+Status read_asked_request(const Json& json, std::optional<std::string>& context,
+                          const ImageKeeper& keep, pb::Request& out) {
   const std::string kind = get_string(json, "kind").value_or("");
   if (kind == "loglikelihood") return read_asked_loglikelihood(json, context, out);
   if (kind == "loglikelihood_rolling") return read_asked_rolling(json, out);
-  if (kind == "generate_until") return read_asked_generate(json, out);
+  if (kind == "generate_until") return read_asked_generate(json, keep, out);
   return fail(Code::kDataLoss,
               "kind must be loglikelihood, loglikelihood_rolling or generate_until");
 }
@@ -150,7 +175,8 @@ Status read_asked_display(const Json& json, bool is_streamed, pb::PageItem& item
 }
 
 // The item stays in its packed form until it is checked, because unpacking copies contexts.
-Result<pb::PageItem> read_asked_item(const Json& json, int64_t doc_id, bool is_streamed) {
+Result<pb::PageItem> read_asked_item(const Json& json, int64_t doc_id, bool is_streamed,
+                                     const ImageKeeper& keep) {
   pb::PageItem item;
   item.set_doc_id(doc_id);
   MUSTER_TRY(const auto target, get_optional(json, "target", get_string));
@@ -160,7 +186,8 @@ Result<pb::PageItem> read_asked_item(const Json& json, int64_t doc_id, bool is_s
   if (!requests.is_array()) return fail(Code::kDataLoss, "requests must be a list");
   std::optional<std::string> context;
   for (const Json& request : requests) {
-    if (const Status read = read_asked_request(request, context, *item.add_requests()); !read) {
+    if (const Status read = read_asked_request(request, context, keep, *item.add_requests());
+        !read) {
       return fail(read.error().in("request " + std::to_string(item.requests_size())));
     }
   }
@@ -205,7 +232,13 @@ Result<pb::PageItem> read_streamed_item(std::string_view line, StreamedItem& out
   if (parent && *parent >= out.index)
     return fail(Code::kDataLoss, "parent must be the index of an earlier line");
   out.parent = parent;
-  return read_asked_item(json, out.doc_id, /*is_streamed=*/true);
+  const auto keep = [&out](eval::Image image, std::string bytes) {
+    image.reader = std::make_shared<const BlobReader>(
+        [held = std::move(bytes)] { return Result<std::string>(held); });
+    out.images.emplace(image.digest, std::move(image));
+    return Status();
+  };
+  return read_asked_item(json, out.doc_id, /*is_streamed=*/true, keep);
 }
 
 }  // namespace
@@ -245,7 +278,12 @@ Result<AskedItems> AskedItemsReader::finish() {
   if (items_ == 0)
     return fail(Code::kDataLoss, "there are no items; write one JSON object per line");
   MUSTER_TRY_STATUS(spool_.finish(asked_.tasks));
-  for (eval::TaskData& task : asked_.tasks) task.documents = std::ssize(task.items);
+  asked_.has_images = !images_.empty();
+  const auto images = std::make_shared<const eval::ImageMap>(std::move(images_));
+  for (eval::TaskData& task : asked_.tasks) {
+    task.documents = std::ssize(task.items);
+    task.items = attach_images(task.items, images);
+  }
   return std::move(asked_);
 }
 
@@ -267,7 +305,14 @@ Status AskedItemsReader::add_item(std::string_view line) {
   MUSTER_TRY(const std::string name, get_string(json, "task"));
   MUSTER_TRY_STATUS(check_task_name(name));
   MUSTER_TRY(const int64_t doc_id, get_unsigned<int64_t>(json, "doc_id"));
-  MUSTER_TRY(pb::PageItem packed, read_asked_item(json, doc_id, /*is_streamed=*/false));
+  const auto keep = [this](eval::Image image, const std::string& bytes) -> Status {
+    if (images_.contains(image.digest)) return {};
+    MUSTER_TRY(BlobReader reader, image_file_.add(bytes));
+    image.reader = std::make_shared<const BlobReader>(std::move(reader));
+    images_.emplace(image.digest, std::move(image));
+    return {};
+  };
+  MUSTER_TRY(pb::PageItem packed, read_asked_item(json, doc_id, /*is_streamed=*/false, keep));
   MUSTER_TRY_STATUS(size_.add(packed));
   const auto [entry, is_new] = task_indices_.try_emplace(name, asked_.tasks.size());
   if (task_indices_.size() > kMaxJobTasks) {

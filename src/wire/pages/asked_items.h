@@ -20,6 +20,7 @@ struct AskedItems {
   std::vector<eval::TaskData> tasks;  // Unscored, in the order of their first items.
   // For each task and item: its position among all items of the input.
   std::vector<std::vector<size_t>> positions;
+  bool has_images = false;
 };
 
 // Reads that input piece by piece, and stops at the first line that is invalid or exceeds a limit.
@@ -42,6 +43,8 @@ class AskedItemsReader {
   std::map<std::string, size_t> task_indices_;
   JobSize size_;
   ItemSpool spool_;
+  BlobFile image_file_;
+  eval::ImageMap images_;
   AskedItems asked_;
 };
 
@@ -54,6 +57,7 @@ struct StreamedItem {
   int64_t doc_id = 0;
   std::optional<size_t> parent;  // Below `index`.
   Result<pb::PageItem> item;     // It has passed check_page_item(), and has no parent.
+  eval::ImageMap images{};       // Those of `item`, in memory.
 };
 
 // Reads that input piece by piece. An invalid line does not affect the others.

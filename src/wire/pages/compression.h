@@ -8,7 +8,7 @@
 
 namespace muster::wire {
 
-// zlib's format. `level` is from 1 (fastest) to 9 (smallest).
+// zlib's format. `level` is from 0 (no compression) to 9 (smallest).
 std::string compress(std::string_view bytes, int level);
 
 // It never inflates more than `max_bytes`. kDataLoss if the data is corrupt or longer than that.

@@ -34,6 +34,7 @@ void pack_requests(const std::vector<eval::Request>& requests, PackedRequests& o
     added.set_continuation(request.continuation);
     added.set_kind(static_cast<pb::RequestKind>(request.kind));
     added.set_lists_tokens(request.lists_tokens);
+    for (const eval::Image& image : request.images) *added.add_images() = to_message(image);
     if (request.kind == eval::Kind::kGenerate) {
       *added.mutable_generation() = to_message(request.generation);
     }
@@ -48,9 +49,23 @@ std::vector<eval::Request> unpack_requests(const PackedRequests& packed) {
     requests.push_back(
         {context, request.continuation(), static_cast<eval::Kind>(request.kind()),
          request.has_generation() ? from_message(request.generation()) : eval::Generation(),
-         request.lists_tokens()});
+         request.lists_tokens(), images_of(request)});
   }
   return requests;
+}
+
+pb::ImageRef to_message(const eval::Image& image) {
+  pb::ImageRef ref;
+  ref.set_digest(std::string(image.digest.view()));
+  ref.set_size(image.size);
+  return ref;
+}
+
+std::vector<eval::Image> images_of(const pb::Request& request) {
+  std::vector<eval::Image> images;
+  for (const pb::ImageRef& ref : request.images())
+    images.push_back({Digest::from_bytes(ref.digest()).value_or(Digest()), ref.size()});
+  return images;
 }
 
 pb::Generation to_message(const eval::Generation& generation) {

@@ -16,6 +16,10 @@ void pack_requests(const std::vector<eval::Request>& requests, PackedRequests& o
 // The requests with their contexts filled in. The first has an empty one if it was sent without.
 std::vector<eval::Request> unpack_requests(const PackedRequests& packed);
 
+pb::ImageRef to_message(const eval::Image& image);
+// They have no readers.
+std::vector<eval::Image> images_of(const pb::Request& request);
+
 pb::Generation to_message(const eval::Generation& generation);
 eval::Generation from_message(const pb::Generation& generation);
 

@@ -62,6 +62,9 @@ Status check_manifest_task(const pb::ManifestTask& task) {
       return refuse("a page needs a digest and 1 to 256 items");
     }
   }
+  for (const pb::StoredImage& image : task.images()) {
+    if (!is_valid_image(image)) return refuse("an image needs a digest and at most 16 parts");
+  }
   return {};
 }
 

@@ -65,7 +65,19 @@ Status check_page_generation(const pb::Generation& generation) {
                        "the request", "end tokens");
 }
 
+Status check_image_refs(const pb::Request& request) {
+  if (!request.images().empty() && request.kind() != pb::REQUEST_KIND_GENERATE)
+    return refuse_item("only a request that generates text can have images");
+  for (const pb::ImageRef& ref : request.images()) {
+    if (!Digest::from_bytes(ref.digest()) || ref.size() == 0)
+      return refuse_item("an image needs a digest and a size");
+  }
+  return check_at_most(static_cast<size_t>(request.images_size()), eval::kMaxItemImages, "the item",
+                       "images");
+}
+
 Status check_page_request(const pb::Request& request) {
+  MUSTER_TRY_STATUS(check_image_refs(request));
   if (!is_utf8(request.context()) || !is_utf8(request.continuation())) {
     return refuse_item("a request is not valid UTF-8");
   }
@@ -107,8 +119,11 @@ Status check_page_requests(const PackedRequests& requests) {
       return refuse_item("an item with a rolling or generating request can have no other request");
     }
   }
-  return check_at_most(text_bytes_of(requests), kMaxItemTextBytes, "the item", "bytes of requests",
-                       kShortenItem);
+  const size_t text = text_bytes_of(requests);
+  MUSTER_TRY_STATUS(
+      check_at_most(text, kMaxItemTextBytes, "the item", "bytes of requests", kShortenItem));
+  return check_at_most(text + eval::image_bytes(images_of(requests[0])), kMaxItemTextBytes,
+                       "the item", "bytes with its images", "; scale them down");
 }
 
 size_t unpacked_memory(const pb::PageItem& item) {

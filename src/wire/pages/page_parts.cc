@@ -4,6 +4,8 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/digest.h"
@@ -56,6 +58,32 @@ Result<pb::PageRef> PageWriter::add(std::string_view message, int items) {
   return ref;
 }
 
+Result<pb::StoredImage> PageWriter::add(const eval::Image& image) {
+  const auto part_at = [image, last = last_image_](size_t at) -> Result<std::string_view> {
+    if (last->first != image.digest) {
+      MUSTER_TRY(last->second, image.read());
+      last->first = image.digest;
+    }
+    return std::string_view(last->second).substr(at, kMostPageBytes);
+  };
+  pb::StoredImage stored;
+  stored.set_digest(std::string(image.digest.view()));
+  for (size_t at = 0; at < image.size; at += kMostPageBytes) {
+    PackedPage page{.digest = stored.digest(), .packed = {}};
+    if (image.size > kMostPageBytes) {
+      MUSTER_TRY(const std::string_view part, part_at(at));
+      page.digest = *stored.add_parts() = sha256(part).view();
+    }
+    page.pack = [part_at, at]() -> Result<std::string> {
+      MUSTER_TRY(const std::string_view part, part_at(at));
+      return compress(part, /*level=*/0);  // PNG and JPEG are compressed already.
+    };
+    ends_.push_back(spool_.size());
+    pages_.push_back(std::move(page));
+  }
+  return stored;
+}
+
 Result<PackedJob> PageWriter::finish(const pb::Manifest& manifest) {
   MUSTER_TRY(const pb::PageRef root, add(manifest.SerializeAsString(), 0));
   MUSTER_TRY(PackedJob job, finish());
@@ -77,6 +105,27 @@ std::vector<std::string> parts_of(const pb::PageRef& ref) {
   std::vector<std::string> digests = {ref.digest()};
   digests.insert(digests.end(), ref.more_parts().begin(), ref.more_parts().end());
   return digests;
+}
+
+std::vector<std::string> parts_of(const pb::StoredImage& image) {
+  if (image.parts().empty()) return {image.digest()};
+  return {image.parts().begin(), image.parts().end()};
+}
+
+std::vector<std::string> parts_of(const pb::AppendedPage& page) {
+  std::vector<std::string> digests = {page.digest()};
+  digests.insert(digests.end(), page.more_parts().begin(), page.more_parts().end());
+  for (const pb::StoredImage& image : page.images())
+    std::ranges::move(parts_of(image), std::back_inserter(digests));
+  return digests;
+}
+
+bool is_valid_image(const pb::StoredImage& image) {
+  const auto is_digest = [](const std::string& part) {
+    return Digest::from_bytes(part).has_value();
+  };
+  return is_digest(image.digest()) && std::ranges::all_of(parts_of(image), is_digest) &&
+         std::cmp_less_equal(image.parts_size(), eval::kMaxImageBytes / kMostPageBytes);
 }
 
 Result<std::string> unpack_page(const std::string& digest, const std::string& packed) {

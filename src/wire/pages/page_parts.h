@@ -2,12 +2,15 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/disk/spool.h"
 #include "base/result.h"
+#include "eval/images/image.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
 
@@ -21,7 +24,10 @@ constexpr size_t kMaxPageParts = 65;           // Enough for an item of kMaxStor
 
 struct PackedPage {
   std::string digest;       // The SHA-256 of the unpacked bytes.
-  std::string_view packed;  // Points into PackedJob::bytes.
+  std::string_view packed;  // Points into PackedJob::bytes. Empty for a part of an image.
+  BlobReader pack{};        // Packs such a part when it is needed, because images are large.
+
+  [[nodiscard]] Result<std::string> read() const { return pack ? pack() : std::string(packed); }
 };
 
 struct PackedJob {
@@ -36,6 +42,9 @@ class PageWriter {
  public:
   // `message` is serialized and not empty. `items` becomes PageRef.items.
   Result<pb::PageRef> add(std::string_view message, int items);
+  // Adds the image's parts. It reads only an image that has several. Those pages are for one
+  // thread.
+  Result<pb::StoredImage> add(const eval::Image& image);
   // Adds the manifest, which fits into one part. Call it once.
   Result<PackedJob> finish(const pb::Manifest& manifest);
   // The same without a manifest, for a page that is appended to an open job.
@@ -45,6 +54,9 @@ class PageWriter {
   Spool spool_;
   std::vector<PackedPage> pages_;
   std::vector<size_t> ends_;  // Of each page in the spool.
+  // The image that was packed last, so that its file is not read again for each part.
+  std::shared_ptr<std::pair<Digest, std::string>> last_image_ =
+      std::make_shared<std::pair<Digest, std::string>>();
 };
 
 // Returns the packed bytes of the page with this digest.
@@ -52,6 +64,12 @@ using PageReader = std::function<Result<std::string>(const std::string& digest)>
 
 // The digests of a message's parts, in order.
 std::vector<std::string> parts_of(const pb::PageRef& ref);
+std::vector<std::string> parts_of(const pb::StoredImage& image);
+// Including those of its images.
+std::vector<std::string> parts_of(const pb::AppendedPage& page);
+
+// Whether it has digests, and no more of them than the largest image.
+bool is_valid_image(const pb::StoredImage& image);
 
 // The unpacked bytes of one part. It never inflates more than kMostPageBytes. kDataLoss if the part
 // is too large or not the one that its digest names.

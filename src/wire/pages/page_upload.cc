@@ -23,7 +23,7 @@ Status upload_pages(
       if (lacking.erase(page.digest) == 0) continue;
       pb::PutPage message;
       message.set_digest(page.digest);
-      message.set_packed(std::string(page.packed));
+      MUSTER_TRY(*message.mutable_packed(), page.read());
       MUSTER_TRY_STATUS(put(message));
     }
   }

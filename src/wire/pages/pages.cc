@@ -13,6 +13,7 @@
 #include "wire/pages/item_spool.h"
 #include "wire/pages/manifest.h"
 #include "wire/pages/page_item.h"
+#include "wire/pages/stored_images.h"
 #include "wire/route.h"
 
 namespace muster::wire {
@@ -36,6 +37,7 @@ class JobPacker {
   Status add(const eval::TaskData& task, bool writes_samples) {
     pb::ManifestTask& entry = *manifest_.add_tasks();
     describe(task, entry);
+    listed_images_.clear();
     if (!writes_samples && task.items.samples() > 1) entry.set_samples(task.items.samples());
     const eval::ItemList stored = writes_samples ? task.items : task.items.unrepeated();
     for (const eval::Item& item : stored) {
@@ -74,6 +76,11 @@ class JobPacker {
     pb::PageItem packed = to_page_item(item);
     MUSTER_TRY_STATUS(admit_page_item(packed, samples_of(entry), size_));
     MUSTER_TRY_STATUS(eval::check_item(scoring, item));
+    for (const eval::Image& image : item.requests.front().images) {
+      if (!listed_images_.insert(image.digest).second) continue;
+      MUSTER_TRY_STATUS(check_total_image_bytes(image_bytes_ += image.size));
+      MUSTER_TRY(*entry.add_images(), pages_.add(image));
+    }
     const size_t bytes = packed.ByteSizeLong() + kPageItemFramingBytes;
     const bool is_full = static_cast<size_t>(page_.items_size()) == kMostPageItems;
     if (is_full || page_bytes_ + bytes > kMostPageBytes) MUSTER_TRY_STATUS(end_page(entry));
@@ -95,6 +102,8 @@ class JobPacker {
   size_t page_bytes_ = 0;
   JobSize size_;
   PageWriter pages_;
+  std::set<Digest> listed_images_;  // Of the current task.
+  size_t image_bytes_ = 0;
 };
 
 Result<eval::TaskData> task_without_items(const pb::ManifestTask& entry) {
@@ -256,11 +265,14 @@ Result<std::vector<std::string>> list_pages(const std::string& manifest, const P
   MUSTER_TRY(const pb::Manifest listed, read_manifest(manifest, read));
   std::vector<std::string> digests;
   const auto add = [&](const auto& refs) {
-    for (const pb::PageRef& ref : refs) {
+    for (const auto& ref : refs) {
       for (std::string& part : parts_of(ref)) digests.push_back(std::move(part));
     }
   };
-  for (const pb::ManifestTask& entry : listed.tasks()) add(entry.pages());
+  for (const pb::ManifestTask& entry : listed.tasks()) {
+    add(entry.pages());
+    add(entry.images());
+  }
   add(listed.sections());
   return digests;
 }
@@ -276,7 +288,7 @@ Result<std::vector<std::string>> list_run_pages(const pb::JobRow& run, const Pag
   }
   digests.push_back(manifest);
   for (const pb::AppendedPage& page : run.appended()) {
-    for (std::string& part : parts_of(to_page_ref(page))) digests.push_back(std::move(part));
+    for (std::string& part : parts_of(page)) digests.push_back(std::move(part));
   }
   return digests;
 }

@@ -205,11 +205,12 @@ Result<uint32_t> insert_run(pb::JobRow row, const wire::PackedJob& pages,
   row.set_run(free_run_number(sql, row));
   const std::string owner = wire::page_owner(row);
   for (const wire::PackedPage& page : pages.pages) {
+    MUSTER_TRY(const std::string packed, page.read());
     const std::string name = to_hex(page.digest);
     sql << "INSERT OR IGNORE INTO pages (owner, digest, bytes, used_ms, data) VALUES (:owner, "
            ":digest, "
-        << page.packed.size() << ", " << row.accepted_at_ms() << ", "
-        << binary_literal(sql, page.packed) << ")",
+        << packed.size() << ", " << row.accepted_at_ms() << ", " << binary_literal(sql, packed)
+        << ")",
         soci::use(owner), soci::use(name);
   }
   for (const std::vector<pb::ItemChunk>& of_task : chunks) {

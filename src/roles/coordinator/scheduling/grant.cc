@@ -37,14 +37,17 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
   terms.set_machine(lease.machine);
   terms.set_owner(owner);
   terms.mutable_items()->Add(lease.items.begin(), lease.items.end());
+  eval::ImageMap images;
   for (uint32_t i : lease.items) {
     pb::ItemRequests& requests = *grant.add_items();
-    requests = items[i].requests();
+    requests = items[i].requests(&images);
     if (!items[i].generates()) continue;
     terms.set_reads_answers(reads_answers);
     terms.set_gives_logprobs(gives_logprobs);
     add_drafts(items[i], requests, terms);
   }
+  // A worker fails the items of an image that is missing, and the next grant reads it again.
+  for (const auto& [digest, image] : images) grant.add_images(image.read().value_or(""));
   *grant.mutable_terms() = sign_grant(key, terms, keys);
   return envelope;
 }

@@ -26,7 +26,9 @@ constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
 
 // The time that a chosen voter gets beyond kChosenFor once it holds a text. Even a checker may have
 // to generate all of it.
-Duration time_to_generate(const Item& item) { return Lease::kTimePerToken * item.max_tokens; }
+Duration time_to_generate(const Item& item) {
+  return Lease::kTimePerToken * item.max_tokens + Lease::kTimePerImage * item.facts->images;
+}
 
 MachineSpeeds::AnsweredText measurement(Instant now, const Leases& leases, const Lease& lease,
                                         const Item& item, const Vote& vote) {
@@ -268,7 +270,8 @@ void Leasing::grant(Lease granted, Effects& effects) {
   // Checks arrive between the leases that continue with one prefix.
   if (!granted.generates() || !granted.without_draft.empty())
     machines_.note_last_item(granted.machine, granted.items.back());
-  granted.is_in_transit = items_[granted.items.front()].is_large();  // Such an item is alone.
+  granted.is_in_transit =
+      std::ranges::any_of(granted.items, [&](uint32_t i) { return items_[i].is_large(); });
   const LeaseId id = leases_.add(std::move(granted));
   const Lease& lease = *leases_.find(id);
   if (lease.is_in_transit) transfers_.push_back(id);

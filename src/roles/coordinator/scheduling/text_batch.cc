@@ -34,9 +34,9 @@ void fill_with_median(double TextBatch::*field, TextBatches& batches) {
 
 // The most tokens that a text adds to a KV cache. The samples of a document share its prompt.
 size_t cache_tokens_of(const Item& item, bool has_own_prompt) {
-  constexpr size_t kBytesPerToken = 4;
-  return (has_own_prompt ? item.text_bytes() / kBytesPerToken : 0) + item.earlier_tokens.size() +
-         item.max_tokens;
+  constexpr size_t kBytesPerToken = 4, kTokensPerImage = 1000;
+  const size_t prompt = item.text_bytes() / kBytesPerToken + item.facts->images * kTokensPerImage;
+  return (has_own_prompt ? prompt : 0) + item.earlier_tokens.size() + item.max_tokens;
 }
 
 // Counts the leased items into `batches`. Returns the mean of cache_tokens_of() over them and the
@@ -184,7 +184,9 @@ bool TextBatch::is_late_with(const Lease& lease, const Leases& leases, Instant n
   constexpr double kMargin = 1.5;  // Later segments have a longer context.
   const double token_seconds = seconds_per_finished_token > 0 ? kMargin * seconds_per_finished_token
                                                               : to_seconds(Lease::kTimePerToken);
-  const Duration quiet = now - leases.quiet_since(lease);
+  // A measured time per token includes that of the images.
+  const Duration for_images = seconds_per_finished_token > 0 ? Duration() : lease.time_for_images();
+  const Duration quiet = now - leases.quiet_since(lease) - for_images;
   return quiet >= Lease::kExclusiveFor && to_seconds(quiet) >= token_seconds * lease.batch_tokens;
 }
 

@@ -28,14 +28,21 @@ bool TextDraft::add(const Item& item, size_t limit) {
   const size_t per_engine = (batch_.texts + batch_.checks) / batch_.engines;
   if (per_engine >= std::min(batch_.max_batch, item.max_batch)) return false;
   const size_t bytes = grant_bytes_of(item);
-  is_closed_ = lease_.bytes + item.text_bytes() > Lease::kMaxPromptBytes ||
-               lease_.unconfirmed_bytes + bytes > kMaxGrantBytes ||
+  // The questions on one image share its transfer, however large it is.
+  const bool is_sent = last_ != nullptr && item.shares_images_with(*last_);
+  const size_t new_image_bytes = is_sent ? 0 : item.facts->image_bytes;
+  const size_t prompt_bytes = lease_.bytes + item.text_bytes();
+  is_closed_ = prompt_bytes > Lease::kMaxPromptBytes || request_bytes_ + bytes > kMaxGrantBytes ||
                drafts_ + item.votes.size() > kMaxLeaseDrafts || !item.failures.empty();
+  is_closed_ |= !empty() && !is_sent &&
+                prompt_bytes + image_bytes_ + new_image_bytes > Lease::kMaxPromptBytes;
   if (is_closed_ && !empty()) return false;
   lease_.add(item);
-  lease_.unconfirmed_bytes += bytes;
+  request_bytes_ += bytes;
+  image_bytes_ += new_image_bytes;
+  lease_.unconfirmed_bytes += bytes + new_image_bytes;
   batch_.add(item);
-  batch_.unconfirmed_bytes += bytes;
+  batch_.unconfirmed_bytes += bytes + new_image_bytes;
   drafts_ += item.votes.size();
   last_ = &item;
   // A worker of an older release gives a whole lease to one engine.

@@ -21,7 +21,7 @@ class TextDraft {
   [[nodiscard]] bool is_closed() const { return is_closed_; }
   [[nodiscard]] bool empty() const { return lease_.items.empty(); }
   [[nodiscard]] bool contains(const Item& item) const;
-  // Whether the item has the same prompt as the one that was added last.
+  // Whether the item has the same prompt or images as the one that was added last.
   [[nodiscard]] bool is_next_sample(const Item& item) const;
   [[nodiscard]] const TextBatch& batch() const { return batch_; }
   [[nodiscard]] const std::string& machine() const { return lease_.machine; }
@@ -34,7 +34,7 @@ class TextDraft {
   Lease lease_;
   const Item* last_ = nullptr;
   bool is_closed_ = false;
-  size_t drafts_ = 0;
+  size_t drafts_ = 0, request_bytes_ = 0, image_bytes_ = 0;
 };
 
 }  // namespace muster::roles::coordinator

@@ -1,6 +1,7 @@
 // Which machine gets which texts, from the first grant to the end of a job.
 #include <gmock/gmock.h>
 
+#include "eval/images/files_for_test.h"
 #include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/scheduling/leasing.h"
 #include "roles/coordinator/scheduling/retiring.h"
@@ -495,6 +496,45 @@ TEST(BatchLimit, GrowsMoreSlowlyAfterEachFailure) {
     for (int answer = 0; answer < 16; ++answer) limit.on_answer();
     EXPECT_EQ(limit.texts(), expected);
   }
+}
+
+class ImageLeasingTest : public TextLeasingTest {
+ protected:
+  static std::vector<eval::Image> four_images() {
+    std::vector<eval::Image> images;
+    for (const char fill : {'a', 'b', 'c', 'd'})
+      images.push_back(eval::image_for_test(eval::png_for_test(1, 1, std::string(2U << 20, fill))));
+    return images;
+  }
+  ImageLeasingTest() : TextLeasingTest({.items = 12, .max_tokens = 16, .images = four_images()}) {}
+};
+
+TEST_F(ImageLeasingTest, TheQuestionsOnALargeImageShareOneGrantAndFillABatch) {
+  join("a", 32, 1, /*cache_tokens=*/32'000);
+  size_t grants = 0;
+  for (int round = 0; round < 4; ++round) {
+    grant();
+    for (const Send& send : effects.send) {
+      const pb::Grant& sent = send.envelope.grant();
+      if (sent.items().empty()) continue;
+      ++grants;
+      ASSERT_EQ(sent.images_size(), 1);
+      EXPECT_EQ(sent.items_size(), 3);
+      for (const pb::ItemRequests& item : sent.items())
+        EXPECT_EQ(item.requests(0).images(0).digest(), sha256(sent.images(0)).view());
+    }
+    work_for(milliseconds(10));
+  }
+  EXPECT_EQ(grants, 4U);
+}
+
+TEST_F(ImageLeasingTest, AMachineHasTimeToEncodeItsImages) {
+  join("a", 32);
+  grant();
+  work_for(seconds(100));
+  EXPECT_FALSE(plan_batches(situation(), now).at("a").is_overdue);
+  work_for(seconds(1000));
+  EXPECT_TRUE(plan_batches(situation(), now).at("a").is_overdue);
 }
 
 }  // namespace

@@ -48,12 +48,15 @@ size_t Item::message_bytes() const {
   return kFramingBytes + text_bytes() + facts->settings_bytes + kTokenBytes * earlier_tokens.size();
 }
 
-pb::ItemRequests Item::requests() const {
+pb::ItemRequests Item::requests(eval::ImageMap* images) const {
   pb::ItemRequests out;
   out.set_item(index());
   out.set_digest(digest());
-  wire::pack_requests(source->read(task_index, eval::Detail::kRequests).requests,
-                      *out.mutable_requests());
+  const eval::Item item = source->read(task_index, eval::Detail::kRequests);
+  wire::pack_requests(item.requests, *out.mutable_requests());
+  for (const eval::Image& image : item.requests.front().images) {
+    if (images != nullptr) images->emplace(image.digest, image);
+  }
   out.mutable_prefix()->Add(earlier_tokens.begin(), earlier_tokens.end());
   return out;
 }

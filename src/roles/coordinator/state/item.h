@@ -65,11 +65,17 @@ struct Item {
     return first == machine || (first.empty() && votes.size() == 0);
   }
   [[nodiscard]] size_t text_bytes() const { return facts->text_bytes; }  // Of its requests.
-  [[nodiscard]] bool is_large() const { return text_bytes() > wire::kMaxOrdinaryItemBytes; }
+  [[nodiscard]] bool is_large() const {
+    return text_bytes() + facts->image_bytes > wire::kMaxOrdinaryItemBytes;
+  }
+  [[nodiscard]] bool shares_images_with(const Item& other) const {
+    return facts->images > 0 && facts->prefix_hash == other.facts->prefix_hash;
+  }
   [[nodiscard]] size_t message_bytes() const;  // An upper bound on the size of requests().
 
   // These two decode the item. The cost of requests() grows with the prompt.
-  [[nodiscard]] pb::ItemRequests requests() const;
+  // It adds the item's images to `images`.
+  [[nodiscard]] pb::ItemRequests requests(eval::ImageMap* images = nullptr) const;
   [[nodiscard]] eval::Item for_scoring() const {
     return source->read(task_index, eval::Detail::kScoring);
   }
@@ -116,7 +122,8 @@ struct Item {
   uint32_t max_batch = UINT32_MAX;
 
   // The members below describe a generation.
-  bool has_next_sample = false;          // The next item has the same document and prompt.
+  // The item at the next position has the same document and prompt, or the same images.
+  bool has_next_sample = false;
   uint32_t segment = 0;                  // Its number within the text.
   const Item* previous = nullptr;        // The segment before it.
   std::vector<const Item*> segments;     // Of a whole text that has several.

@@ -25,6 +25,8 @@ std::vector<uint32_t> assign_lease_order(std::vector<Item>& items) {
   for (uint32_t i = 0, block = 0; i < order.size(); ++i) {
     Item& item = items[order[i]];
     if (item.prefix != items[order[block]].prefix || i - block == wire::kMostLeaseItems) block = i;
+    if (i > 0 && item.shares_images_with(items[order[i - 1]]))
+      items[order[i - 1]].has_next_sample = true;
     item.position = i;
     item.block = block;
   }

@@ -32,6 +32,7 @@ void Lease::add(const Item& item) {
   bytes += item.generates() ? item.text_bytes() : item.bytes;
   is_long |= item.is_long || item.is_large();
   max_tokens = std::max(max_tokens, item.max_tokens);
+  max_images = std::max(max_images, item.facts->images);
   if (item.generates() && item.votes.size() == 0) without_draft.insert(item.index());
 }
 
@@ -42,8 +43,8 @@ Duration Lease::least_time() const {
   const size_t by_cost = bytes / kSlowestBytesPerSecond;
   if (generates()) {
     const size_t by_tokens = batch_tokens * kGeneratedTokenCost / kSlowestBytesPerSecond;
-    return seconds(static_cast<int64_t>(
-        std::max(by_tokens, std::clamp(by_cost, kSeveralSeconds, kMaxSeconds))));
+    return time_for_images() + seconds(static_cast<int64_t>(std::max(
+                                   by_tokens, std::clamp(by_cost, kSeveralSeconds, kMaxSeconds))));
   }
   return seconds(
       static_cast<int64_t>(std::min(items.size() == 1 ? kMaxSeconds : kSeveralSeconds, by_cost)));

@@ -25,6 +25,8 @@ struct Lease {
   static constexpr Duration kExclusiveFor = seconds(30);
   // What a token is assumed to take in a full batch, until a machine has been measured.
   static constexpr Duration kTimePerToken = seconds(1);
+  // The same for an image. A CPU core takes 40 s for one that a small model splits into 13 tiles.
+  static constexpr Duration kTimePerImage = seconds(60);
   static constexpr Duration kSlowTransfer = seconds(10);  // Of a grant that is in transit.
   static constexpr size_t kMaxPromptBytes = 256U << 10;   // Of a lease with several items.
 
@@ -42,6 +44,7 @@ struct Lease {
 
   // The members below describe a lease of texts.
   uint32_t max_tokens = 0;  // The largest token limit among them.
+  uint32_t max_images = 0;  // The most that one of them has.
   // When it began: the same over all texts of its machine, behind which its own may wait, and the
   // number of those texts.
   uint32_t batch_tokens = 0;
@@ -54,6 +57,10 @@ struct Lease {
   // How long it may last in any case while it reports progress. A machine's measured speed says
   // little about a long item.
   [[nodiscard]] Duration least_time() const;
+  // An engine may encode the images of its whole batch before it ends the first text.
+  [[nodiscard]] Duration time_for_images() const {
+    return kTimePerImage * static_cast<int64_t>(max_images * batch_texts);
+  }
 };
 
 // The open leases of a job. One is (epoch, number): those of an earlier epoch may go on under their

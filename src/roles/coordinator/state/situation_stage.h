@@ -23,6 +23,7 @@ struct StageSetting {
   size_t prefixes = 1;      // Items whose indices differ by this number have the same context.
   size_t samples = 1;       // Items of each document.
   bool is_open = false;     // Then `items` must be 0.
+  std::vector<eval::Image> images{};  // The items have one each, in turn.
 };
 
 // For tests: a job to decide about, made by hand. Values are of class "A" unless a test says
@@ -40,6 +41,8 @@ class SituationStage : public testing::Test {
       if (setting.max_tokens == 0) continue;
       item.requests[0].kind = eval::Kind::kGenerate;
       item.requests[0].generation.max_tokens = setting.max_tokens;
+      if (!setting.images.empty())
+        item.requests[0].images = {setting.images[i % setting.images.size()]};
     }
     Rng rng(1);
     items.set_classes({"A"});
