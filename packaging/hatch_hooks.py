@@ -31,7 +31,7 @@ class Metadata(MetadataHookInterface):  # type: ignore[misc]
         metadata["classifiers"] = ["Operating System :: POSIX :: Linux", *project["classifiers"]]
         metadata["optional-dependencies"] = {
             "gguf": [LLAMA_CPP],  # Only for its shared libraries, which muster-engine-llama loads.
-            "images": project["optional-dependencies"]["images"],
+            "images": project["optional-dependencies"]["images"] + project["dependencies"],  # For the chat template.
             "lm-eval": project["dependencies"],
             "serve": project["optional-dependencies"]["serve"],
             "transformers": project["optional-dependencies"]["transformers"],

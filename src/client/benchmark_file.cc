@@ -7,13 +7,16 @@
 
 #include "base/file.h"
 #include "base/lower_case.h"
+#include "client/image_files.h"
 #include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
+#include "eval/files/images/image_columns.h"
 #include "eval/files/known_columns.h"
 #include "eval/files/lettered_choices.h"
 #include "eval/files/limits.h"
 #include "eval/generation_defaults.h"
 #include "eval/tasks/item_flaws.h"
+#include "host/tasks/parquet_limits.h"
 #include "host/tasks/parquet_rows.h"
 #include "wire/job_limits.h"
 
@@ -21,6 +24,8 @@ namespace muster::client {
 namespace {
 
 static_assert(eval::files::kMaxItemBytes == wire::kMaxItemTextBytes);
+static_assert(std::string_view(eval::files::kBinaryValueKey) ==
+              host::parquet_limits::kBinaryValueKey);
 
 namespace files = eval::files;
 
@@ -104,30 +109,44 @@ Result<files::Settings> read_benchmark_settings(const Path& task_file, const Jso
   return files::to_settings(object);
 }
 
+Result<files::Table> table_of_parquet(const Path& path, const files::Settings& settings,
+                                      BlobFile* binary_values) {
+  MUSTER_TRY(files::Table table,
+             host::read_parquet(path, binary_values).and_then(files::table_of_objects));
+  return files::with_known_columns(std::move(table), settings);
+}
+
 Result<files::Table> table_of_file(const Path& path, const std::string& bytes,
-                                   const files::Settings& settings) {
+                                   const files::Settings& settings, BlobFile* binary_values) {
   if (files::is_workbook(bytes)) {
     MUSTER_TRY(const auto sheets, read_workbook_sheets(bytes));
     MUSTER_TRY(files::Table table, files::table_of_sheets(sheets, settings));
     return files::with_known_columns(std::move(table), settings);
   }
-  if (bytes.starts_with("PAR1") || extension_of(path) == ".parquet") {
-    MUSTER_TRY(files::Table table, host::read_parquet(path).and_then(files::table_of_objects));
-    return files::with_known_columns(std::move(table), settings);
-  }
+  if (bytes.starts_with("PAR1")) return table_of_parquet(path, settings, binary_values);
   return files::read_table(bytes, kind_of_extension(unpacked_name(path)), settings);
 }
 
-Result<files::Table> read_any_table(const Path& path, const files::Settings& settings) {
-  MUSTER_TRY_STATUS(check_is_data_file(path, settings.max_file_bytes()));
+// `binary_values` as in host::read_parquet(). They do not count towards the file's size.
+Result<files::Table> read_any_table(const Path& path, const files::Settings& settings,
+                                    BlobFile* binary_values = nullptr) {
+  const bool is_parquet = extension_of(path) == ".parquet";
+  MUSTER_TRY_STATUS(
+      check_is_data_file(path, is_parquet ? wire::kMaxJobBytes : settings.max_file_bytes()));
+  if (std::error_code error; is_parquet && std::filesystem::exists(path, error))
+    return naming_file(path, table_of_parquet(path, settings, binary_values));
   MUSTER_TRY(const std::string bytes, read_input(path, settings.max_file_bytes()));
-  return naming_file(path, table_of_file(path, bytes, settings));
+  return naming_file(path, table_of_file(path, bytes, settings, binary_values));
 }
 
 Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
                                                 std::optional<files::GoldFormat> preferred) {
-  MUSTER_TRY(const files::Table table, read_any_table(path, settings));
-  return naming_file(path, files::read_documents(table, settings, preferred));
+  files::ImageSources sources{.open = image_opener(path)};
+  MUSTER_TRY(files::Table table, read_any_table(path, settings, &sources.binary_values));
+  MUSTER_TRY_STATUS(naming_file(path, files::take_images(table, settings, sources)));
+  MUSTER_TRY(auto file, naming_file(path, files::read_documents(table, settings, preferred)));
+  file.images = std::move(sources.images);
+  return file;
 }
 
 void add_file_notes(const Path& path, const std::vector<std::string>& notes, Benchmarks& all) {
@@ -182,7 +201,8 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   options.num_fewshot = options.fewshot_of(options.task_fewshot.contains(name) ? name : typed);
   settings.use = use;
   MUSTER_TRY(auto file, read_document_file(path, settings, std::nullopt));
-  settings.use = {};  // It does not apply to the examples.
+  settings.use = {.images = use.images};  // The rest does not apply to the examples.
+  settings.use.images.needs_columns = false;
   // A few examples are too few to show that they have labels.
   if (file.kind == eval::answers::TargetKind::kLabels) settings.task_type = file.type;
   // The first line of a text may happen to be a word such as "Context".
@@ -196,7 +216,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, all);
   add_file_notes(path, file.notes, all);
   MUSTER_TRY(auto examples, read_example_file(path, file, settings, all));
-  if (use.asks_with_letters) {
+  if (use.asks_with_letters || file.has_images || (examples && examples->has_images)) {
     if (const Status asked = files::ask_with_letters(file); !asked)
       return fail(asked.error().in(path.string()));
     if (examples) MUSTER_TRY_STATUS(files::ask_with_letters(*examples));
@@ -229,7 +249,11 @@ Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const 
                                    const eval::TaskOptions& options, const files::ColumnUse& use) {
   Benchmarks all;
   for (const std::string& path : paths) {
-    MUSTER_TRY_STATUS(add_benchmark(path, overrides, options, use, all));
+    // Among several files, only some may have the columns of --image_column.
+    files::ColumnUse own = use;
+    own.images.needs_columns =
+        &path == &paths.back() && std::ranges::none_of(all.tasks, &eval::TaskData::has_images);
+    MUSTER_TRY_STATUS(add_benchmark(path, overrides, options, own, all));
   }
   const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
     return task.scoring.output == eval::Output::kGenerate;

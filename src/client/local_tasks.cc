@@ -3,12 +3,14 @@
 #include <cstdlib>
 #include <optional>
 
+#include "base/engines.h"
 #include "client/score_report.h"
 #include "eval/model_name.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/lm_eval/reply_cache.h"
 #include "host/subsets/take_subset.h"
 #include "host/tasks/sampled_tasks.h"
+#include "wire/model/processor.h"
 #include "wire/results/partial_result.h"
 #include "wire/route.h"
 
@@ -102,6 +104,35 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
                          files);  // After rendering, which sets the token limit by all rows.
   MUSTER_TRY_STATUS(host::apply_thinking_and_repeats(request, files));
   return files;
+}
+
+Status add_processor(const LocalLmEval& options, const std::string& remedy,
+                     pb::JobRequest& request) {
+  const std::string name = request.typed_name().empty() ? request.model() : request.typed_name();
+  if (!request.options().gguf_file().empty()) {
+    return fail(Code::kUnsupported,
+                name + ": muster reads no images with a GGUF file; name the checkpoint, or ask " +
+                    "the file through Ollama or llama-server" + remedy);
+  }
+  if (host::find_lm_eval().empty())
+    return fail(Code::kUnsupported, std::string("images need an extra here; ") + kInstallImages);
+  pb::JobRow job = unsubmitted_job(request);
+  host::LmEvalSettings settings = lm_eval_settings(options);
+  if (options.caches_prompts) settings.reply_cache = host::user_reply_cache();
+  pin_hub_commits(options, job);
+  MUSTER_TRY(const Json files, host::read_processor_files(settings, job));
+  if (files.empty()) {
+    return fail(Code::kUnsupported, name +
+                                        " cannot read images, because it lacks a vision model or " +
+                                        "preprocessor_config.json; name another model" + remedy);
+  }
+  wire::set_processor(files, wire::processor_args(request.options()), *request.mutable_options());
+  const std::string& processor = request.options().processor();
+  if (processor.size() > wire::kMaxProcessorBytes)
+    return fail(Code::kUnsupported, name + ": the settings of its image processor exceed 16 KiB");
+  if (request.has_directory_pin())
+    request.mutable_directory_pin()->mutable_options()->set_processor(processor);
+  return {};
 }
 
 Result<Json> describe_template(const LocalLmEval& options, const pb::JobRequest& request) {

@@ -55,6 +55,11 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
                                                    const pb::JobRequest& request,
                                                    std::vector<eval::TaskData> files);
 
+// Makes it a job with images, by completing the option `processor` from the model's files.
+// kUnsupported, ending with `remedy`, if the model cannot read images.
+Status add_processor(const LocalLmEval& options, const std::string& remedy,
+                     pb::JobRequest& request);
+
 // As host::describe_chat_template(), for the request's model.
 Result<Json> describe_template(const LocalLmEval& options, const pb::JobRequest& request);
 

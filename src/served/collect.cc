@@ -11,8 +11,10 @@
 
 #include "base/cause.h"
 #include "base/lower_case.h"
+#include "eval/files/column_use.h"
 #include "eval/thinking.h"
 #include "io/unix_time.h"
+#include "served/chat/chat_images.h"
 #include "served/chat/reply_text.h"
 #include "served/chat/token_limit.h"
 #include "served/exchange.h"
@@ -177,6 +179,7 @@ class Collector {
       ++checks_;
       check_server(request, lock);
       if (!collected_.stop && dropped_.size() > known) done = ask(request, dropped, lock);
+      if (!collected_.stop && done.error && !request.images.empty()) check_images(request, lock);
       if (!collected_.stop && done.error && may_refuse_limit(*done.error))
         check_token_limit(request, *done.error, lock);
       --checks_;
@@ -194,6 +197,7 @@ class Collector {
   [[nodiscard]] eval::Request trivial_request(eval::Request request, uint32_t max_tokens) const {
     request.context = endpoint_.is_chat() ? R"([{"role":"user","content":"Hi"}])" : "Hi";
     request.generation.max_tokens = max_tokens;
+    request.images.clear();
     return request;
   }
 
@@ -241,6 +245,20 @@ class Collector {
           Cause::kTokenLimit});
   }
 
+  // Stops the collection if a server that has just answered a trivial request refuses any image.
+  // llama-server reports that as an internal error.
+  void check_images(const eval::Request& failed, Lock& lock) {
+    eval::Request request = trivial_request(failed, kProbeTokens);
+    set_trivial_image_chat(request);
+    DroppedSettings dropped;
+    const Exchange done = ask(request, dropped, lock, Purpose::kServerCheck);
+    if (!done.error ||
+        (!is_refusal(*done.error) && lower(done.error->text).find("image") == std::string::npos))
+      return;
+    stop({Code::kUnsupported, endpoint_.model + " cannot read images: " + with_status(*done.error) +
+                                  "; name another model" + eval::files::kWithoutImages});
+  }
+
   // Stops the collection if a trivial request fails too. It may find further refused settings.
   void check_server(const eval::Request& failed, Lock& lock) {
     failures_in_a_row_ = 0;
@@ -283,7 +301,13 @@ class Collector {
       dropped_.insert(blamed.begin(), blamed.end());
       dropped = dropped_;
       lock.unlock();
-      const Json body = chat_body(endpoint_, context_.dialect, request, dropped);
+      Json body = chat_body(endpoint_, context_.dialect, request, dropped);
+      if (const Status added = add_images(request, context_.dialect, body); !added) {
+        lock.lock();
+        // kDataLoss would discard the replies so far, and those are sound.
+        stop({Code::kUnsupported, added.error().message});
+        return {.error = ServerError{.text = added.error().message}};
+      }
       Exchange done = send_chat(context, body, request.generation);
       lock.lock();
       if (!done.error) accept(body, request.generation);

@@ -160,6 +160,9 @@ Status examine_ollama(const Endpoint& endpoint, const Json& models, ServerInfo& 
   if (!endpoint.is_chat()) return {};
   MUSTER_TRY(const Json shown, fetch_listing(endpoint, ollama_url(endpoint, "show"),
                                              Json{{"model", endpoint.model}}.dump()));
+  const Json& abilities = list_under(shown, "capabilities");
+  info.ignores_images = !abilities.empty() &&
+                        std::find(abilities.begin(), abilities.end(), "vision") == abilities.end();
   if (text_under(shown, "template") == "{{ .Prompt }}" &&
       text_under(shown, "modelfile").find("\nRENDERER ") == std::string::npos) {
     info.warnings.emplace_back(

@@ -18,7 +18,8 @@ struct ServerInfo {
   std::string software;  // As in pb::ServedModel.
   // The server's digest of the model and the user's revision. Empty: neither identifies it.
   std::string version;
-  int64_t context_tokens = 0;  // 0: unknown.
+  int64_t context_tokens = 0;   // 0: unknown.
+  bool ignores_images = false;  // The server says that the model reads none.
   std::vector<std::string> warnings;
 };
 

@@ -20,6 +20,7 @@
 #include "cli/output/ask_output.h"
 #include "client/ended_run.h"
 #include "client/job_pages.h"
+#include "client/local_tasks.h"
 #include "client/score_report.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/job_state.h"
@@ -37,7 +38,7 @@ struct AskOptions {
   ServerAddress server;
   client::ShareOptions share;
   bool json = false, share_weights = false, prefer_model_limit = false, partial = false;
-  bool stream = false;
+  bool stream = false, images = false;
 };
 
 struct ReportOptions {
@@ -106,7 +107,8 @@ bool has_generation(const eval::TaskData& task) {
   });
 }
 
-Result<pb::JobRequest> make_ask_request(const AskOptions& options, bool generates) {
+Result<pb::JobRequest> make_ask_request(const AskOptions& options, bool generates,
+                                        bool has_images) {
   MUSTER_TRY(client::RunOptions run, resolve_ask_options(options));
   const bool thinks = !std::exchange(*run.options.mutable_think_end_token(), "").empty();
   if (generates) {
@@ -115,7 +117,11 @@ Result<pb::JobRequest> make_ask_request(const AskOptions& options, bool generate
                   "--model_args: put think_end_token into each request instead");
     MUSTER_TRY_STATUS(check_generation_args(options.model.model_args));
   }
-  return client::make_request(run);
+  if (!has_images) run.model_options.clear_processor();
+  MUSTER_TRY(pb::JobRequest request, client::make_request(run));
+  if (has_images)
+    MUSTER_TRY_STATUS(client::add_processor({.proxy = options.server.proxy}, "", request));
+  return request;
 }
 
 std::optional<client::ShareOptions> share_options_of(const AskOptions& options) {
@@ -127,7 +133,8 @@ std::optional<client::ShareOptions> share_options_of(const AskOptions& options) 
 Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(pb::JobRequest request,
-             make_ask_request(options, std::ranges::any_of(asked.tasks, has_generation)));
+             make_ask_request(options, std::ranges::any_of(asked.tasks, has_generation),
+                              options.images || asked.has_images));
   client::PoolClient pool(server);
   MUSTER_TRY_STATUS(choose_arithmetic(pool, request));
   const auto share = share_options_of(options);
@@ -147,7 +154,8 @@ Status stream_to_chosen_pool(const CLI::App& command, AskOptions& options) {
   Status streamed;
   const auto stream = [&]() -> Status {
     MUSTER_TRY(const auto server, options.server.access_of_person());
-    MUSTER_TRY(pb::JobRequest request, make_ask_request(options, /*generates=*/true));
+    MUSTER_TRY(pb::JobRequest request,
+               make_ask_request(options, /*generates=*/true, options.images));
     client::PoolClient pool(server);
     MUSTER_TRY_STATUS(choose_arithmetic(pool, request));
     MUSTER_TRY(streamed, stream_answers(pool, {.file = expanded(options.file),
@@ -233,6 +241,10 @@ void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload down
                  "Send each line as soon as it is read, and print each answer as soon as it is "
                  "settled. Implies --json")
       ->group("Output");
+  command
+      ->add_flag("--images", options->images,
+                 "Load the model so that it reads images. Only --stream needs this flag")
+      ->group("Model");
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);
   add_server_flags(*command, options->server);

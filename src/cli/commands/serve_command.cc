@@ -32,7 +32,7 @@ struct ServeOptions {
   std::string listen = "127.0.0.1";
   std::string api_key;
   std::vector<std::string> aliases, ignored_fields;
-  bool replays = false;
+  bool replays = false, images = false;
   std::string harness;  // A JSON list; see canonical_arguments().
   // The flags that each `muster ask` gets as they were typed.
   std::vector<const CLI::Option*> job_flags, server_flags;
@@ -64,6 +64,7 @@ std::vector<std::string> pool_flags_for_ask(const ServeOptions& options) {
     words.push_back("--proxy=" + options.server.proxy);
   }
   append_typed_flags(options.job_flags, words);
+  if (options.images) words.emplace_back("--images");
   return words;
 }
 
@@ -103,6 +104,7 @@ Result<Json> endpoint_settings(const ServeOptions& options,
                    {"aliases", options.aliases},
                    {"ignored_fields", options.ignored_fields},
                    {"replays", options.replays},
+                   {"images", options.images},
                    {"ledger", (state_home() / "serve" / "samples.db").string()}};
   std::vector<std::string> typed;
   for (const ServedModel& model : models) typed.push_back(model.run.model);
@@ -199,6 +201,10 @@ void add_endpoint_flags(CLI::App& command, ServeOptions& options) {
                   "Fields to remove from every request, separated by commas")
       ->delimiter(',')
       ->type_name("FIELDS")
+      ->group(kGroup);
+  command
+      .add_flag("--images", options.images,
+                "Accept images in chat requests. The models then run on the transformers engine")
       ->group(kGroup);
   command
       .add_flag("--replay", options.replays,

@@ -94,6 +94,16 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
   add_text_setting(command, settings, "system_column", "COLUMN",
                    "The column with each row's system message, or '' for none");
   command
+      .add_option_function<std::string>(
+          "--image_column",
+          [&flags](const std::string& names) {
+            flags.use.images.columns = CLI::detail::split(names, ',');
+            std::erase(*flags.use.images.columns, "");
+          },
+          "The columns with each row's images, separated by commas, or '' to ask without images")
+      ->type_name("COLUMN")
+      ->group(kBenchmarkGroup);
+  command
       .add_flag_callback(
           "--keep_spaces", [&settings] { settings["keep_spaces"] = true; },
           "Keep the spaces around the values of a CSV file")
@@ -138,10 +148,12 @@ Result<TaskWords> split_task_words(const std::vector<std::string>& words,
     return fail(Code::kInvalidArgument,
                 "--group_by and --keep_columns apply only to a benchmark file; remove the flag");
   }
-  if (std::ranges::any_of(words, client::names_benchmark_file) || flags.settings.empty())
+  if (std::ranges::any_of(words, client::names_benchmark_file) ||
+      (flags.settings.empty() && !flags.use.images.columns))
     return split;
-  return fail(Code::kInvalidArgument, "--" + flags.settings.begin().key() +
-                                          " applies only to a benchmark file; remove the flag");
+  const std::string flag = flags.settings.empty() ? "image_column" : flags.settings.begin().key();
+  return fail(Code::kInvalidArgument,
+              "--" + flag + " applies only to a benchmark file; remove the flag");
 }
 
 eval::TaskOptions task_options_of(const client::RunOptions& run) {
@@ -164,7 +176,7 @@ Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std:
                                                           BenchmarkFlags flags,
                                                           const eval::TaskOptions& options) {
   flags.settings["task_type"] = "perplexity";
-  flags.use = {};
+  flags.use = {.images = flags.use.images};
   std::vector<eval::TaskData> tasks;
   for (const std::string& word : words) {
     if (word == eval::kDivergenceTask) {

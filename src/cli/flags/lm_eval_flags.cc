@@ -201,7 +201,8 @@ Result<std::vector<std::string>> check_other_flags(const LmEvalFlags& flags) {
 // Other tools name the model with --model.
 Status check_backend(const LmEvalFlags& flags) {
   const std::string& name = flags.model;
-  if (name == "hf" || name == "huggingface" || name == "hf-auto") return {};
+  if (name == "hf" || name == "huggingface" || name == "hf-auto" || name == "hf-multimodal")
+    return {};
   const std::string what = "--model " + name + " is not supported: ";
   const bool has_model =
       !flags.llm_name.empty() || std::ranges::any_of(flags.model_args, [](const std::string& word) {

@@ -13,6 +13,7 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/key_values.h"
 #include "wire/model/option_values.h"
+#include "wire/model/processor.h"
 
 namespace muster::cli {
 namespace {
@@ -225,6 +226,22 @@ Status apply_template_arg(const KeyValue& arg, ModelArgs& out) {
   return {};
 }
 
+// processor_args, or one of its keys that lm-eval takes by itself.
+Status apply_processor_arg(const KeyValue& arg, ModelArgs& out) {
+  if (arg.is_none()) return {};
+  Json given = parse_json(arg.value, wire::kMaxProcessorBytes).value_or(Json());
+  if (arg.key != wire::kProcessorArgs) {
+    if (!given.is_number_unsigned()) return refuse_value(arg, "give a whole number of pixels");
+    given = Json{{arg.key, given}};
+  }
+  if (!given.is_object())
+    return refuse_value(arg, R"(write a JSON object, such as {"do_image_splitting": false})");
+  Json args = wire::processor_args(out.options);
+  args.update(given);
+  wire::set_processor(nullptr, args, out.options);
+  return {};
+}
+
 Status apply_memory_share(const KeyValue& arg, ModelArgs& out) {
   if (arg.is_none()) return {};
   double share = 0;
@@ -245,8 +262,11 @@ Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
     return arg.value == "None" ? Status() : apply_effort(arg.value, out);
   if (arg.key == "enable_thinking" || arg.key == "chat_template_args")
     return apply_template_arg(arg, out);
+  if (arg.key == wire::kProcessorArgs || arg.key == "min_pixels" || arg.key == "max_pixels")
+    return apply_processor_arg(arg, out);
   for (const ModelOption& option : kModelOptions) {
-    if (arg.key == option.name) return apply_option(arg, option, out);
+    if (arg.key == option.name && option.type != ModelOption::Type::kProcessor)
+      return apply_option(arg, option, out);
   }
   if (const auto found = fixed_model_args().find(arg.key); found != fixed_model_args().end()) {
     return apply_fixed(arg, found->second, out);
@@ -335,9 +355,9 @@ std::string applied_model_args() {
       "pretrained, revision, dtype, enable_thinking, reasoning_effort, think_end_token, "
       "chat_template_args";
   for (const ModelOption& option : kModelOptions) {
-    names.append(&option == std::end(kModelOptions) - 1 ? " and " : ", ").append(option.name);
+    if (option.type != ModelOption::Type::kProcessor) names.append(", ").append(option.name);
   }
-  return names;
+  return names + ", processor_args, min_pixels and max_pixels";
 }
 
 }  // namespace muster::cli

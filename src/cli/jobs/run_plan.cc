@@ -25,6 +25,7 @@
 #include "eval/tasks/task_sets.h"
 #include "results/column_scores.h"
 #include "wire/model/model_label.h"
+#include "wire/model/processor.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -147,7 +148,8 @@ eval::files::ColumnUse column_use_of(const RunFlags& flags) {
   named.insert(named.end(), flags.group_by.begin(), flags.group_by.end());
   return {.named = std::move(named),
           .keeps_all = runs_locally(),
-          .needs_no_targets = flags.lm_eval.predict_only};
+          .needs_no_targets = flags.lm_eval.predict_only,
+          .images = flags.benchmark.use.images};
 }
 
 Status check_can_group(const std::vector<eval::TaskData>& files,
@@ -183,8 +185,14 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
       MUSTER_TRY_STATUS(plan.scorer.check_needs_no_targets(file.task));
     if (plan.served && file.scoring.output != eval::Output::kGenerate)
       return fail(needs_loglikelihoods(file.task, plan));
+    if (file.has_images() && !options.chat.apply_chat_template) {
+      return fail(Code::kUnsupported,
+                  file.task + " has images, which only a chat template can place; pass " +
+                      "--apply_chat_template" + eval::files::kWithoutImages);
+    }
   }
-  if (options.chat.apply_chat_template && !plan.served) {
+  // For images, pin_job() names an extra that includes lm-eval.
+  if (options.chat.apply_chat_template && !plan.served && !plan.has_images()) {
     MUSTER_TRY_STATUS(
         client::check_has_lm_eval("a file's chat template is applied on this machine"));
   }
@@ -266,6 +274,16 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
   }
 }
 
+// A job without images keeps the id and the engines that it has without these settings.
+void drop_unused_processor_args(std::vector<RunPlan>& plans) {
+  if (std::ranges::none_of(plans, &RunPlan::has_images) &&
+      !wire::processor_args(plans.front().run.model_options).empty())
+    print_run_note("--model_args processor_args has no effect: no task has images");
+  for (RunPlan& plan : plans) {
+    if (!plan.has_images()) plan.run.model_options.clear_processor();
+  }
+}
+
 // The words of --tasks that generate text under --apply_chat_template auto.
 struct GeneratingWords {
   std::vector<std::string> built_in, lm_eval, files;
@@ -336,6 +354,13 @@ void number_parts(std::vector<RunPlan>& plans) {
 
 }  // namespace
 
+client::LocalLmEval RunPlan::local_lm_eval() const {
+  client::LocalLmEval local = chat.local;
+  if (!runs_locally()) local.pin = nullptr;  // This machine may lack the coordinator's Hub access.
+  local.caches_prompts = runs_locally() && runs_are_kept();
+  return local;
+}
+
 Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   // A task under --include_path may have the name as it was typed.
   if (flags.lm_eval.chat.local.include_path.empty()) {
@@ -385,6 +410,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
+  flags.benchmark.use.images.leaves_machine = plan.served || !runs_locally();
   flags.benchmark.use.asks_with_letters =
       plan.served && plan.run.options.lm_eval().apply_chat_template();
   flags.benchmark.use.asks_plainly = with_template.has_value();
@@ -425,6 +451,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   }
   MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, std::move(sources), plans));
   drop_unused_generation_options(plans);
+  drop_unused_processor_args(plans);
   number_parts(plans);
   for (const RunPlan& one : plans) {
     // A task under --include_path may replace the built-in task of its name.
@@ -441,6 +468,9 @@ Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model) {
   if (may_generate_text(plan)) {
     MUSTER_TRY_STATUS(check_generation_args(plan.model_args));
   }
+  if (plan.has_images() && !plan.served)
+    MUSTER_TRY_STATUS(
+        client::add_processor(plan.local_lm_eval(), eval::files::kWithoutImages, request));
   results::TypedNames names = names_as_typed(run, request);
   return PinnedJob{std::move(request), std::move(names)};
 }

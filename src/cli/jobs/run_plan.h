@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -62,6 +63,11 @@ struct RunPlan {
   [[nodiscard]] bool is_for(const std::string& model) const {
     return !other_models.contains(model);
   }
+  [[nodiscard]] bool has_images() const {
+    return std::ranges::any_of(files, &eval::TaskData::has_images);
+  }
+  // For the steps that read the model's files on behalf of `files`.
+  [[nodiscard]] client::LocalLmEval local_lm_eval() const;
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.

@@ -296,6 +296,10 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
   }
   MUSTER_TRY(Model* const model, examine(endpoint));
   const served::ServerInfo& info = model->info;
+  if (plan.has_images() && info.ignores_images) {
+    return fail(Code::kUnsupported, endpoint.model + " cannot read images; name another model" +
+                                        eval::files::kWithoutImages);
+  }
   if (!plan.files.empty()) {
     MUSTER_TRY(tasks, build_served_tasks(plan, info.context_tokens, request));
   }

@@ -95,9 +95,7 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
       pinned.think_end_token().empty() && !pinned.has_subset()) {
     return upload_own_tasks(pool, plan, pinned, plan.files).and_then(submit);
   }
-  client::LocalLmEval local = plan.chat.local;
-  if (!runs_locally()) local.pin = nullptr;  // This machine may lack the coordinator's Hub access.
-  local.caches_prompts = runs_locally() && runs_are_kept();
+  client::LocalLmEval local = plan.local_lm_eval();
   local.before_rendering = [&plan](pb::ModelPin model) {
     const auto generates = [](const eval::TaskData& file) {
       return file.scoring.output == eval::Output::kGenerate;

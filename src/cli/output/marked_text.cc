@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/printable.h"
+#include "eval/images/markers.h"
 
 namespace muster::cli {
 namespace {
@@ -18,6 +19,8 @@ size_t character_start(std::string_view text, size_t at) {
 
 std::string marked_excerpt(std::string_view text, const pb::Grade& grade, size_t bytes) {
   const bool is_marked = grade.begin() < grade.end() && grade.end() <= text.size();
+  if (!is_marked && eval::find_image_marker(text))
+    return marked_excerpt(eval::replace_image_markers(text, eval::kImageLabel), {}, bytes);
   const size_t begin = character_start(text, is_marked ? grade.begin() : text.size());
   const size_t end = character_start(text, is_marked ? grade.end() : text.size());
   const size_t last = character_start(text, std::min(text.size(), end + bytes / 4));

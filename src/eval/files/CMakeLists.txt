@@ -1,1 +1,2 @@
-muster_library(eval_files DEPS muster_base muster_eval muster_eval_answers muster_eval_values LIBS utf8proc z)
+muster_library(eval_files FOLDERS images
+  DEPS muster_base muster_eval muster_eval_answers muster_eval_values LIBS utf8proc z)

@@ -13,6 +13,7 @@
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
 #include "eval/generation_kwargs.h"
+#include "eval/images/markers.h"
 #include "eval/python_pattern.h"
 #include "eval/tasks/definition.h"
 #include "eval/tasks/task_group.h"
@@ -175,6 +176,38 @@ Status add_file_items(const Documents& documents, const std::vector<Document>& p
                std::to_string(documents.size) +
                " prompts a few-shot example is the question itself, with its answer; remove those "
                "rows from the fewshot_file";
+  return {};
+}
+
+// Gives the item's request the images that its messages have, including those of its examples.
+Status list_item_images(const ImageMap& known, Item& item) {
+  Request& request = item.requests.front();
+  for (const Json& message : item.messages) {
+    for (const ImageMarker& marker :
+         find_image_markers(message["content"].get_ref<const std::string&>())) {
+      const auto image = known.find(marker.digest);
+      if (image == known.end())
+        return bad_file("its text has " + image_marker(marker.digest) + ", but no such image");
+      request.images.push_back(image->second);
+    }
+  }
+  const size_t bytes = image_bytes(request.images) + request.context.size();
+  if (bytes <= kMaxItemBytes && request.images.size() <= kMaxItemImages) return {};
+  return bad_file("its prompt has " + std::to_string(request.images.size()) + " images and " +
+                  std::to_string(bytes) + " bytes, and the limits are 128 images and 8 MiB; " +
+                  "use smaller or fewer images" + kWithoutImages);
+}
+
+Status add_images(const FileDocuments& file, const FileDocuments* examples, TaskData& data) {
+  const bool in_examples = examples != nullptr && examples->has_images && data.num_fewshot > 0;
+  if (!file.has_images && !in_examples) return {};
+  ImageMap known = file.images;
+  if (in_examples) known.insert(examples->images.begin(), examples->images.end());
+  for (size_t i = 0; i < data.items.size(); ++i) {
+    if (const Status listed = list_item_images(known, data.items.edit()[i]); !listed)
+      return fail(listed.error().in(file.places[i]));
+  }
+  data.config[kImagesKey] = true;
   return {};
 }
 
@@ -343,6 +376,7 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
     data.config.erase("doc_to_target");
     for (Item& item : data.items.edit()) item.target.clear();
   }
+  MUSTER_TRY_STATUS(add_images(file, examples, data));
   data.file = FileFacts{file.kind, file.form.plain};
   if (!file.form.labels.empty()) data.config[kLabelsKey] = file.form.labels;
   if (file.has_calls) data.config[kCallsKey] = true;

@@ -1,9 +1,21 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace muster::eval::files {
+
+// Ends each refusal of a file's images.
+inline constexpr char kWithoutImages[] = ", or pass --image_column '' to ask without images";
+
+struct ImageUse {
+  std::optional<std::vector<std::string>> columns{};  // Of --image_column. Empty: no images.
+  bool leaves_machine = false;                        // The images go to a pool or a server.
+  bool needs_columns = true;  // Otherwise a file may have none of `columns`.
+
+  [[nodiscard]] bool is_off() const { return columns && columns->empty(); }
+};
 
 // What a command wants of a file's columns. A task file cannot set any of it, because it decides
 // what leaves the user's machine.
@@ -17,6 +29,7 @@ struct ColumnUse {
   bool has_judge = false;
   bool asks_with_letters = false;  // See lettered_choices.h.
   bool asks_plainly = false;       // See plain_form() in question_form.h.
+  ImageUse images{};
 };
 
 }  // namespace muster::eval::files

@@ -57,7 +57,7 @@ Result<std::string> message_text(const Json& message) {
   std::string text;
   for (const Json& part : content) {
     const Json& piece = part.is_string() ? part : get_or_null(part, "text");
-    if (!piece.is_string()) return bad_file("its content has a part that is not text");
+    if (!piece.is_string()) return bad_file("its content has a part that is not text or an image");
     text += piece.get_ref<const std::string&>();
   }
   return text;

@@ -13,6 +13,7 @@
 #include "eval/files/responses.h"
 #include "eval/files/side_columns.h"
 #include "eval/files/targets.h"
+#include "eval/images/markers.h"
 #include "eval/text.h"
 
 namespace muster::eval::files {
@@ -64,7 +65,9 @@ Result<std::string> render_prompt(const Table& table, const Layout& layout, cons
     }
   }
   const std::optional<size_t> first = layout.prompt.front().column;
-  if (first && !has_value) return bad_file(table.place(row, *first) + ": the cell is empty");
+  if (first && !has_value &&
+      std::ranges::all_of(layout.images, [&](size_t column) { return row.at(column).is_null(); }))
+    return bad_file(table.place(row, *first) + ": the cell is empty");
   return prompt;
 }
 
@@ -102,6 +105,25 @@ Result<Conversation> conversation_at(const Table& table, const Layout& layout,
                   " could be the answer; name the answer's column with --gold_column");
 }
 
+// Without a place of their own, the row's images begin the user's first message.
+Status add_row_images(const Table& table, const Layout& layout, const Row& row, Json& messages,
+                      std::string& context) {
+  std::string markers;
+  for (const size_t column : layout.images) markers += cell_text(row.at(column)).value_or("");
+  std::vector<std::string*> texts;
+  std::optional<size_t> first;
+  for (Json& message : messages) {
+    if (!first && message["role"] == "user") first = texts.size();
+    texts.push_back(message["content"].get_ptr<std::string*>());
+  }
+  if (texts.empty()) texts.push_back(&context);
+  const Status placed = place_images(markers, texts, first.value_or(texts.size() - 1));
+  if (placed) return {};
+  return bad_file(table.place(row.number) + ": " + placed.error().message +
+                  "; correct the row, name the images' column with --image_column" +
+                  kWithoutImages);
+}
+
 // Sets the document's context and messages. Returns the assistant's last message, or null.
 Result<Json> read_prompt(const Table& table, const Layout& layout, const Settings& settings,
                          const Row& row, Document& document) {
@@ -109,6 +131,8 @@ Result<Json> read_prompt(const Table& table, const Layout& layout, const Setting
   if (!layout.messages) {
     MUSTER_TRY(document.context, render_prompt(table, layout, row));
   }
+  if (table.has_images)
+    MUSTER_TRY_STATUS(add_row_images(table, layout, row, chat.messages, document.context));
   if (layout.system) {
     MUSTER_TRY(const std::string system, text_at(table, row, *layout.system));
     if (!layout.messages) chat = Conversation::of_prompt(document.context);
@@ -357,7 +381,8 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
       .warning = note_on_dropped_columns(table, layout, settings, /*shows_names=*/true),
       .lacks_targets = layout.type != Output::kRolling && !layout.has_answer,
       .has_calls = layout.has_calls,
-      .shows_choices = prompt_shows_choices(layout, settings)};
+      .shows_choices = prompt_shows_choices(layout, settings),
+      .has_images = table.has_images};
   table.report(skipped,
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",

@@ -33,6 +33,8 @@ struct FileDocuments {
   QuestionForm form{};
   bool has_calls = false;      // As in Layout.
   bool shows_choices = false;  // The user's prompt lists them.
+  bool has_images = false;     // As in Table.
+  ImageMap images{};           // The caller adds those of take_images().
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.

@@ -51,6 +51,9 @@ class ColumnFinder {
       MUSTER_TRY_STATUS(add_named_path(name, /*is_required=*/true));
     for (const std::string& name : settings_.use.optional)
       MUSTER_TRY_STATUS(add_named_path(name, /*is_required=*/false));
+    for (const std::string& name :
+         settings_.use.images.columns.value_or(std::vector<std::string>()))
+      MUSTER_TRY_STATUS(add_named_path(name, /*is_required=*/false));
     return read_assertions(settings_, table_);
   }
 

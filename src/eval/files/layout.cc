@@ -128,6 +128,7 @@ class LayoutFinder {
  public:
   LayoutFinder(const Table& table, const Settings& settings) : table_(table), settings_(settings) {
     for (size_t i = 0; i < table.columns().size(); ++i) keys_.push_back(table.meaning(i));
+    for (const size_t column : table.image_columns) keys_[column].clear();
   }
 
   Result<Layout> find() const {
@@ -140,7 +141,15 @@ class LayoutFinder {
     }
     const bool has_choices = !layout.choices.empty() || !settings_.choices.empty();
     layout.type = settings_.task_type.value_or(inferred_type(has_choices));
+    if (layout.type == Output::kRolling && table_.has_images) {
+      return bad_file(
+          std::string("it has images, with which a model can only generate text; name the answer "
+                      "with --gold_column and ask with --prompt") +
+          kWithoutImages);
+    }
     MUSTER_TRY(layout.prompt, prompt(layout.type));
+    layout.images = table_.image_columns;
+    for (const size_t column : prompt_columns(layout)) std::erase(layout.images, column);
     if (layout.type == Output::kRolling) return layout;
     layout.messages = messages_column(layout);
     if (const auto messages = fuller_prompt(layout)) {
@@ -466,7 +475,7 @@ class LayoutFinder {
 
   Result<std::vector<Layout::Part>> template_prompt(const std::string& text) const {
     MUSTER_TRY(const std::vector<PromptPart> parts, parse_prompt(text));
-    if (parts.size() == 1 && !text.empty()) {
+    if (parts.size() == 1 && !text.empty() && !table_.has_images) {
       return bad_file(
           "the prompt has no placeholder, so every item would be the same; write a column's name "
           "in single braces, such as {question}");
@@ -484,10 +493,15 @@ class LayoutFinder {
     if (settings_.prompt) return template_prompt(*settings_.prompt);
     const bool is_text = type == Output::kRolling;
     Columns columns = columns_among(kTextNames);
+    if (table_.has_images) std::erase(columns, table_.find_column(settings_.gold_column));
     const Columns contexts = columns_among(kContextNames);
     if (!is_text || columns.empty())
       columns.insert(columns.end(), contexts.begin(), contexts.end());
     if (columns.empty() && !is_text) columns = columns_among(kMessagesNames);
+    if (columns.empty() && table_.has_images) {
+      return bad_file("it has images but no column 'question'; " + found_columns() +
+                      ". Ask every image the same, as in --prompt 'What does the image show?'");
+    }
     if (columns.empty()) return missing(is_text ? "text" : "question", "--prompt '{COLUMN}'");
     // Alpaca's layout. Many of its rows have no input.
     const Columns instruction = columns_like("instruction"), input = columns_like("input");
@@ -598,12 +612,16 @@ class LayoutFinder {
     if (!is_suspect) return {};
     // The targets or the user can show that it is meant after all.
     const bool is_named = !settings_.gold_column.empty();
-    const answers::TargetKind kind = kind_of_column(
-        table_, layout.answer, layout.prompt.front().column, is_named || is_label_column(key));
+    // Rows with one question and different images ask different things.
+    const std::optional<size_t> question =
+        table_.image_columns.empty() ? layout.prompt.front().column : table_.image_columns.front();
+    const answers::TargetKind kind =
+        kind_of_column(table_, layout.answer, question, is_named || is_label_column(key));
     const bool has_labels = kind == answers::TargetKind::kLabels;
     if (!has_similar_name && (may_name_choices ? has_labels && !may_be_choices(unused)
                                                : is_named || kind != answers::TargetKind::kOther)) {
-      layout.needs_label_prompt = has_labels && !settings_.prompt && !layout.messages;
+      layout.needs_label_prompt =
+          has_labels && !settings_.prompt && !layout.messages && !table_.has_images;
       return {};
     }
     return bad_file("no column is called 'choices'; " + found_columns() +
@@ -651,6 +669,7 @@ std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowC
 std::vector<size_t> used_columns(const Layout& layout) {
   Columns used = prompt_columns(layout);
   used.insert(used.end(), layout.choices.begin(), layout.choices.end());
+  used.insert(used.end(), layout.images.begin(), layout.images.end());
   if (layout.has_answer) used.push_back(layout.answer);
   if (layout.system) used.push_back(*layout.system);
   if (layout.tools) used.push_back(*layout.tools);
@@ -685,6 +704,7 @@ std::string describe(const Layout& layout, const Table& table) {
   add(layout.type == Output::kRolling ? "text from " : "prompt from ", prompt_columns(layout));
   if (layout.system) add("system message from ", {*layout.system});
   if (layout.tools) add("tools from ", {*layout.tools});
+  add("images from ", layout.images);
   add("choices from ", layout.choices);
   if (layout.has_answer) add("answer from ", {layout.answer});
   if (layout.response) add("response from ", {*layout.response});

@@ -59,7 +59,8 @@ Status ask_with_letters(FileDocuments& file) {
     if (document.choices.size() > kLetters.size()) {
       return bad_file(
           file.places[row] +
-          ": a served model is asked with letters, so a question may have at most 26 "
+          ": choices with images or for a served model get letters, so a question may have at most "
+          "26 "
           "choices; for more, pass --task_type exact_match and a --prompt that lists them");
     }
     std::string list;

@@ -20,6 +20,7 @@ constexpr std::string_view kToolsAdvice =
     "pass one list as the key tools of chat_template_args in --model_args, or describe the tools "
     "in the system message";
 constexpr std::string_view kHistoryAdvice = "put all turns into a column 'messages'";
+// It is also the note of a job with --image_column '', and a task's note is part of the job id.
 constexpr std::string_view kMediaAdvice = "muster sends only text";
 
 // Columns that muster cannot put into a prompt.

@@ -86,6 +86,9 @@ class Table {
   std::vector<std::string> notes;
   // What the benchmark will lack, for the note under its score. They quote no cell.
   std::vector<std::string> caveats;
+  // Set by take_images(). Each cell of these columns is the markers of its images.
+  std::vector<size_t> image_columns;
+  bool has_images = false;  // In those columns, or in conversations.
 
  private:
   [[nodiscard]] Status check_values() const;

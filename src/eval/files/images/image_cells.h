@@ -1,0 +1,51 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/disk/blob_file.h"
+#include "base/json.h"
+#include "eval/images/image.h"
+
+// The ways in which a cell can hold images: a path, a data URL, bare base64, a binary value of
+// Parquet, an object such as the Hub's {bytes, path}, or a list of these.
+namespace muster::eval::files {
+
+// The key of {KEY: [offset, size]}, which stands for a binary value in ImageSources::binary_values.
+inline constexpr char kBinaryValueKey[] = "muster_binary";
+
+// Where the bytes of a file's images are.
+struct ImageSources {
+  // Reads and checks the file that a cell names. With `is_confined`, it must be below the folder of
+  // the benchmark file. The messages begin with "it".
+  std::function<Result<Image>(const std::string& path, bool is_confined)> open;
+  BlobFile binary_values{};
+  BlobFile decoded{};  // Receives the images that cells have as text.
+  ImageMap images{};   // Receives all.
+};
+
+// One image of a cell.
+struct ImageReference {
+  enum class Form : uint8_t { kPath, kAddress, kText, kBinary };
+  Form form;
+  Json value;
+  std::string name;  // For messages. May be empty.
+
+  [[nodiscard]] bool is_in_file() const { return form == Form::kText || form == Form::kBinary; }
+};
+
+// Any other text is taken for a path. kDataLoss: the cell has none of these forms.
+Result<std::vector<ImageReference>> image_references(const Json& cell);
+
+// Whether its bytes or its file name are those of an image, in any common format.
+bool looks_like_image(const ImageReference& reference, const ImageSources& sources);
+
+// Loads the images, and returns their markers. kDataLoss names the bad image. kDisk as in BlobFile.
+Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,
+                                ImageSources& sources);
+
+// The cell with null in place of each binary value.
+Json without_binary_values(Json cell);
+
+}  // namespace muster::eval::files

@@ -1,0 +1,252 @@
+#include "eval/files/images/image_columns.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "eval/files/column_names.h"
+#include "eval/files/conversation.h"
+#include "eval/files/images/image_parts.h"
+#include "eval/files/messages.h"
+#include "eval/files/prompt.h"
+#include "eval/images/markers.h"
+
+namespace muster::eval::files {
+namespace {
+
+using ColumnSet = std::set<size_t>;
+
+ColumnSet find_columns(const Table& table, const std::vector<std::string>& names) {
+  ColumnSet columns;
+  for (const std::string& name : names) {
+    if (const auto column = name.empty() ? std::nullopt : table.find_column(name))
+      columns.insert(*column);
+  }
+  return columns;
+}
+
+// "image" for "image_2".
+std::string without_number(std::string key) {
+  key.erase(key.find_last_not_of("0123456789") + 1);
+  return key;
+}
+
+bool has_image_name(const std::string& key) {
+  const auto has = [&](std::string_view word) { return key.find(word) != std::string::npos; };
+  constexpr std::string_view kWords[] = {"image", "img", "photo", "picture", "screenshot"};
+  // A generated or edited image is an answer, and no input.
+  constexpr std::string_view kOthers[] = {"target", "output", "answer", "solution", "mask"};
+  return std::ranges::any_of(kWords, has) && std::ranges::none_of(kOthers, has);
+}
+
+class ImageTaker {
+ public:
+  ImageTaker(Table& table, const Settings& settings, ImageSources& sources)
+      : table_(table),
+        settings_(settings),
+        sources_(sources),
+        flagged_(find_columns(table, settings.use.images.columns.value_or(Names()))) {
+    Names names;
+    for (const PromptPart& part : parse_prompt(settings.prompt.value_or("")).value_or(Parts()))
+      names.push_back(part.column);
+    in_prompt_ = find_columns(table, names);
+  }
+
+  Status take() && {
+    for (const std::string& name : settings_.use.images.columns.value_or(Names())) {
+      if (table_.find_column(name) || (flagged_.empty() && !settings_.use.images.needs_columns))
+        continue;
+      return bad_file("--image_column names the column " + quote(name) + ", but the file has " +
+                      quote_all(table_.columns()));
+    }
+    ColumnSet chats;
+    for (size_t column = 0; column < table_.columns().size(); ++column) {
+      if (has_parts(column)) chats.insert(column);
+    }
+    ColumnSet chosen;
+    if (!settings_.use.images.is_off()) {
+      MUSTER_TRY(chosen, choose(chats));
+      warn_of_others(chosen, chats);
+    }
+    for (const size_t column : chats) MUSTER_TRY_STATUS(replace_parts(column));
+    for (const size_t column : chosen) MUSTER_TRY_STATUS(replace_cells(column));
+    table_.image_columns.assign(chosen.begin(), chosen.end());
+    table_.has_images |= !sources_.images.empty();
+    return erase_binary_values();
+  }
+
+ private:
+  using Names = std::vector<std::string>;
+  using Parts = std::vector<PromptPart>;
+
+  struct Content {
+    bool has_image = false, has_only_images = true, is_in_file = false;
+  };
+
+  [[nodiscard]] bool has_parts(size_t column) const {
+    const std::string& key = table_.meaning(column);
+    const bool may_be_prompt = settings_.prompt
+                                   ? in_prompt_.contains(column)
+                                   : is_among(kMessagesNames, key) ||
+                                         is_among(kContextNames, key) || is_among(kTextNames, key);
+    return may_be_prompt && std::ranges::any_of(table_.rows(), [&](const Row& row) {
+             return has_image_parts(row.at(column));
+           });
+  }
+
+  // Under an image's name, one image among all cells is enough, and so is an address. Other columns
+  // are judged by their first cells.
+  [[nodiscard]] Content content_of(size_t column) const {
+    constexpr size_t kSampledCells = 20;
+    const bool is_named = has_image_name(table_.meaning(column));
+    Content content;
+    size_t cells = 0;
+    for (const Row& row : table_.rows()) {
+      if (row.at(column).is_null()) continue;
+      if (++cells > kSampledCells && (!is_named || content.has_image)) break;
+      const auto references = image_references(row.at(column));
+      content.has_only_images &= references.has_value();
+      for (const ImageReference& one : references.value_or(std::vector<ImageReference>())) {
+        const bool is_image = looks_like_image(one, sources_) ||
+                              (is_named && (one.form == ImageReference::Form::kBinary ||
+                                            one.name.starts_with("http")));
+        content.has_image |= is_image;
+        content.has_only_images &= is_image;
+        content.is_in_file |= is_image && one.is_in_file();
+      }
+    }
+    return content;
+  }
+
+  [[nodiscard]] bool is_answer(size_t column) const {
+    return settings_.gold_column.empty() ? is_among(kAnswerNames, table_.meaning(column))
+                                         : table_.find_column(settings_.gold_column) == column;
+  }
+
+  [[nodiscard]] std::string joined_names(const ColumnSet& columns) const {
+    std::string names;
+    for (const size_t column : columns)
+      names.append(names.empty() ? "" : ",").append(table_.columns()[column]);
+    return quote(names);
+  }
+
+  [[nodiscard]] tl::unexpected<Error> needs_consent(const ColumnSet& columns) const {
+    return bad_file("the images in " + joined_names(columns) +
+                    " would leave this machine; to send them, pass --image_column " +
+                    joined_names(columns) + kWithoutImages);
+  }
+
+  [[nodiscard]] Result<ColumnSet> choose(const ColumnSet& chats) const {
+    ColumnSet named, found, in_file;
+    std::set<std::string> stems;
+    for (size_t column = 0; column < table_.columns().size(); ++column) {
+      if (flagged_.contains(column) && !chats.contains(column)) named.insert(column);
+      const bool has_name = has_image_name(table_.meaning(column)) && !is_answer(column);
+      if (!has_name && !in_prompt_.contains(column)) continue;
+      const Content content = content_of(column);
+      if (!content.has_image || !(has_name || content.is_in_file)) continue;
+      (in_prompt_.contains(column) ? named : found).insert(column);
+      if (content.is_in_file) in_file.insert(column);
+      stems.insert(without_number(table_.meaning(column)));
+    }
+    if (!named.empty() || !flagged_.empty() || found.empty()) return named;
+    // Data sets often have an image's name or address beside its bytes.
+    if (stems.size() > 1 && in_file.size() != 1) {
+      return bad_file("several columns have images; name those that the model needs, as in " +
+                      ("--image_column " + joined_names(found)) + kWithoutImages);
+    }
+    if (stems.size() > 1) found = in_file;
+    if (settings_.use.images.leaves_machine) return needs_consent(found);
+    return found;
+  }
+
+  void warn_of_others(const ColumnSet& chosen, const ColumnSet& chats) {
+    if (!flagged_.empty()) return;
+    for (size_t column = 0; column < table_.columns().size(); ++column) {
+      if (chosen.contains(column) || chats.contains(column) || is_answer(column)) continue;
+      const Content content = content_of(column);
+      if (!content.has_image || !content.has_only_images) continue;
+      // Beside the images themselves, it is probably their names.
+      const std::string& key = table_.meaning(column);
+      if ((!chosen.empty() || !chats.empty()) && !content.is_in_file &&
+          (has_image_name(key) || key.find("name") != key.npos || key.find("path") != key.npos))
+        continue;
+      ColumnSet all = chosen;
+      all.insert(column);
+      table_.notes.push_back("warning: the model does not see the images in the column " +
+                             quote(table_.columns()[column]) +
+                             "; to show them, pass --image_column " + joined_names(all));
+    }
+  }
+
+  // `change` may be called twice for a row (Table::fill_column()).
+  Status change_cells(size_t column, const std::function<Result<Json>(const Json&)>& change) {
+    Status changed;
+    MUSTER_TRY_STATUS(table_.fill_column(column, [&](const Row& row) {
+      Result<Json> cell = changed ? change(row.at(column)) : Json();
+      if (!cell) changed = fail(cell.error().in(table_.place(row, column)));
+      return std::move(cell).value_or(Json());
+    }));
+    return changed;
+  }
+
+  Result<std::string> load(const std::vector<ImageReference>& references, size_t column) {
+    auto markers = load_images(references, /*is_confined=*/!flagged_.contains(column), sources_);
+    if (!markers && markers.error().code == Code::kDataLoss)
+      markers.error().message += kWithoutImages;
+    return markers;
+  }
+
+  Status replace_cells(size_t column) {
+    return change_cells(column, [&](const Json& cell) -> Result<Json> {
+      MUSTER_TRY(const auto references, image_references(cell));
+      MUSTER_TRY(std::string markers, load(references, column));
+      return Json(std::move(markers));
+    });
+  }
+
+  Status replace_parts(size_t column) {
+    const bool is_off = settings_.use.images.is_off();
+    const bool may_open_files = !settings_.use.images.leaves_machine || flagged_.contains(column) ||
+                                in_prompt_.contains(column);
+    const auto text_of = [&](const Json& source) -> Result<std::string> {
+      if (is_off) return std::string();
+      table_.has_images = true;
+      MUSTER_TRY(const auto references, image_references(source));
+      const auto is_path = [](const ImageReference& one) {
+        return one.form == ImageReference::Form::kPath;
+      };
+      if (!may_open_files && std::ranges::any_of(references, is_path))
+        return needs_consent({column});
+      return references.empty() ? std::string(kImagePlaceholder) : load(references, column);
+    };
+    return change_cells(column,
+                        [&](const Json& cell) { return replace_image_parts(cell, text_of); });
+  }
+
+  // Those that are no images of the prompts have no text, and so count as empty.
+  Status erase_binary_values() {
+    for (size_t column = 0; sources_.binary_values.is_open() && column < table_.columns().size();
+         ++column) {
+      MUSTER_TRY_STATUS(table_.fill_column(
+          column, [column](const Row& row) { return without_binary_values(row.at(column)); }));
+    }
+    return {};
+  }
+
+  Table& table_;
+  const Settings& settings_;
+  ImageSources& sources_;
+  ColumnSet flagged_, in_prompt_;
+};
+
+}  // namespace
+
+Status take_images(Table& table, const Settings& settings, ImageSources& sources) {
+  return ImageTaker(table, settings, sources).take();
+}
+
+}  // namespace muster::eval::files
