@@ -195,7 +195,7 @@ std::string source_of(const pb::ModelPart& part) {
 
 std::string option_args(const pb::ModelOptions& options) {
   std::string args;
-  for (const wire::OptionValue& entry : wire::option_values(options)) {
+  for (const wire::OptionValue& entry : wire::typed_option_values(options)) {
     args.append(",").append(entry.option->name).append("=").append(entry.text(source_of));
   }
   return args;

@@ -1,5 +1,7 @@
 #include "results/text_excerpt.h"
 
+#include "eval/images/markers.h"
+
 namespace muster::results {
 namespace {
 
@@ -16,13 +18,14 @@ bool has_span_in(const pb::Grade& grade, std::string_view text) {
 
 std::string first_bytes_of(std::string_view text, size_t most) {
   if (text.size() <= most) return std::string(text);
+  most = eval::outside_image_marker(text, most);
   while (most > 0 && !begins_a_character(text, most)) --most;
   return std::string(text.substr(0, most)) + "…";
 }
 
 std::string last_bytes_of(std::string_view text, size_t most) {
   if (text.size() <= most) return std::string(text);
-  size_t from = text.size() - most;
+  size_t from = eval::outside_image_marker(text, text.size() - most);
   while (!begins_a_character(text, from)) ++from;
   return "…" + std::string(text.substr(from));
 }

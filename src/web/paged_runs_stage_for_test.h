@@ -137,7 +137,7 @@ class PagedRunsStage : public AccountsStage {
       const std::string digest = to_hex(page.digest);
       writer_->session() << "INSERT INTO pages (owner, digest, bytes, used_ms, data) VALUES "
                             "(:owner, :digest, 1, 1, "
-                         << io::binary_literal(writer_->session(), page.packed)
+                         << io::binary_literal(writer_->session(), page.read().value())
                          << ") ON CONFLICT DO NOTHING",
           soci::use(owner), soci::use(digest);
     }

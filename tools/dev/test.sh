@@ -11,11 +11,12 @@
 #: test gate           the gate: its rules, and drawn experiments in memory and with real commands
 #: test mailer         the mailer's role, queue and emails, with a working and a failing mail server
 #: test insider        attacks by a malicious machine on a pool of real processes
+#: test images         questions with images: files, the engine, a pool and muster serve
 #: test faults         faults known from similar tools: unusual files, busy machines, addresses
 #: test models         the transformers engine: many architectures, lm-eval's values, bad files, its protocol
 #: test serve          muster serve, with the package openai, inspect_ai and lm-eval as its clients
 #: test served         served models and judges: on mocks, muster serve, Ollama and llama-server; needs micromamba
-#: test clients        muster serve with six further harnesses (three of them install PyTorch)
+#: test clients        muster serve with further harnesses, four of which install PyTorch
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, and its values against transformers; --sanitize has its fuzz corpora
 #: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
@@ -110,6 +111,7 @@ test_clients() {  # [TEST...]
   cached_environment client-evalscope "" evalscope==1.16.0
   cached_environment client-lighteval "" 'lighteval[litellm]==0.13.0' 'litellm<1.81' 'transformers<5' 'xxhash<4'
   cached_environment client-openbench "" openbench==0.5.3 'mcp<2'
+  cached_environment client-lmms-eval "" lmms-eval==0.7.3 'filelock<4'  # With version 4 it crashes, and exits with 0.
   build_programs
   MUSTER_BIN=$BIN run python3 -m tests.serve.clients_test --verbose "$@"
 }

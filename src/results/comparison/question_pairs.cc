@@ -14,6 +14,7 @@
 #include "eval/files/prompt.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
+#include "eval/images/markers.h"
 #include "eval/text.h"
 #include "results/answer_row.h"
 
@@ -126,8 +127,19 @@ QuestionKeys keys_of_question(const eval::Item& item, const std::vector<PromptPa
   if (row != nullptr && item.requests.size() > 1 && item.doc.contains("choices"))
     choices = key_of_json(item.doc["choices"]);
   std::string_view prompt = first.kind == eval::Kind::kRolling ? first.continuation : first.context;
+  // A row's images belong to each of its keys, wherever its template has put them. The prompt may
+  // also have those of its examples.
+  std::string images = eval::markers_of_document(item.doc), text_of_row;
+  uint64_t in_prompt = choices;
+  for (const eval::Image& image : first.images)
+    in_prompt = joined_keys(in_prompt, key_of_text(image.digest.view()));
+  if (row != nullptr && !images.empty()) {
+    choices = joined_keys(choices, key_of_text(images));
+    row = &(text_of_row = eval::replace_image_markers(*row, ""));
+  }
+  if (row == nullptr) choices = in_prompt;
   QuestionKeys keys;
-  keys.prompt = joined_keys(key_of_text(prompt), choices);
+  keys.prompt = joined_keys(key_of_text(prompt), first.images.empty() ? choices : in_prompt);
   keys.target = key_of_target(item, row != nullptr);
   keys.document =
       item.doc.empty() ? joined_keys(keys.prompt, keys.target.value_or(0)) : key_of_json(item.doc);

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "eval/images/markers.h"
 #include "eval/text.h"
 #include "results/text_excerpt.h"
 #include "wire/job_options.h"
@@ -134,7 +135,7 @@ Json reported_question_json(const AnswerRow& row, size_t members) {
   for (const auto& column : row.columns.items())
     columns.push_back(Json::array({column.key(), wire::plain_text(column.value())}));
   return {{"id", row.doc_id},
-          {"question", row.question},
+          {"question", eval::replace_image_markers(row.question, eval::kImageLabel)},
           {"choices", std::move(choices)},
           {"target", row.labelled_target()},
           {"columns", std::move(columns)},

@@ -11,6 +11,7 @@ Routes api_routes(const ApiSources& sources) {
   add_job_routes(routes, sources);
   add_job_change_routes(routes, sources);
   add_item_routes(routes, sources);
+  add_image_routes(routes, sources);
   add_compare_routes(routes, sources);
   add_board_routes(routes, sources);
   add_lab_board_routes(routes, sources);

@@ -48,6 +48,7 @@ void add_job_act_routes(Routes& routes, const ApiSources& sources);
 void add_job_change_routes(Routes& routes, const ApiSources& sources);
 void add_machine_routes(Routes& routes, const ApiSources& sources);
 void add_item_routes(Routes& routes, const ApiSources& sources);
+void add_image_routes(Routes& routes, const ApiSources& sources);
 void add_compare_routes(Routes& routes, const ApiSources& sources);
 void add_board_routes(Routes& routes, const ApiSources& sources);
 void add_lab_board_routes(Routes& routes, const ApiSources& sources);

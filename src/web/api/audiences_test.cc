@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "eval/images/files_for_test.h"
 #include "io/database/jobs/page_archive.h"
 #include "io/database/schema/experiment_tables.h"
 #include "io/database/tables.h"
@@ -92,14 +93,17 @@ class AudiencesTest : public PagedRunsStage {
     EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(fields, &row));
     Answered sums = graded_sums({pb::MISS_NONE});
     sums.task.gated = is_gated;
+    sums.task.items.edit().front().requests.front().images = {eval::image_for_test(image_)};
     row.mutable_request()->add_tasks("gsm8k");
     add_result(sums, *row.mutable_result()->add_tasks());
     row.mutable_result()->mutable_tasks(0)->set_gated(is_gated);
     save_items(row, sums);
     const wire::PackedJob packed = wire::pack_pages({sums.task}).value();
     save_packed(row, packed);
-    return packed.pages.front().digest;
+    return packed.pages.at(1).digest;  // The image comes first.
   }
+
+  const std::string image_ = eval::png_for_test(1, 1, "secret");
 
   void save_token(const std::string& id, const std::string& owner, int64_t revoked_ms) {
     pb::TokenRow token;
@@ -127,6 +131,7 @@ class AudiencesTest : public PagedRunsStage {
     };
     for (const char* path : {"/items/gsm8k", "/items/gsm8k/0", "/files/samples/gsm8k.jsonl"})
       EXPECT_EQ(has(body(run + path), "secret"), texts) << path;
+    EXPECT_EQ(body(run + "/images/" + sha256(image_).hex()) == image_, texts);
     for (const std::string& path : {run, run + "/files/results.json"}) {
       const std::string text = body(path);
       EXPECT_EQ(has(text, "password"), prompt) << path;

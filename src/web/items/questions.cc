@@ -4,8 +4,10 @@
 #include <optional>
 #include <utility>
 
+#include "eval/images/markers.h"
 #include "eval/item.h"
 #include "results/answer_row.h"
+#include "results/text_excerpt.h"
 #include "web/items/conversation.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
@@ -104,7 +106,12 @@ std::string headline_of(const results::ShownQuestion& question) {
 std::string in_a_line(std::string text, size_t most) {
   std::replace_if(
       text.begin(), text.end(), [](unsigned char letter) { return letter < 0x20; }, ' ');
-  return wire::fit_text(text, most);
+  // A marker becomes a small picture, so the first few are kept whole and do not count.
+  constexpr size_t kMaxPictures = 4;
+  const std::vector<eval::ImageMarker> markers = eval::find_image_markers(text);
+  for (size_t i = 0; i < std::min(markers.size(), kMaxPictures) && markers[i].at < most; ++i)
+    most += eval::kImageMarkerBytes;
+  return markers.empty() ? wire::fit_text(text, most) : results::first_bytes_of(text, most);
 }
 
 Question question_of(const pb::PageItem& item, int64_t shots) {

@@ -22,7 +22,7 @@ std::string part_as_requested(const pb::ModelPin& model, const pb::ModelPart& pa
 
 template <typename PartText>
 std::string join_options(const pb::ModelOptions& options, const PartText& part_text) {
-  std::vector<wire::OptionValue> values = wire::option_values(options);
+  std::vector<wire::OptionValue> values = wire::typed_option_values(options);
   // The adapter and the tokenizer identify a run best, so they come first.
   std::reverse(values.begin(),
                std::stable_partition(values.begin(), values.end(),
