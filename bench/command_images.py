@@ -2,40 +2,16 @@
 
 import csv
 import json
-import random
 from pathlib import Path
+
+from examples.charts.draw import draw
 
 IMAGES = 8
 QUESTIONS = 3
 TOKEN_LIMIT = 16
 PROCESSOR_ARGUMENTS = {"do_image_splitting": False}
 
-_TITLES = ("Sales", "Rainfall", "Visitors", "Exports", "Harvest", "Repairs", "Tickets", "Votes")
-_COLOURS = ("red", "green", "blue", "orange", "purple")
 _OPEN_IMAGE = 'from PIL import Image\n\n\ndef image(doc):\n    return [Image.open({folder!r} + "/" + doc["image"])]\n'
-
-
-def draw(path: Path, number: int) -> list[tuple[str, str]]:
-    """Writes a bar chart, and returns its questions with their answers."""
-    from PIL import Image, ImageDraw
-
-    choices = random.Random(number)
-    colours = choices.sample(_COLOURS, choices.randint(2, len(_COLOURS)))
-    values = choices.sample(range(10, 100, 5), len(colours))
-    image = Image.new("RGB", (800, 600), "white")
-    pen = ImageDraw.Draw(image)
-    pen.text((400, 45), _TITLES[number], "black", anchor="mm", font_size=44)
-    pen.line([(60, 100), (60, 550), (760, 550)], "black", 3)
-    for index, (colour, value) in enumerate(zip(colours, values, strict=True)):
-        left, top = 90 + 135 * index, 550 - 4 * value
-        pen.rectangle((left, top, left + 100, 548), colour)
-        pen.text((left + 50, top - 20), str(value), "black", anchor="mm", font_size=28)
-    image.save(path)
-    return [
-        ("What is the title of the chart?", _TITLES[number]),
-        ("How many bars does the chart have?", str(len(colours))),
-        ("What colour is the tallest bar?", colours[values.index(max(values))]),
-    ]
 
 
 def write_task(folder: Path, questions: int) -> Path:
