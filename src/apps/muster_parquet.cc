@@ -22,6 +22,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <set>
 #include <string>
 #include <string_view>
@@ -45,7 +46,9 @@ constexpr int64_t kBatchRows = 64;
 }
 
 [[noreturn]] void refuse_for_memory() {
-  refuse_above(limits::kMaxMemoryBytes >> 20, "MiB of memory");
+  rlimit limit{};
+  ::getrlimit(RLIMIT_DATA, &limit);
+  refuse_above(static_cast<int64_t>(limit.rlim_cur >> 20), "MiB of memory");
 }
 
 void require(const arrow::Status& status) {
@@ -66,10 +69,18 @@ void lower_limit(decltype(RLIMIT_CPU) resource, rlim_t value) {
   ::setrlimit(resource, &limit);
 }
 
-void limit_this_process() {
+// By default, pyarrow puts 1,024 images into one page, of which decoding makes several copies.
+rlim_t memory_for_images(const char* path) {
+  constexpr uintmax_t kCopies = 4, kMebibyte = 1U << 20;
+  std::error_code error;
+  const uintmax_t size = std::filesystem::file_size(path, error);
+  return error ? 0 : size / kMebibyte * kMebibyte * kCopies;
+}
+
+void limit_this_process(rlim_t further_memory) {
   // Arrow's other allocators reserve more than the limit in advance.
   ::setenv("ARROW_DEFAULT_MEMORY_POOL", "system", 1);
-  lower_limit(RLIMIT_DATA, limits::kMaxMemoryBytes);
+  lower_limit(RLIMIT_DATA, limits::kMaxMemoryBytes + further_memory);
   lower_limit(RLIMIT_CPU, limits::kMaxCpuSeconds);
   lower_limit(RLIMIT_CORE, 0);
   sigset_t none;
@@ -297,7 +308,7 @@ void print_file(const std::string& path, bool keeps_binary) {
 int main(int argc, char** argv) try {
   const bool keeps_binary = argc == 3 && std::string_view(argv[2]) == limits::kBinaryFlag;
   if (argc != 2 && !keeps_binary) refuse(2, "usage: muster-parquet FILE [--binary]");
-  limit_this_process();
+  limit_this_process(keeps_binary ? memory_for_images(argv[1]) : 0);
   arrow::util::InitializeUTF8();
   print_file(argv[1], keeps_binary);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) refuse(1, "cannot write the rows");
