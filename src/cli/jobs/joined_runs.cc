@@ -7,6 +7,7 @@
 #include "client/template_files.h"
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/processor.h"
 #include "wire/results/full_run_time.h"
 #include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
@@ -46,7 +47,8 @@ Status check_same_model(const std::vector<pb::JobRow>& runs) {
   for (const pb::JobRow& run : runs) {
     const pb::ModelPin& model = run.model();
     if (model.commit() == first.commit() &&
-        wire::options_digest(model.options()) == wire::options_digest(first.options()))
+        wire::options_digest(wire::without_processor(model.options())) ==
+            wire::options_digest(wire::without_processor(first.options())))
       continue;
     return fail(Code::kFailed, "the model changed between the jobs " + runs.front().job() +
                                    " and " + run.job() + "; run the command again");

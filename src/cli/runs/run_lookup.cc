@@ -20,6 +20,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/processor.h"
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/route.h"
@@ -128,7 +129,8 @@ void prefer_rows(JobRows& rows, const Predicate& preferred) {
 std::string model_identity(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
   return path_digest_of(model) + "\n" + model.name() + "\n" + results::typed_names(row).revision +
-         "\n" + model.dtype() + "\n" + model.options().SerializeAsString() + model.served().url();
+         "\n" + model.dtype() + "\n" +
+         wire::without_processor(model.options()).SerializeAsString() + model.served().url();
 }
 
 Status check_one_model(const JobRows& rows, const std::string& text) {
@@ -165,7 +167,9 @@ Result<JobRows> latest_finished_runs(const pb::JobList& jobs, JobRows rows,
     return fail(Code::kFailed, "'" + text + "' has no finished job; the state of its latest, " +
                                    latest.job() + ", is " + std::string(wire::state_word(latest)));
   }
-  prefer_rows(rows, [](const auto& row) { return !wire::has_options(row.model().options()); });
+  prefer_rows(rows, [](const auto& row) {
+    return !wire::has_options(wire::without_processor(row.model().options()));
+  });
   prefer_rows(rows, [](const auto& row) { return row.request().options().dtype().empty(); });
   MUSTER_TRY_STATUS(check_one_model(rows, text));
   const std::string commit = rows.front().model().commit();

@@ -15,6 +15,7 @@
 #include "results/ranking/run_variants.h"
 #include "wire/model/model_label.h"
 #include "wire/model/option_values.h"
+#include "wire/model/processor.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
@@ -106,7 +107,8 @@ bool share_paper_row(std::span<const RankedRun> runs, const Ranking& ranking, co
   const pb::ModelPin &pin_a = of_a.row.model(), &pin_b = of_b.row.model();
   if (of_a.model != of_b.model || pin_a.commit() != pin_b.commit() ||
       pin_a.dtype() != pin_b.dtype() ||
-      wire::options_digest(pin_a.options()) != wire::options_digest(pin_b.options()))
+      wire::options_digest(wire::without_processor(pin_a.options())) !=
+          wire::options_digest(wire::without_processor(pin_b.options())))
     return false;
   for (const auto& [task, place] : a.places) {
     for (const auto& [other, other_place] : b.places) {

@@ -16,6 +16,7 @@
 #include "web/json/job_json.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/model/processor.h"
 
 namespace muster::web {
 namespace {
@@ -48,7 +49,8 @@ class CheckpointRows {
     const pb::ModelPin& model = run.model();
     const std::string path = wire::checkpoint_path(model.path());
     const std::string weights = model.name() + "\n" + path + "\n" + model.commit() + "\n" +
-                                model.dtype() + "\n" + model.options().SerializeAsString();
+                                model.dtype() + "\n" +
+                                wire::without_processor(model.options()).SerializeAsString();
     const auto step = results::find_step(run);
     const std::string parent = path.empty() ? model.name() : path.substr(0, path.rfind('/') + 1);
     const size_t order =

@@ -8,6 +8,11 @@ Json processor_args(const pb::ModelOptions& options) {
   return args.is_object() ? args : Json::object();
 }
 
+pb::ModelOptions without_processor(pb::ModelOptions options) {
+  options.clear_processor();
+  return options;
+}
+
 void set_processor(const Json& files, const Json& args, pb::ModelOptions& options) {
   nlohmann::json sorted = nlohmann::json::object();
   if (!files.empty()) sorted["files"] = files;

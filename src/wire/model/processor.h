@@ -23,6 +23,9 @@ inline constexpr const char* kImagePackages[] = {"pillow", "torchvision"};
 // An empty object if the user has changed nothing.
 Json processor_args(const pb::ModelOptions& options);
 
+// What the jobs of one model have in common, whether or not their tasks have images.
+pb::ModelOptions without_processor(pb::ModelOptions options);
+
 // Keys are sorted, so that their order does not change the job's id.
 void set_processor(const Json& files, const Json& args, pb::ModelOptions& options);
 
