@@ -8,6 +8,7 @@
 #include <arrow/record_batch.h>
 #include <arrow/scalar.h>
 #include <arrow/util/float16.h>
+#include <arrow/util/key_value_metadata.h>
 #include <arrow/util/utf8.h>
 #include <parquet/arrow/reader.h>
 #include <parquet/file_reader.h>
@@ -291,6 +292,12 @@ void print_file(const std::string& path, bool keeps_binary) {
   require(builder.OpenFile(path, /*memory_map=*/false, reading));
   if (builder.raw_reader()->metadata()->num_rows() > limits::kMaxRows) {
     refuse_above(limits::kMaxRows, "rows");
+  }
+  if (keeps_binary) {
+    const auto metadata = builder.raw_reader()->metadata()->key_value_metadata();
+    std::string line = metadata ? metadata->Get("huggingface").ValueOr("") : "";
+    std::erase_if(line, [](char c) { return c == '\n' || c == '\0'; });
+    std::puts(line.c_str());
   }
   const auto file = value_of(builder.properties(properties)->Build());
   const auto batches = value_of(file->GetRecordBatchReader());

@@ -10,6 +10,7 @@
 #include "client/image_files.h"
 #include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
+#include "eval/files/images/class_names.h"
 #include "eval/files/images/image_columns.h"
 #include "eval/files/known_columns.h"
 #include "eval/files/lettered_choices.h"
@@ -110,40 +111,51 @@ Result<files::Settings> read_benchmark_settings(const Path& task_file, const Jso
 }
 
 Result<files::Table> table_of_parquet(const Path& path, const files::Settings& settings,
-                                      BlobFile* binary_values) {
+                                      host::ParquetExtras* extras) {
   MUSTER_TRY(files::Table table,
-             host::read_parquet(path, binary_values).and_then(files::table_of_objects));
+             host::read_parquet(path, extras).and_then(files::table_of_objects));
   return files::with_known_columns(std::move(table), settings);
 }
 
 Result<files::Table> table_of_file(const Path& path, const std::string& bytes,
-                                   const files::Settings& settings, BlobFile* binary_values) {
+                                   const files::Settings& settings, host::ParquetExtras* extras) {
   if (files::is_workbook(bytes)) {
     MUSTER_TRY(const auto sheets, read_workbook_sheets(bytes));
     MUSTER_TRY(files::Table table, files::table_of_sheets(sheets, settings));
+    // A zip file lists its names as plain text.
+    if (!settings.has_responses && !settings.use.images.is_off() &&
+        bytes.find("xl/media/") != std::string::npos) {
+      table.notes.emplace_back(
+          "warning: the model does not see the workbook's pictures; save them as files, and put "
+          "their paths into a column 'image'");
+    }
     return files::with_known_columns(std::move(table), settings);
   }
-  if (bytes.starts_with("PAR1")) return table_of_parquet(path, settings, binary_values);
+  if (bytes.starts_with("PAR1")) return table_of_parquet(path, settings, extras);
   return files::read_table(bytes, kind_of_extension(unpacked_name(path)), settings);
 }
 
-// `binary_values` as in host::read_parquet(). They do not count towards the file's size.
+// `extras` as in host::read_parquet(). Binary values do not count towards the file's size.
 Result<files::Table> read_any_table(const Path& path, const files::Settings& settings,
-                                    BlobFile* binary_values = nullptr) {
+                                    host::ParquetExtras* extras = nullptr) {
   const bool is_parquet = extension_of(path) == ".parquet";
   MUSTER_TRY_STATUS(
       check_is_data_file(path, is_parquet ? wire::kMaxJobBytes : settings.max_file_bytes()));
   if (std::error_code error; is_parquet && std::filesystem::exists(path, error))
-    return naming_file(path, table_of_parquet(path, settings, binary_values));
+    return naming_file(path, table_of_parquet(path, settings, extras));
   MUSTER_TRY(const std::string bytes, read_input(path, settings.max_file_bytes()));
-  return naming_file(path, table_of_file(path, bytes, settings, binary_values));
+  return naming_file(path, table_of_file(path, bytes, settings, extras));
 }
 
 Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
                                                 std::optional<files::GoldFormat> preferred) {
-  files::ImageSources sources{.open = image_opener(path)};
-  MUSTER_TRY(files::Table table, read_any_table(path, settings, &sources.binary_values));
+  host::ParquetExtras extras;
+  MUSTER_TRY(files::Table table, read_any_table(path, settings, &extras));
+  files::ImageSources sources{.open = image_opener(path), .binary_values = extras.binary_values};
   MUSTER_TRY_STATUS(naming_file(path, files::take_images(table, settings, sources)));
+  // Files without images keep their numbers, and so their jobs.
+  if (table.has_images && settings.choices.empty())
+    MUSTER_TRY_STATUS(naming_file(path, files::name_classes(extras.hub_metadata, table)));
   MUSTER_TRY(auto file, naming_file(path, files::read_documents(table, settings, preferred)));
   file.images = std::move(sources.images);
   return file;

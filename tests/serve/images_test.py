@@ -108,6 +108,8 @@ class Images(unittest.TestCase):
             self.assert_refused(self.served.chat(asking(image_part(url))), where, words)
         self.assert_refused(self.served.chat(asking({"type": "image_url"})), where, "data:image/png;base64")
         self.assert_refused(self.served.chat(asking({"type": "input_audio"})), "messages[0].content[0]", "input_audio")
+        beside = user("Which?") | {"images": [data_url(ONE)]}
+        self.assert_refused(self.served.chat(beside), "messages[0].images", "not supported")
         self.assert_refused(self.served.chat(asking(ONE), logprobs=True), "logprobs", "not supported")
         self.assertEqual(self.served.chat(asking(ONE, "FAIL invalid ")).status, 400)
 

@@ -18,8 +18,9 @@ A, B, C = png(1), png(2), png(3, side=600)  # The third is stored in three parts
 FILES = {"a.png": A, "b.png": B, "c.png": C, "d.jpg": JPEG}
 SEND = ("--apply_chat_template", "--image_column", "image")
 WRITE_PARQUET = """
-import pickle, sys, pyarrow.parquet
-pyarrow.parquet.write_table(pyarrow.Table.from_pylist(pickle.load(sys.stdin.buffer)), sys.argv[1])
+import json, pickle, sys, pyarrow.parquet
+metadata = {"huggingface": json.dumps({"info": {"features": {"label": {"names": ["a", "b"], "_type": "ClassLabel"}}}})}
+pyarrow.parquet.write_table(pyarrow.Table.from_pylist(pickle.load(sys.stdin.buffer), metadata=metadata), sys.argv[1])
 """
 
 
@@ -90,6 +91,26 @@ class Layouts(ImageTest):
         self.assertEqual(self.asked("own.csv", rows, "--prompt", "Name {image}.", "--gold_column", "label",
                                     "--task_type", "exact_match"), ["Name [a.png].", "Name [b.png]."])
 
+    def test_images_follow_their_numbers_and_may_be_choices(self):
+        row = {"image_10": "c.png", "image_2": "b.png", "image_1": "a.png", "question": "?", "answer": "no"}
+        self.assertIn("'image_1,image_2,image_10'", self.refusal("own.csv", [row]))
+        flag = ("--image_column", "image_2,image_10,image_1")
+        self.assertEqual(self.asked("own.csv", [row], *flag), ["[b.png][c.png][a.png]?"])
+        row |= {"question": "Like <image 1>?", "options": ["<image 10>", "none"], "answer": "A"}
+        asked = "[b.png]Like [a.png]?\nA. [c.png]\nB. none\nAnswer with the letter."
+        self.assertEqual(self.asked("own.csv", [row], *flag), [asked])
+        self.assertIn("<image 10>", self.refusal("own.csv", [row | {"image_10": ""}], *flag))
+        for choices in ({"A": "a.png", "B": "b.png"}, {"choices": ["a.png", "b.png"]}):
+            asked = self.asked("own.jsonl", [choices | {"question": "?", "answer": "B"}],
+                               "--image_column", ",".join(choices))
+            self.assertEqual(asked, ["?\nA. [a.png]\nB. [b.png]\nAnswer with the letter."])
+
+    def test_the_classes_of_the_hub_have_names(self):
+        rows = [{"image": {"bytes": file, "path": None}, "label": n} for n, file in enumerate((A, B))]
+        words = ("--tasks", self.write("own.parquet", rows), "--prompt", "Which?", *SEND)
+        result = self.results(self.serve(names_the_image).url, *words)
+        self.assertEqual(result["results"]["own"]["exact_match,none"], 1)
+
     def test_the_image_parts_of_conversations(self):
         reply = {"role": "assistant", "content": "A"}
         chats = [
@@ -154,6 +175,18 @@ class Refusals(ImageTest):
         self.assertEqual(self.asked("own.csv", [row | {"image": "redis:7"}]), ["?"])
         self.assertEqual(self.asked("own.csv", [row | {"file_name": "a.png"}]), ["?"])
         self.assertRegex(self.muster("requests", "own.csv").stderr, "warning.*--image_column 'file_name'")
+
+    def test_images_that_the_model_does_not_get_have_a_warning(self):
+        for row in (
+            {"question": f"![]({data_url(A)})"},
+            {"question": "<image>?"},
+            {"question": "<img>a.png</img>?"},
+            {"question": "?", "image": "a.png", "A": "b.png", "B": "c.png"},
+            {"question": "?", "extra": {"attachments": [data_url(A)]}},
+        ):
+            self.write("own.jsonl", [row | {"target": "A"}])
+            self.assertRegex(self.muster("requests", "own.jsonl").stderr, "warning.*--image_column")
+        self.assertIn("no row has an image", self.refusal("own.csv", [{"image": "", "question": "?"}], *SEND[1:]))
 
     def test_a_path_stays_below_the_folder_unless_the_flag_names_its_column(self):
         (self.folder / "set").mkdir()

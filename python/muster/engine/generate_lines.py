@@ -5,6 +5,7 @@ from dataclasses import fields, replace
 
 from transformers import GenerationConfig
 
+from muster.engine.base.errors import Code, EngineError
 from muster.engine.base.options import Options
 from muster.engine.base.requests import (
     Decoding,
@@ -29,6 +30,8 @@ class LineParser:
         self._defaults: dict[str, object] = {}
 
     def __call__(self, line: object) -> Generate:
+        if isinstance(line, dict) and line.get("images"):
+            raise EngineError(Code.UNSUPPORTED, "the request has images, which only 'muster run' can supply")
         request = replace(parse_generate_request(line), has_byte_limit=False)
         if not isinstance(line, dict) or _SETTINGS.isdisjoint(line):
             return request

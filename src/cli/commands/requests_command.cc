@@ -45,6 +45,7 @@ Json generate_line(const eval::Request& request) {
     line["seed"] = generation.seed;
   }
   write(false);
+  for (const eval::Image& image : request.images) line["images"].push_back(image.digest.hex());
   if (!generation.suppressed_tokens.empty())
     line["suppressed_tokens"] = generation.suppressed_tokens;
   return line;
@@ -159,6 +160,7 @@ Status print_requests(const RequestsOptions& options) {
 
 void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open_data) {
   auto options = std::make_shared<RequestsOptions>();
+  options->only_prints = true;
   options->open_data = std::move(open_data);
   auto* command = app.add_subcommand(
       "requests", "Print the requests of a task or a benchmark file as JSON lines");

@@ -186,9 +186,12 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
     if (plan.served && file.scoring.output != eval::Output::kGenerate)
       return fail(needs_loglikelihoods(file.task, plan));
     if (file.has_images() && !options.chat.apply_chat_template) {
-      return fail(Code::kUnsupported,
-                  file.task + " has images, which only a chat template can place; pass " +
-                      "--apply_chat_template" + eval::files::kWithoutImages);
+      const char* remedy = flags.benchmark.use.asks_plainly
+                               ? "name only models that have one and read images"
+                               : "pass --apply_chat_template";
+      return fail(Code::kUnsupported, file.task +
+                                          " has images, which only a chat template can place; " +
+                                          remedy + eval::files::kWithoutImages);
     }
   }
   // For images, pin_job() names an extra that includes lm-eval.
@@ -410,7 +413,8 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
-  flags.benchmark.use.images.leaves_machine = plan.served || !runs_locally();
+  flags.benchmark.use.images.leaves_machine =
+      !flags.only_prints && (plan.served || !runs_locally());
   flags.benchmark.use.asks_with_letters =
       plan.served && plan.run.options.lm_eval().apply_chat_template();
   flags.benchmark.use.asks_plainly = with_template.has_value();

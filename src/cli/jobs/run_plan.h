@@ -35,7 +35,8 @@ struct RunFlags {
   bool needs_lm_eval = false;     // Even for the names of built-in tasks.
   ScorerFlags scorer;
   bool share_weights = false;
-  bool fill_cache = false;  // The workers are offline, and read this user's Hub cache.
+  bool only_prints = false;  // The requests go to no model.
+  bool fill_cache = false;   // The workers are offline, and read this user's Hub cache.
   client::KeepImportedRun keep;
 };
 

@@ -161,6 +161,8 @@ Result<Request> parse_score_request(const Json& value) {
 }
 
 Result<GenerateRequest> parse_generate_request(const Json& value) {
+  if (!get_or_null(value, "images").empty())
+    return fail(Code::kUnsupported, "the request has images, which only 'muster run' can supply");
   GenerateRequest request;
   MUSTER_TRY(request.context, get_string(value, "context"));
   MUSTER_TRY(request.until, parse_stops(value));

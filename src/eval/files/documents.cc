@@ -1,6 +1,8 @@
 #include "eval/files/documents.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "eval/answers/target_kind.h"
 #include "eval/files/choices.h"
@@ -103,6 +105,57 @@ Result<Conversation> conversation_at(const Table& table, const Layout& layout,
   return bad_file(place + ": both the assistant's last message and the column " +
                   quote(table.columns()[layout.answer]) +
                   " could be the answer; name the answer's column with --gold_column");
+}
+
+// Replaces MMMU's <image 2> in each text of the cell. `used` receives the numbers.
+Status place_numbered_images(const std::map<size_t, std::string>& markers, std::set<size_t>& used,
+                             Json& cell) {
+  if (cell.is_structured()) {
+    for (Json& part : cell) MUSTER_TRY_STATUS(place_numbered_images(markers, used, part));
+  }
+  auto* text = cell.get_ptr<std::string*>();
+  for (size_t at = 0; text != nullptr && (at = text->find("<image ", at)) != text->npos; ++at) {
+    const std::string tag = text->substr(at, text->find('>', at) - at);
+    const std::optional<size_t> number = number_in_name(tag);
+    if (!number || tag != "<image " + std::to_string(*number)) continue;
+    if (!markers.contains(*number))
+      return bad_file("it has " + tag + ">, but the row has no such image" + kWithoutImages);
+    text->replace(at, tag.size() + 1, markers.at(*number));
+    used.insert(*number);
+  }
+  return {};
+}
+
+// An image has the number of its column, or else its position from 1. Those that the prompt or the
+// choices name in this way leave their cells.
+Result<Row> with_numbered_images(const Table& table, const Layout& layout, Row row) {
+  std::map<size_t, std::string> markers;
+  std::vector<std::pair<size_t, size_t>> columns_by_number;
+  for (const size_t column : layout.images) {
+    const std::optional<size_t> own = number_in_name(table.meaning(column));
+    for (const ImageMarker& marker : find_image_markers(cell_text(row.at(column)).value_or(""))) {
+      const size_t number = own.value_or(markers.size() + 1);
+      markers[number] += image_marker(marker.digest);
+      columns_by_number.emplace_back(number, column);
+    }
+  }
+  std::set<size_t> used;
+  for (auto& [column, cell] : row.cells) {
+    if (std::ranges::count(layout.prompt, column, &Layout::Part::column) == 0 &&
+        std::ranges::count(layout.choices, column) == 0)
+      continue;
+    Status placed = place_numbered_images(markers, used, cell);
+    if (placed && row.typed.contains(column))
+      placed = place_numbered_images(markers, used, row.typed[column]);
+    if (!placed) return fail(placed.error().in(table.place(row, column)));
+  }
+  for (auto& [column, cell] : row.cells) {
+    for (const size_t number : used) {
+      if (std::ranges::count(columns_by_number, std::pair(number, column)) > 0)
+        cell = replace_all(cell.get<std::string>(), markers.at(number), "");
+    }
+  }
+  return row;
 }
 
 // Without a place of their own, the row's images begin the user's first message.
@@ -231,7 +284,10 @@ Status read_rows(const Table& table, const std::vector<const Row*>& rows, const 
   documents.reserve(rows.size());
   size_t total_bytes = 0, total_choices = 0;
   for (const Row* row : rows) {
-    MUSTER_TRY(Document document, read_row(table, layout, settings, *row, findings));
+    MUSTER_TRY(const Row placed,
+               layout.images.empty() ? Row() : with_numbered_images(table, layout, *row));
+    MUSTER_TRY(Document document,
+               read_row(table, layout, settings, layout.images.empty() ? *row : placed, findings));
     const size_t bytes = document_bytes(document);
     if (bytes > kMaxItemBytes) return oversized_item(table.place(row->number), bytes);
     total_bytes += bytes;

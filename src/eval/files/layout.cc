@@ -128,7 +128,10 @@ class LayoutFinder {
  public:
   LayoutFinder(const Table& table, const Settings& settings) : table_(table), settings_(settings) {
     for (size_t i = 0; i < table.columns().size(); ++i) keys_.push_back(table.meaning(i));
-    for (const size_t column : table.image_columns) keys_[column].clear();
+    for (const size_t column : table.image_columns) {
+      if (!as_choice_name(keys_[column]) && !is_among(kListNames, keys_[column]))
+        keys_[column].clear();
+    }
   }
 
   Result<Layout> find() const {
@@ -150,6 +153,7 @@ class LayoutFinder {
     MUSTER_TRY(layout.prompt, prompt(layout.type));
     layout.images = table_.image_columns;
     for (const size_t column : prompt_columns(layout)) std::erase(layout.images, column);
+    for (const size_t column : layout.choices) std::erase(layout.images, column);
     if (layout.type == Output::kRolling) return layout;
     layout.messages = messages_column(layout);
     if (const auto messages = fuller_prompt(layout)) {
@@ -607,8 +611,11 @@ class LayoutFinder {
     const bool may_name_choices = !unused.empty() && !table_.parent(layout.answer) &&
                                   !table_.rows().empty() &&
                                   std::ranges::all_of(table_.rows(), names_a_choice);
-    const bool is_suspect = key == "gold" || key == "label" || has_similar_name ||
-                            (key != "target" && (may_be_perplexity || may_name_choices));
+    // A file with images is no perplexity, and its labels are rarely those of unseen choices.
+    const bool has_suspect_name =
+        key == "gold" || key == "label" || (key != "target" && may_be_perplexity);
+    const bool is_suspect = (has_suspect_name && !table_.has_images) || has_similar_name ||
+                            (key != "target" && may_name_choices);
     if (!is_suspect) return {};
     // The targets or the user can show that it is meant after all.
     const bool is_named = !settings_.gold_column.empty();
@@ -704,7 +711,7 @@ std::string describe(const Layout& layout, const Table& table) {
   add(layout.type == Output::kRolling ? "text from " : "prompt from ", prompt_columns(layout));
   if (layout.system) add("system message from ", {*layout.system});
   if (layout.tools) add("tools from ", {*layout.tools});
-  add("images from ", layout.images);
+  add("images from ", table.image_columns);
   add("choices from ", layout.choices);
   if (layout.has_answer) add("answer from ", {layout.answer});
   if (layout.response) add("response from ", {*layout.response});

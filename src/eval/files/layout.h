@@ -38,7 +38,7 @@ struct Layout {
   std::optional<size_t> system;    // Only with a chat template.
   std::optional<size_t> tools;     // Only with a chat template, in a file that has calls.
   std::optional<size_t> response;  // Only in a table of responses.
-  std::vector<size_t> images;      // Those of Table::image_columns that `prompt` does not place.
+  std::vector<size_t> images;      // Those of Table::image_columns that are in no prompt or choice.
   std::vector<size_t> named;       // Those of ColumnUse::named.
   bool has_calls = false;          // In a conversation, or as the value of an answer's cell.
   // The file only has texts and their labels, so nothing in it tells the model what to do.

@@ -95,7 +95,8 @@ std::string advice_on_unused(const Table& table, const Layout& layout, const Set
   const std::string& name = table.columns()[column];
   const std::string& key = table.meaning(column);
   for (const auto& [unsupported, advice] : kUnsupportedColumns) {
-    if (key == unsupported) return std::string(advice);
+    if (key != unsupported) continue;
+    return table.has_images && key.starts_with("image") ? "" : std::string(advice);
   }
   if (std::string advice = system_advice(table, column, settings); !advice.empty()) return advice;
   if (settings.prompt) return "";  // The user has chosen among the other columns.

@@ -148,6 +148,13 @@ std::string column_key(std::string_view name) {
   return key;
 }
 
+std::optional<size_t> number_in_name(std::string_view key) {
+  constexpr size_t kMaxDigits = 4;
+  key.remove_prefix(key.find_last_not_of("0123456789") + 1);
+  if (key.empty() || key.size() > kMaxDigits) return std::nullopt;
+  return std::stoul(std::string(key));
+}
+
 Result<Table> table_of_objects(std::vector<Json> objects) {
   Table table("row");
   for (size_t i = 0; i < objects.size(); ++i) {

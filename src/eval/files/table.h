@@ -86,7 +86,8 @@ class Table {
   std::vector<std::string> notes;
   // What the benchmark will lack, for the note under its score. They quote no cell.
   std::vector<std::string> caveats;
-  // Set by take_images(). Each cell of these columns is the markers of its images.
+  // Set by take_images(). Each cell of these columns is the markers of its images, joined. A list
+  // of choices stays a list.
   std::vector<size_t> image_columns;
   bool has_images = false;  // In those columns, or in conversations.
 
@@ -104,6 +105,9 @@ class Table {
 
 // "Correct Answer" and "correct_answer" are both "correctanswer".
 std::string column_key(std::string_view name);
+
+// The 2 of "image2". Nothing unless the key ends with a small number.
+std::optional<size_t> number_in_name(std::string_view key);
 
 // A table of JSON objects that have no line numbers, such as the rows of a Parquet file.
 Result<Table> table_of_objects(std::vector<Json> objects);

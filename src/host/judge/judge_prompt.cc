@@ -214,7 +214,8 @@ std::string judge_question(const std::string& rubric, const Json& shown, const S
   for (size_t i = 0; i < problem.choices.size(); ++i) {
     const std::string name =
         i < kLetters ? std::string(1, static_cast<char>('A' + i)) : std::to_string(i + 1);
-    text += judge_field("Choice " + name, problem.choices[i]);
+    text += judge_field("Choice " + name,
+                        eval::replace_image_markers(problem.choices[i], eval::kImageLabel));
   }
   text += judge_field("Response", sample.response);
   for (size_t i = 0; i < problem.targets.size(); ++i)

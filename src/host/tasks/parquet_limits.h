@@ -17,6 +17,7 @@ inline constexpr int kMaxSeconds = 120;
 
 // With this flag after the file, binary values go to this descriptor
 // (eval/files/images/image_cells.h).
+// The first line is then the metadata under the key "huggingface", or empty.
 inline constexpr char kBinaryFlag[] = "--binary", kBinaryValueKey[] = "muster_binary";
 inline constexpr int kBinaryFd = 3;
 inline constexpr int64_t kMaxBinaryBytes = int64_t{16} << 30;

@@ -72,7 +72,7 @@ Path descriptor_path(const Descriptor& file) { return "/proc/self/fd/" + std::to
 
 }  // namespace
 
-Result<std::vector<Json>> read_parquet(const Path& path, BlobFile* binary_values) {
+Result<std::vector<Json>> read_parquet(const Path& path, ParquetExtras* extras) {
   std::error_code error;
   if (!std::filesystem::exists(path, error)) return fail(Code::kNotFound, "no such file");
   if (!std::filesystem::is_regular_file(path, error)) {
@@ -82,10 +82,17 @@ Result<std::vector<Json>> read_parquet(const Path& path, BlobFile* binary_values
   // Nothing is parsed until the whole file has proved to be within the limits.
   const Descriptor out(::memfd_create("rows", MFD_CLOEXEC));
   if (out.fd < 0) return fail(Code::kFailed, std::string("memfd_create: ") + std::strerror(errno));
-  MUSTER_TRY(const ChildOutput ended, run_parquet_program(path, out, binary_values));
+  MUSTER_TRY(const ChildOutput ended,
+             run_parquet_program(path, out, extras != nullptr ? &extras->binary_values : nullptr));
   if (!ended.exit.succeeded()) return fail(parquet_error(ended.exit, ended.err));
   MUSTER_TRY(const MappedFile lines, MappedFile::open(descriptor_path(out)));
-  return parse_row_lines(lines.bytes());
+  std::string_view text = lines.bytes();
+  if (extras != nullptr) {
+    const std::string_view first = text.substr(0, text.find('\n'));
+    extras->hub_metadata = parse_json(first, first.size()).value_or(Json());
+    text.remove_prefix(std::min(text.size(), first.size() + 1));
+  }
+  return parse_row_lines(text);
 }
 
 }  // namespace muster::host

@@ -9,10 +9,16 @@
 
 namespace muster::host {
 
+// What a file with images has beside its text.
+struct ParquetExtras {
+  BlobFile binary_values;
+  Json hub_metadata;  // Null if it has none.
+};
+
 // Reads all rows of a Parquet file. Each row is an object with the columns in the file's order.
 // Lists become arrays, structs become objects, and missing values and NaN become null.
 // Dates, decimals and infinities become text, and binary values become null unless they are UTF-8.
-// With `binary_values`, they are written there instead, and become {kBinaryValueKey: [offset,
+// With `extras`, they are written there instead, and become {kBinaryValueKey: [offset,
 // size]}.
 //
 // The program muster-parquet, which is installed beside this one, reads the file under limits on
@@ -21,6 +27,6 @@ namespace muster::host {
 //
 // kNotFound: there is no such file. kUnsupported: the file exceeds a limit, or muster-parquet is
 // not installed. kDataLoss: it is not a valid Parquet file.
-Result<std::vector<Json>> read_parquet(const Path& path, BlobFile* binary_values = nullptr);
+Result<std::vector<Json>> read_parquet(const Path& path, ParquetExtras* extras = nullptr);
 
 }  // namespace muster::host

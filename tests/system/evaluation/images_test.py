@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tests.support.chat_pool import LM_EVAL_PYTHON
 from tests.support.pictures import data_url, png, png_of
-from tests.support.programs import NEOX, ROOT, WITH_LM_EVAL, WITH_TRANSFORMERS
+from tests.support.programs import ENGINE, NEOX, ROOT, WITH_LM_EVAL, WITH_TRANSFORMERS
 from tests.support.test_cases import PagesTest
 
 # The second needs a grant in fragments, and the third exceeds an envelope.
@@ -80,6 +80,7 @@ class Images(PagesTest):
 
         self.replaces_one_image(rows)
         self.streams(prompts, texts)
+        self.refuses_printed_requests()
         for worker in workers:
             self.assertEqual(worker.count("the engine .*(exited|killed)"), 0)
         with self.assertRaises(urllib.error.HTTPError) as refused:
@@ -89,9 +90,18 @@ class Images(PagesTest):
 
     def replaces_one_image(self, rows):
         self.write("own.jsonl", rows[3:])
-        done = self.run_file("--image_column", "image")
+        # A text task has a job of its own, without the processor, and is still of the same model.
+        done = self.run_file("--image_column", "image", "--tasks", "tinyHellaswag", "--limit", "9")
+        self.assertEqual(len(done["results"]["muster"]["jobs"]), 2)
         self.assertEqual(done["results"]["results"]["own"]["exact_match,none"], 1)
         self.assertEqual(done["results"]["muster"]["reused"]["own"], 6)
+
+    def refuses_printed_requests(self):
+        lines = self.out("requests", self.path("own.jsonl"), "--llm_name", self.model, "--apply_chat_template")
+        self.assertEqual(json.loads(lines.splitlines()[0])["images"], [hashlib.sha256(FILES[1]).hexdigest()])
+        words = [ENGINE, "generate", "--model", NEOX, "--requests", self.write("requests.jsonl", lines)]
+        words += ["--output", self.path("texts.jsonl")]
+        self.assert_fails(subprocess.run(words, capture_output=True, text=True, check=False), 78, "has images")
 
     def streams(self, prompts, texts):
         """An image that only a decoder can refuse fails alone."""

@@ -9,7 +9,7 @@ from muster.serve.inputs.json_text import parse_json
 from muster.serve.inputs.settings import Json
 
 _ROLES = ("system", "developer", "user", "assistant", "tool")
-_UNSUPPORTED_KEYS = ("audio", "function_call")
+_UNSUPPORTED_KEYS = ("audio", "function_call", "images")
 _LM_EVAL_PLACEHOLDER = "<image>"  # lm-eval leaves it in the text, although the images have parts of their own.
 
 

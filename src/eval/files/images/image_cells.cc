@@ -44,7 +44,7 @@ Status add_image_references(const Json& cell, const std::string& name,
 Status add_image_text(std::string text, const std::string& name, std::vector<ImageReference>& all) {
   if (text.empty() || text == "None" || text == "null") return {};
   if (text.starts_with("{'bytes': b") || text.starts_with("[{'bytes': b")) {
-    all.push_back({ImageForm::kText, "data:", "Python's text for bytes"});
+    all.push_back({ImageForm::kPrinted, nullptr, name});
     return {};
   }
   if (const Json list = text.front() == '[' || text.front() == '{' ? structure_in(text) : Json();
@@ -84,6 +84,8 @@ Status add_image_references(const Json& cell, const std::string& name,
 Result<Image> load_image(const ImageReference& reference, bool is_confined, ImageSources& sources) {
   if (reference.form == ImageForm::kAddress)
     return bad_file("it is an address, and muster fetches none; download it and give its path");
+  if (reference.form == ImageForm::kPrinted)
+    return bad_file("it is Python's text for bytes; save the table as Parquet instead");
   if (reference.form == ImageForm::kPath)
     return sources.open(reference.value.get<std::string>(), is_confined);
   BlobReader reader;
@@ -111,10 +113,9 @@ Result<std::vector<ImageReference>> image_references(const Json& cell) {
 
 bool looks_like_image(const ImageReference& reference, const ImageSources& sources) {
   constexpr size_t kSignatureBytes = 16;
-  if (reference.form == ImageForm::kText) {
-    const auto& text = reference.value.get_ref<const std::string&>();
-    return text == "data:" || is_inline_image(text);
-  }
+  if (reference.form == ImageForm::kPrinted) return true;
+  if (reference.form == ImageForm::kText)
+    return is_inline_image(reference.value.get_ref<const std::string&>());
   if (reference.form == ImageForm::kBinary &&
       !image_type_of(binary_reader(reference.value, kSignatureBytes, sources)().value_or(""))
            .empty())

@@ -27,7 +27,7 @@ struct ImageSources {
 
 // One image of a cell.
 struct ImageReference {
-  enum class Form : uint8_t { kPath, kAddress, kText, kBinary };
+  enum class Form : uint8_t { kPath, kAddress, kText, kBinary, kPrinted };  // The last: by Python.
   Form form;
   Json value;
   std::string name;  // For messages. May be empty.

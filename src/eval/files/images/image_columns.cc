@@ -10,8 +10,10 @@
 #include "eval/files/column_names.h"
 #include "eval/files/conversation.h"
 #include "eval/files/images/image_parts.h"
+#include "eval/files/layout.h"
 #include "eval/files/messages.h"
 #include "eval/files/prompt.h"
+#include "eval/images/data_url.h"
 #include "eval/images/markers.h"
 
 namespace muster::eval::files {
@@ -42,6 +44,22 @@ bool has_image_name(const std::string& key) {
   return std::ranges::any_of(kWords, has) && std::ranges::none_of(kOthers, has);
 }
 
+bool has_image_data(const std::string& text) {
+  return text.find("data:image/") != std::string::npos || is_inline_image(text);
+}
+
+bool has_image_tag(const std::string& text) {
+  return text.find(kImagePlaceholder) != std::string::npos ||
+         text.find("</img>") != std::string::npos;
+}
+
+bool has_text(const Json& cell, bool (*is_sought)(const std::string&)) {
+  if (cell.is_string()) return is_sought(cell.get_ref<const std::string&>());
+  return cell.is_structured() && std::any_of(cell.begin(), cell.end(), [&](const Json& part) {
+           return has_text(part, is_sought);
+         });
+}
+
 class ImageTaker {
  public:
   ImageTaker(Table& table, const Settings& settings, ImageSources& sources)
@@ -66,15 +84,17 @@ class ImageTaker {
     for (size_t column = 0; column < table_.columns().size(); ++column) {
       if (has_parts(column)) chats.insert(column);
     }
-    ColumnSet chosen;
-    if (!settings_.use.images.is_off()) {
-      MUSTER_TRY(chosen, choose(chats));
-      warn_of_others(chosen, chats);
-    }
+    const bool is_off = settings_.use.images.is_off();
+    MUSTER_TRY(const ColumnSet chosen, is_off ? ColumnSet() : choose(chats));
     for (const size_t column : chats) MUSTER_TRY_STATUS(replace_parts(column));
     for (const size_t column : chosen) MUSTER_TRY_STATUS(replace_cells(column));
-    table_.image_columns.assign(chosen.begin(), chosen.end());
+    table_.image_columns = in_order(chosen);
     table_.has_images |= !sources_.images.empty();
+    if (!flagged_.empty() && !table_.has_images) {
+      return bad_file("no row has an image in " + joined_names(in_order(flagged_)) +
+                      "; put each image's path into its cell" + kWithoutImages);
+    }
+    if (!is_off) warn_of_unseen(chats);
     return erase_binary_values();
   }
 
@@ -126,7 +146,7 @@ class ImageTaker {
                                          : table_.find_column(settings_.gold_column) == column;
   }
 
-  [[nodiscard]] std::string joined_names(const ColumnSet& columns) const {
+  [[nodiscard]] std::string joined_names(const std::vector<size_t>& columns) const {
     std::string names;
     for (const size_t column : columns)
       names.append(names.empty() ? "" : ",").append(table_.columns()[column]);
@@ -134,9 +154,9 @@ class ImageTaker {
   }
 
   [[nodiscard]] tl::unexpected<Error> needs_consent(const ColumnSet& columns) const {
-    return bad_file("the images in " + joined_names(columns) +
+    return bad_file("the images in " + joined_names(in_order(columns)) +
                     " would leave this machine; to send them, pass --image_column " +
-                    joined_names(columns) + kWithoutImages);
+                    joined_names(in_order(columns)) + kWithoutImages);
   }
 
   [[nodiscard]] Result<ColumnSet> choose(const ColumnSet& chats) const {
@@ -156,29 +176,63 @@ class ImageTaker {
     // Data sets often have an image's name or address beside its bytes.
     if (stems.size() > 1 && in_file.size() != 1) {
       return bad_file("several columns have images; name those that the model needs, as in " +
-                      ("--image_column " + joined_names(found)) + kWithoutImages);
+                      ("--image_column " + joined_names(in_order(found))) + kWithoutImages);
     }
     if (stems.size() > 1) found = in_file;
     if (settings_.use.images.leaves_machine) return needs_consent(found);
     return found;
   }
 
-  void warn_of_others(const ColumnSet& chosen, const ColumnSet& chats) {
-    if (!flagged_.empty()) return;
-    for (size_t column = 0; column < table_.columns().size(); ++column) {
-      if (chosen.contains(column) || chats.contains(column) || is_answer(column)) continue;
-      const Content content = content_of(column);
-      if (!content.has_image || !content.has_only_images) continue;
+  // As the flag lists them, and otherwise by their numbers.
+  [[nodiscard]] std::vector<size_t> in_order(const ColumnSet& columns) const {
+    const Names given = settings_.use.images.columns.value_or(Names());
+    const auto rank = [&](size_t column) {
+      const auto is_it = [&](const std::string& name) {
+        return table_.find_column(name) == column;
+      };
+      return std::pair(std::ranges::find_if(given, is_it) - given.begin(),
+                       number_in_name(table_.meaning(column)).value_or(0));
+    };
+    std::vector<size_t> ordered(columns.begin(), columns.end());
+    std::ranges::stable_sort(ordered, {}, rank);
+    return ordered;
+  }
+
+  [[nodiscard]] bool has_any(size_t column, bool (*is_sought)(const std::string&)) const {
+    return std::ranges::any_of(table_.rows(),
+                               [&](const Row& row) { return has_text(row.at(column), is_sought); });
+  }
+
+  // Empty if the model misses no image of this column, whose cells are as the prompts get them.
+  [[nodiscard]] std::string warning_on(size_t column) const {
+    const std::string name = quote(table_.columns()[column]), &key = table_.meaning(column);
+    if (const Content content = content_of(column); content.has_image && content.has_only_images) {
       // Beside the images themselves, it is probably their names.
-      const std::string& key = table_.meaning(column);
-      if ((!chosen.empty() || !chats.empty()) && !content.is_in_file &&
+      if (table_.has_images && !content.is_in_file &&
           (has_image_name(key) || key.find("name") != key.npos || key.find("path") != key.npos))
-        continue;
-      ColumnSet all = chosen;
-      all.insert(column);
-      table_.notes.push_back("warning: the model does not see the images in the column " +
-                             quote(table_.columns()[column]) +
-                             "; to show them, pass --image_column " + joined_names(all));
+        return "";
+      std::vector<size_t> all = table_.image_columns;
+      all.push_back(column);
+      return "the model does not see the images in the column " + name +
+             "; to show them, pass --image_column " + joined_names(all);
+    }
+    if (has_any(column, has_image_data)) {
+      return "the column " + name + " has image data that the model does not get as images; " +
+             "move it to a column of its own, or give its path to --image_column";
+    }
+    if (table_.has_images || !has_any(column, has_image_tag)) return "";
+    return "the column " + name + " has tags for images, but muster has found none; put their " +
+           "paths into a column, and name it with --image_column";
+  }
+
+  void warn_of_unseen(const ColumnSet& chats) {
+    std::vector<size_t> used = table_.image_columns;
+    used.insert(used.end(), chats.begin(), chats.end());
+    for (size_t column = 0; column < table_.columns().size(); ++column) {
+      const bool is_taken = is_or_has_part_among(table_, column, used) && !chats.contains(column);
+      if (is_taken || is_answer(column)) continue;
+      if (const std::string text = warning_on(column); !text.empty())
+        table_.notes.push_back("warning: " + text);
     }
   }
 
@@ -204,7 +258,11 @@ class ImageTaker {
     return change_cells(column, [&](const Json& cell) -> Result<Json> {
       MUSTER_TRY(const auto references, image_references(cell));
       MUSTER_TRY(std::string markers, load(references, column));
-      return Json(std::move(markers));
+      if (!is_among(kListNames, table_.meaning(column))) return Json(std::move(markers));
+      Json choices;
+      for (const ImageMarker& marker : find_image_markers(markers))
+        choices.push_back(image_marker(marker.digest));
+      return choices;
     });
   }
 

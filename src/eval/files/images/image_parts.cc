@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "eval/files/conversation.h"
+#include "eval/images/markers.h"
 
 namespace muster::eval::files {
 namespace {
@@ -14,9 +15,8 @@ const char* content_key(const Json& message) {
 
 bool is_image_part(const Json& part) {
   const Json& type = get_or_null(part, "type");
-  if (type.is_null())
-    return !get_or_null(part, "image").is_null() || !get_or_null(part, "image_url").is_null();
-  return type == "image" || type == "image_url" || type == "input_image";
+  return type == "image" || type == "image_url" || type == "input_image" ||
+         !get_or_null(part, "image").is_null() || !get_or_null(part, "image_url").is_null();
 }
 
 Json image_source_of(Json part) {
@@ -24,10 +24,16 @@ Json image_source_of(Json part) {
   return part;
 }
 
+// Those beside its content, as in Ollama's format.
+const Json& images_of_message(const Json& message) {
+  const Json& images = get_or_null(message, "images");
+  return images.empty() ? get_or_null(message, "image") : images;
+}
+
 bool has_message_images(const Json& message) {
   if (!message.is_object()) return false;
   const Json& content = get_or_null(message, content_key(message));
-  return !get_or_null(message, "images").empty() ||
+  return !images_of_message(message).empty() ||
          (content.is_array() && std::any_of(content.begin(), content.end(), is_image_part));
 }
 
@@ -51,18 +57,22 @@ Result<Json> replace_image_parts(const Json& cell,
   if (!messages.is_array()) messages = structure_in(cell);
   for (Json& message : messages) {
     if (!has_message_images(message)) continue;
-    Json parts = Json::array();
-    if (const Json& own = get_or_null(message, "images"); !own.empty()) {
-      MUSTER_TRY(parts.emplace_back(), text_of(own));
-      message.erase("images");
-    }
+    MUSTER_TRY(const std::string own, images_of_message(message).empty()
+                                          ? Result<std::string>()
+                                          : text_of(images_of_message(message)));
+    for (const char* key : {"images", "image"}) message.erase(key);
     Json& content = message[content_key(message)];
-    if (content.is_string()) parts.push_back(std::move(content));
-    for (size_t i = 0; content.is_array() && i < content.size(); ++i) {
-      if (is_image_part(content[i])) {
-        MUSTER_TRY(content[i], text_of(image_source_of(std::move(content[i]))));
+    if (content.is_string()) {
+      if (!own.empty()) MUSTER_TRY_STATUS(place_images(own, {content.get_ptr<std::string*>()}, 0));
+      continue;
+    }
+    Json parts = Json::array({own});
+    for (Json& part : content) {
+      if (is_image_part(part)) {
+        MUSTER_TRY(parts.emplace_back(), text_of(image_source_of(part)));
+        part = get_string(part, "text").value_or("");
       }
-      parts.push_back(std::move(content[i]));
+      parts.push_back(std::move(part));
     }
     content = std::move(parts);
   }

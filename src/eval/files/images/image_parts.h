@@ -10,7 +10,7 @@
 namespace muster::eval::files {
 
 // Whether the cell is a conversation with images: parts of a content as OpenAI, Anthropic, Qwen or
-// TRL write them, or Ollama's `images` of a message.
+// TRL write them, or the key `images` or `image` of a message.
 bool has_image_parts(const Json& cell);
 
 // The conversation with a text in place of each such image. `text_of` gets what the part says of
