@@ -17,10 +17,11 @@ from pathlib import Path
 
 from tests.docs.transcript import Example, blocks, first_missing, shell_examples
 from tests.support.processes import RUN_S, NotSaid, Process
-from tests.support.programs import BIN, NO_DATA_DOWNLOADS, ROOT, WITH_LM_EVAL
+from tests.support.programs import BIN, NO_DATA_DOWNLOADS, ROOT, WITH_LM_EVAL, WITH_TRANSFORMERS
 from tests.support.terminal import on_terminal
 
 QUICK_PAGES = ["README.md", "docs/guides/run.md"]
+ENGINE_PAGES = ["docs/guides/images.md"]  # The others must work without the transformers engine.
 PYTHON_BIN = Path(WITH_LM_EVAL["MUSTER_LM_EVAL"]).parent
 HARNESS_BIN = PYTHON_BIN.parents[1] / "harnesses/bin"
 
@@ -30,9 +31,10 @@ def slow_pages() -> list[str]:
     return [page for page in pages if page not in QUICK_PAGES]
 
 
-def environment(folder: Path) -> dict[str, str]:
+def environment(folder: Path, page: str) -> dict[str, str]:
     return {
         **WITH_LM_EVAL,
+        **(WITH_TRANSFORMERS if page in ENGINE_PAGES else {}),
         **NO_DATA_DOWNLOADS,
         **dict.fromkeys(("MUSTER_SERVER", "MUSTER_TOKEN", "DISPLAY", "WAYLAND_DISPLAY"), ""),
         "MUSTER_BIN": BIN,
@@ -44,13 +46,13 @@ def environment(folder: Path) -> dict[str, str]:
     }
 
 
-def run(example: Example, folder: Path) -> tuple[int, list[str]]:
+def run(example: Example, folder: Path, page: str) -> tuple[int, list[str]]:
     """Returns the command's exit code and the lines of both its streams. The viewer is ended once it has printed."""
     if example.is_on_terminal:
-        screen = on_terminal(["bash", "-ec", example.command], str(folder), environment(folder))
+        screen = on_terminal(["bash", "-ec", example.command], str(folder), environment(folder, page))
         return screen.code, screen.rows
     script = f"cd {shlex.quote(str(folder))}; exec >&2; {example.command}"
-    shell = Process(["bash", "-eo", "pipefail", "-c", script], env=environment(folder))
+    shell = Process(["bash", "-eo", "pipefail", "-c", script], env=environment(folder, page))
     try:
         if not example.command.startswith("muster view"):
             return shell.wait(RUN_S), shell.lines
@@ -75,7 +77,7 @@ def check_page(page: str, folder: Path) -> Iterator[str]:
         yield "has no example"
     shutil.copytree(ROOT / "examples", folder / "examples")
     for example in examples:
-        code, output = run(example, folder)
+        code, output = run(example, folder, page)
         print(f"{page}: $ {example.command}", *output, sep="\n", flush=True)
         if code != 0:
             yield f"$ {example.command}\n  exits with code {code}"
