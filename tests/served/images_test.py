@@ -172,7 +172,9 @@ class Refusals(ImageTest):
         chat = [user({"type": "image", "image": "a.png"}, "?")]
         self.assertIn("--image_column 'messages'", self.refusal("own.jsonl", [{"messages": chat, "answer": "A"}]))
         self.assertEqual(self.asked("own.csv", [row | {"image": "missing.png"}], "--image_column", ""), ["?"])
-        self.assertEqual(self.asked("own.csv", [row | {"image": "redis:7"}]), ["?"])
+        others = {"image": "httpd:2", "photographer": "http://127.0.0.1:9/people/7"}
+        self.assertEqual(self.asked("own.csv", [row | others]), ["?"])
+        self.assertIn("the cell is empty", self.refusal("own.csv", [row | {"image": "a.png", "question": ""}], *SEND))
         self.assertEqual(self.asked("own.csv", [row | {"file_name": "a.png"}]), ["?"])
         self.assertRegex(self.muster("requests", "own.csv").stderr, "warning.*--image_column 'file_name'")
 

@@ -67,9 +67,7 @@ Result<std::string> render_prompt(const Table& table, const Layout& layout, cons
     }
   }
   const std::optional<size_t> first = layout.prompt.front().column;
-  if (first && !has_value &&
-      std::ranges::all_of(layout.images, [&](size_t column) { return row.at(column).is_null(); }))
-    return bad_file(table.place(row, *first) + ": the cell is empty");
+  if (first && !has_value) return bad_file(table.place(row, *first) + ": the cell is empty");
   return prompt;
 }
 

@@ -117,11 +117,12 @@ class ImageTaker {
            });
   }
 
-  // Under an image's name, one image among all cells is enough, and so is an address. Other columns
-  // are judged by their first cells.
+  // Under an image's name, one image among all cells is enough. Other columns are judged by their
+  // first cells. Under "image", any link or binary value counts too.
   [[nodiscard]] Content content_of(size_t column) const {
     constexpr size_t kSampledCells = 20;
-    const bool is_named = has_image_name(table_.meaning(column));
+    const std::string& key = table_.meaning(column);
+    const bool is_named = has_image_name(key);
     Content content;
     size_t cells = 0;
     for (const Row& row : table_.rows()) {
@@ -130,9 +131,11 @@ class ImageTaker {
       const auto references = image_references(row.at(column));
       content.has_only_images &= references.has_value();
       for (const ImageReference& one : references.value_or(std::vector<ImageReference>())) {
-        const bool is_image = looks_like_image(one, sources_) ||
-                              (is_named && (one.form == ImageReference::Form::kBinary ||
-                                            one.name.starts_with("http")));
+        const bool is_link =
+            one.form == ImageReference::Form::kAddress && one.name.starts_with("http");
+        const bool is_image =
+            looks_like_image(one, sources_) ||
+            (key.starts_with("image") && (is_link || one.form == ImageReference::Form::kBinary));
         content.has_image |= is_image;
         content.has_only_images &= is_image;
         content.is_in_file |= is_image && one.is_in_file();
