@@ -108,6 +108,7 @@ class PrivateRuns(HubPoolTest):
         organisation, name = model.split("/")
         run, public = f"{job}.1", f"{self.public_job}.1"
         names = {"job": job, "run": 1, "task": TASK, "number": 0, "organisation": organisation, "name": name, "id": job}
+        names["sha256"] = "0" * 64
         required = {"/marks": f"task={TASK}", "/compare": f"a={public}&b={run}"}
         required["/summary"] = required["/compare"]
         required["/parts"] = f"task={TASK}"
@@ -224,6 +225,8 @@ class PrivateRuns(HubPoolTest):
             for method, path, _ in self.api_requests(job, SECRET):
                 if "/1/scores?" in path:  # Others are told that there is no such job.
                     self.assertIn("own file has columns", self.api(method, path, self.bearer(user))[1])
+                elif "/images/" in path:
+                    self.assertIn("no such image", self.api(method, path, self.bearer(user))[1])
                 elif method == "GET" and re.match(rf"/jobs/{job}|/models/lab/secret|/compare", path):
                     self.assertEqual(self.api(method, path, self.bearer(user))[0], 200, path)
             for path in ("/jobs", "/models", f"/machines/{self.machines[0]}"):
