@@ -52,9 +52,10 @@ class Cache(unittest.TestCase):
                 continue
             bound = 1400 * TOKEN_BYTES // (2 if kind == "hybrid" else 1)
             with self.subTest(kind), Engine(write_model(self.path, kind), kv_cache_bytes=bound) as engine:
-                results = engine.ask(requests)
+                # The reply to a short text counts the others. Progress comes by the clock, and may miss them.
+                _, *results = engine.ask([requests[0] | {"max_gen_toks": 20}, *requests])
                 self.assertGreater(engine.most_running, 1)
-                self.assertTrue(4 * 507 < engine.computed_tokens < 2 * 4 * 507, engine.computed_tokens)
+                self.assertTrue(4 * 507 + 27 < engine.computed_tokens < 2 * 4 * 507, engine.computed_tokens)
                 self.assert_as_scored_alone(requests[2:], results[2:])
 
     def test_a_long_prompt_needs_only_its_window(self):
