@@ -1,9 +1,12 @@
 #include "eval/files/images/image_parts.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "eval/files/conversation.h"
+#include "eval/files/messages.h"
+#include "eval/files/table.h"
 #include "eval/images/markers.h"
 
 namespace muster::eval::files {
@@ -37,6 +40,15 @@ bool has_message_images(const Json& message) {
          (content.is_array() && std::any_of(content.begin(), content.end(), is_image_part));
 }
 
+// TRL takes a row's images in order and ignores `index`. Where the two differ, either may be meant.
+Status check_image_order(const Json& part, size_t& last_index) {
+  const std::string index = cell_text(get_or_null(part, "index")).value_or("");
+  const std::optional<size_t> number = number_in_name(index);
+  if (!number || index.starts_with('-') || *number >= std::exchange(last_index, *number)) return {};
+  return bad_file("the image part with the index " + index + " follows a higher one; list the " +
+                  "row's images in the order of its parts, and remove 'index'");
+}
+
 }  // namespace
 
 bool has_image_parts(const Json& cell) {
@@ -55,6 +67,7 @@ Result<Json> replace_image_parts(const Json& cell,
   if (!has_image_parts(cell)) return cell;
   Json messages = typed_structure_in(cell);
   if (!messages.is_array()) messages = structure_in(cell);
+  size_t last_index = 0;
   for (Json& message : messages) {
     if (!has_message_images(message)) continue;
     MUSTER_TRY(const std::string own, images_of_message(message).empty()
@@ -69,7 +82,9 @@ Result<Json> replace_image_parts(const Json& cell,
     Json parts = Json::array({own});
     for (Json& part : content) {
       if (is_image_part(part)) {
-        MUSTER_TRY(parts.emplace_back(), text_of(image_source_of(part)));
+        MUSTER_TRY(const std::string text, text_of(image_source_of(part)));
+        if (text == kImagePlaceholder) MUSTER_TRY_STATUS(check_image_order(part, last_index));
+        parts.push_back(text);
         part = get_string(part, "text").value_or("");
       }
       parts.push_back(std::move(part));
