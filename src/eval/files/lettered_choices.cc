@@ -8,12 +8,21 @@
 
 #include "eval/answers/text.h"
 #include "eval/files/messages.h"
+#include "eval/files/table.h"
 #include "eval/text.h"
 
 namespace muster::eval::files {
 namespace {
 
 constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+constexpr char kLetterRequest[] = "\nAnswer with the letter.";
+
+std::string list_with_letters(const std::vector<std::string>& choices) {
+  std::string list;
+  for (size_t i = 0; i < std::min(choices.size(), kLetters.size()); ++i)
+    list.append("\n").append(1, kLetters[i]).append(". ").append(choices[i]);
+  return list;
+}
 
 // The "B" of "B. Lima" or "(b) Lima", or the "2" of "2) Lima". Empty if the prompt has none.
 std::string mark_in_prompt(std::string_view prompt, std::string_view choice) {
@@ -63,13 +72,11 @@ Status ask_with_letters(FileDocuments& file) {
           "26 "
           "choices; for more, pass --task_type exact_match and a --prompt that lists them");
     }
-    std::string list;
     bool are_letters = true;  // The prompt then has their texts.
     for (size_t i = 0; i < document.choices.size(); ++i) {
       std::string& choice = document.choices[i];
       choice = strip(choice);
       are_letters &= choice == kLetters.substr(i, 1);
-      list.append("\n").append(1, kLetters[i]).append(". ").append(choice);
     }
     // A prompt that lists the choices in another way has no letters to ask for.
     const bool is_listed = are_letters || file.shows_choices;
@@ -78,8 +85,8 @@ Status ask_with_letters(FileDocuments& file) {
     const std::string number =
         has_letters ? "" : mark_in_prompt(document.context, document.choices[gold]);
     const bool has_numbers = !number.empty() && answers::is_digit(number[0]);
-    const std::string request =
-        (is_listed ? "" : list) + (has_letters ? "\nAnswer with the letter." : "");
+    const std::string request = (is_listed ? "" : list_with_letters(document.choices)) +
+                                (has_letters ? kLetterRequest : "");
     document.context += request;
     if (!document.messages.empty())
       document.messages.back()["content"].get_ref<std::string&>() += request;
@@ -99,6 +106,14 @@ Status ask_with_letters(FileDocuments& file) {
       .append(
           "the choices were generated as letters, so the score differs from one by log-likelihood");
   return {};
+}
+
+std::vector<std::string> lettered_endings(const Json& doc) {
+  const Json& choices = get_or_null(doc, "choices");
+  if (!choices.is_array()) return {kLetterRequest};
+  return {
+      kLetterRequest,
+      list_with_letters(texts_of(choices).value_or(std::vector<std::string>())) + kLetterRequest};
 }
 
 }  // namespace muster::eval::files

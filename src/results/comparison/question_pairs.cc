@@ -11,6 +11,7 @@
 #include "base/digest.h"
 #include "eval/answers/conventions.h"
 #include "eval/files/documents.h"
+#include "eval/files/lettered_choices.h"
 #include "eval/files/prompt.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
@@ -62,12 +63,31 @@ std::vector<std::string_view> cells_in_prompt(std::string_view prompt,
   return cells;
 }
 
+// The same for a row's prompt without its images. What follows the template counts to the last
+// cell.
+std::vector<std::string> cells_in_row(std::string_view prompt, const Json& doc,
+                                      const std::vector<PromptPart>& parts) {
+  if (parts.empty()) return {std::string(prompt)};
+  if (const auto cells = cells_in_prompt(prompt, parts); !cells.empty())
+    return {cells.begin(), cells.end()};
+  for (const std::string& with_images : eval::files::lettered_endings(doc)) {
+    const std::string ending = eval::replace_image_markers(with_images, "");
+    if (!prompt.ends_with(ending)) continue;
+    const auto found = cells_in_prompt(prompt.substr(0, prompt.size() - ending.size()), parts);
+    if (found.empty()) continue;
+    std::vector<std::string> cells(found.begin(), found.end());
+    cells.back() += ending;
+    return cells;
+  }
+  return {};
+}
+
 // The joined cells lack white space, because a cell may contain that which separates it from the
 // next one, and is then cut in the wrong place.
-std::vector<uint64_t> keys_of_cells(const std::vector<std::string_view>& cells, uint64_t choices) {
+std::vector<uint64_t> keys_of_cells(const std::vector<std::string>& cells, uint64_t choices) {
   std::vector<uint64_t> keys;
   std::string joined;
-  for (const std::string_view cell : cells) {
+  for (const std::string& cell : cells) {
     keys.push_back(joined_keys(key_of_text(eval::strip(cell)), choices));
     joined += cell;
   }
@@ -152,14 +172,25 @@ QuestionKeys keys_of_question(const eval::Item& item, const std::vector<PromptPa
                   joined_keys(key_of_paragraphs(input), choices)};
   } else if (row != nullptr) {
     prompt = *row;
-    keys.cells = keys_of_cells(parts.empty() ? std::vector{prompt} : cells_in_prompt(prompt, parts),
-                               choices);
+    keys.cells = keys_of_cells(cells_in_row(prompt, item.doc, parts), choices);
   } else if (item.messages.is_null() && item.examples_bytes > 0 &&
              std::cmp_less(item.examples_bytes, prompt.size())) {
     prompt.remove_prefix(static_cast<size_t>(item.examples_bytes));
   }
   keys.question = joined_keys(key_of_text(eval::strip(prompt)), choices);
   return keys;
+}
+
+// The template as it stands in prompts without their images. If it has no column, the images are
+// the whole question.
+std::vector<PromptPart> parts_of_template(const std::string& text, bool has_images) {
+  const auto parse = [](const std::string& text) {
+    return eval::files::parse_prompt(text).value_or(std::vector<PromptPart>());
+  };
+  if (!has_images || text.empty()) return parse(text);
+  const std::string bare = eval::replace_all(text, eval::kImagePlaceholder, "");
+  const std::vector<PromptPart> parts = parse(bare);
+  return parts.size() > 1 ? parts : parse("{image}" + bare);
 }
 
 using KeyReader = std::function<std::optional<uint64_t>(const QuestionKeys&)>;
@@ -314,8 +345,7 @@ class LinkedQuestions {
 TaskQuestions read_questions(const eval::TaskData& task, const pb::TaskResult& result,
                              const std::string& prompt_template) {
   TaskQuestions questions;
-  std::vector<PromptPart> parts =
-      eval::files::parse_prompt(prompt_template).value_or(std::vector<PromptPart>());
+  std::vector<PromptPart> parts = parts_of_template(prompt_template, task.has_images());
   for (const PromptPart& part : parts) {
     if (!part.column.empty()) questions.columns.push_back(eval::files::column_key(part.column));
   }
