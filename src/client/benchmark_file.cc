@@ -212,6 +212,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   }
   options.num_fewshot = options.fewshot_of(options.task_fewshot.contains(name) ? name : typed);
   settings.use = use;
+  settings.use.images.needs_columns &= settings.fewshot_file.empty();  // That file may have them.
   MUSTER_TRY(auto file, read_document_file(path, settings, std::nullopt));
   settings.use = {.images = use.images};  // The rest does not apply to the examples.
   settings.use.images.needs_columns = false;

@@ -52,7 +52,7 @@ decltype(eval::files::ImageSources::open) image_opener(const Path& benchmark_fil
                   "--image_column");
     }
     if (error || path.find('\0') != std::string::npos || !std::filesystem::exists(file, error)) {
-      return fail(Code::kDataLoss,
+      return fail(Code::kNotFound,
                   "it does not exist; paths are relative to the file's folder, so correct it");
     }
     if (const auto known = opened.find(file); known != opened.end()) return known->second;

@@ -19,7 +19,9 @@ FILES = {"a.png": A, "b.png": B, "c.png": C, "d.jpg": JPEG}
 SEND = ("--apply_chat_template", "--image_column", "image")
 WRITE_PARQUET = """
 import json, pickle, sys, pyarrow.parquet
-metadata = {"huggingface": json.dumps({"info": {"features": {"label": {"names": ["a", "b"], "_type": "ClassLabel"}}}})}
+label = {"names": ["a", "b"], "_type": "ClassLabel"}
+features = {"label": label, "target": {"feature": label, "_type": "List"}}
+metadata = {"huggingface": json.dumps({"info": {"features": features}})}
 pyarrow.parquet.write_table(pyarrow.Table.from_pylist(pickle.load(sys.stdin.buffer), metadata=metadata), sys.argv[1])
 """
 
@@ -106,10 +108,12 @@ class Layouts(ImageTest):
             self.assertEqual(asked, ["?\nA. [a.png]\nB. [b.png]\nAnswer with the letter."])
 
     def test_the_classes_of_the_hub_have_names(self):
-        rows = [{"image": {"bytes": file, "path": None}, "label": n} for n, file in enumerate((A, B))]
-        words = ("--tasks", self.write("own.parquet", rows), "--prompt", "Which?", *SEND)
-        result = self.results(self.serve(names_the_image).url, *words)
-        self.assertEqual(result["results"]["own"]["exact_match,none"], 1)
+        for column, cells in (("label", (0, 1, -1)), ("target", ([0], [0, 1], None))):
+            rows = [{"image": {"bytes": file}, column: cell} for file, cell in zip((A, B, C), cells, strict=True)]
+            words = ("--tasks", self.write("own.parquet", rows), "--prompt", "Which?", *SEND)
+            result = self.results(self.serve(names_the_image).url, *words)
+            self.assertEqual(result["results"]["own"]["exact_match,none"], 1)
+            self.assertEqual(result["n-samples"]["own"]["effective"], 2)
 
     def test_the_image_parts_of_conversations(self):
         reply = {"role": "assistant", "content": "A"}
@@ -125,12 +129,27 @@ class Layouts(ImageTest):
         asked = self.asked("own.jsonl", [trl | {"images": ["a.png", "b.png"]}], "--image_column", "images")
         self.assertEqual(asked, ["4[a.png]|A|[b.png]5"])
         self.assertIn("2 places", self.refusal("own.jsonl", [trl]))
+        parts = [{"type": "image", "index": n} for n in (0, 1)]
+        row, flag = {"images": ["a.png", "b.png"], "answer": "A"}, ("--image_column", "images")
+        self.assertEqual(self.asked("own.jsonl", [row | {"messages": [user(*parts)]}], *flag), ["[a.png][b.png]"])
+        self.assertIn("index 0", self.refusal("own.jsonl", [row | {"messages": [user(*parts[::-1])]}], *flag))
 
     def test_examples_bring_their_images_and_choices_get_letters(self):
         rows = [{"image": name, "question": "?", "A": "x", "B": "y", "answer": "B"} for name in ("a.png", "b.png")]
         first, second = (f"[{name}]?\nA. x\nB. y\nAnswer with the letter." for name in ("a.png", "b.png"))
         asked = self.asked("own.csv", rows, *SEND[1:], "--num_fewshot", "1")
         self.assertEqual(asked, [f"{first}|B|{second}", f"{second}|B|{first}"])
+
+    def test_the_flag_may_name_the_columns_of_other_files(self):
+        row = {"question": "?", "answer": "A"}
+        self.write("shots.csv", [row | {"photo": "b.png"}])
+        (self.folder / "text.task.json").write_text('{"fewshot_file": "shots.csv", "num_fewshot": 1}')
+        self.assertEqual(self.asked("text.csv", [row], "--image_column", "photo"), ["[b.png]?|A|?"])
+        self.write("own.csv", [row | {"image": "a.png"}])
+        server = self.serve(lambda chat: stream("A"))
+        self.run_on(server.url, "--tasks", "own.csv,shots.csv", *SEND[:2], "image,photo")
+        self.assertEqual(sorted(shown(chat.body["messages"][0]) for chat in server.chats), ["[a.png]?", "[b.png]?"])
+        self.assertIn("'photo'", self.refusal("own.csv", [row | {"image": "a.png"}], "--image_column", "image,photo"))
 
     def test_ollama_gets_them_beside_the_text_unless_its_model_reads_none(self):
         server = self.serve(lambda chat: Reply([json.dumps({"message": {"content": "A"}, "done": True}) + "\n"]))
@@ -183,12 +202,25 @@ class Refusals(ImageTest):
             {"question": f"![]({data_url(A)})"},
             {"question": "<image>?"},
             {"question": "<img>a.png</img>?"},
+            {"question": "<image_00>?", "image": {"<image_00>": "a.png"}},
             {"question": "?", "image": "a.png", "A": "b.png", "B": "c.png"},
             {"question": "?", "extra": {"attachments": [data_url(A)]}},
         ):
             self.write("own.jsonl", [row | {"target": "A"}])
             self.assertRegex(self.muster("requests", "own.jsonl").stderr, "warning.*--image_column")
         self.assertIn("no row has an image", self.refusal("own.csv", [{"image": "", "question": "?"}], *SEND[1:]))
+
+    def test_a_further_column_has_a_warning_unless_it_names_the_same_images(self):
+        def warnings(rows, *flags):
+            self.write("own.jsonl", [row | {"question": "?", "answer": "yes"} for row in rows])
+            return self.muster("requests", "own.jsonl", *flags).stderr
+
+        for column in ("file_name", "right_image"):
+            for cell in ("a.png", "elsewhere/7.png", "http://127.0.0.1:9/a.png"):
+                self.assertNotIn("warning", warnings([{"image": data_url(A), column: cell}]))
+            for rows in ([{"image": data_url(A), column: "b.png"}], [{"image": data_url(A)}, {column: "a.png"}]):
+                self.assertIn(f"--image_column 'image,{column}'", warnings(rows))
+        self.assertIn("as text", warnings([{"image": "a.png"}], "--prompt", "{image}{question}", "--image_column", ""))
 
     def test_a_path_stays_below_the_folder_unless_the_flag_names_its_column(self):
         (self.folder / "set").mkdir()
@@ -233,6 +265,22 @@ class Runs(ImageTest):
             compared = json.loads(self.muster("compare", "--local", "first", other, "--json").stdout)
             self.assertEqual(compared["tasks"][0]["common"], common)
         self.assertIn("[image] Which?", self.muster("score", "--local", "first", "--show", "misses").stdout)
+
+    def test_two_prompts_pair_by_the_images_and_cells(self):
+        server = self.serve(lambda chat: stream("A"))
+        labels = [{"image": name, "answer": "A"} for name in ("a.png", "b.png", "c.png")]
+        choices = [row | {"question": "?", "A": "x", "B": "y"} for row in labels]
+        for n, (rows, prompts) in enumerate((
+            (labels, ("Which?", "Name <image>.", "{image} is")),
+            (choices, ("Which?", "Name it.")),
+            (choices, ("{question}", "Q: {question} <image>A:")),
+        )):
+            for i, prompt in enumerate(prompts):
+                self.write("own.csv", rows[i:])
+                self.run_on(server.url, "--tasks", "own.csv", "--name", f"run{n}{i}", "--prompt", prompt, *SEND)
+            for i in range(1, len(prompts)):
+                compared = json.loads(self.muster("compare", "--local", f"run{n}0", f"run{n}{i}", "--json").stdout)
+                self.assertEqual(compared["tasks"][0]["common"], len(rows) - i, prompts[i])
 
     def test_an_image_is_stored_once_and_is_removed_with_its_last_run(self):
         def stored():

@@ -12,7 +12,7 @@ inline constexpr char kWithoutImages[] = ", or pass --image_column '' to ask wit
 struct ImageUse {
   std::optional<std::vector<std::string>> columns{};  // Of --image_column. Empty: no images.
   bool leaves_machine = false;                        // The images go to a pool or a server.
-  bool needs_columns = true;  // Otherwise a file may have none of `columns`.
+  bool needs_columns = true;                          // Otherwise a file may lack any of `columns`.
 
   [[nodiscard]] bool is_off() const { return columns && columns->empty(); }
 };

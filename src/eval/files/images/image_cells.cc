@@ -127,12 +127,19 @@ bool looks_like_image(const ImageReference& reference, const ImageSources& sourc
                              [&](std::string_view extension) { return name.ends_with(extension); });
 }
 
+bool may_be_name(const ImageReference& reference, const ImageSources& sources) {
+  if (reference.form != ImageForm::kPath) return reference.form == ImageForm::kAddress;
+  const auto image = sources.open(reference.value.get<std::string>(), /*is_confined=*/true);
+  return image ? sources.images.contains(image->digest) : image.error().code == Code::kNotFound;
+}
+
 Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,
                                 ImageSources& sources) {
   std::string markers;
   for (const ImageReference& reference : references) {
-    const Result<Image> image = load_image(reference, is_confined, sources);
+    Result<Image> image = load_image(reference, is_confined, sources);
     if (!image) {
+      if (image.error().code == Code::kNotFound) image.error().code = Code::kDataLoss;
       return fail(image.error().in(
           reference.name.empty() ? "image " + std::to_string(markers.size() / kImageMarkerBytes + 1)
                                  : "the image '" + printable(reference.name, 200) + "'"));

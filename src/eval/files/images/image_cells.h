@@ -18,7 +18,7 @@ inline constexpr char kBinaryValueKey[] = "muster_binary";
 // Where the bytes of a file's images are.
 struct ImageSources {
   // Reads and checks the file that a cell names. With `is_confined`, it must be below the folder of
-  // the benchmark file. The messages begin with "it".
+  // the benchmark file. The messages begin with "it". kNotFound or kDataLoss.
   std::function<Result<Image>(const std::string& path, bool is_confined)> open;
   BlobFile binary_values{};
   BlobFile decoded{};  // Receives the images that cells have as text.
@@ -40,6 +40,10 @@ Result<std::vector<ImageReference>> image_references(const Json& cell);
 
 // Whether its bytes or its file name are those of an image, in any common format.
 bool looks_like_image(const ImageReference& reference, const ImageSources& sources);
+
+// Whether it may only name an image that is loaded: it is an address, or a path to such an image or
+// to no file.
+bool may_be_name(const ImageReference& reference, const ImageSources& sources);
 
 // Loads the images, and returns their markers. kDataLoss names the bad image. kDisk as in BlobFile.
 Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,

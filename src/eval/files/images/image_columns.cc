@@ -49,9 +49,12 @@ bool has_image_data(const std::string& text) {
 }
 
 bool has_image_tag(const std::string& text) {
-  return text.find(kImagePlaceholder) != std::string::npos ||
-         text.find("</img>") != std::string::npos;
+  constexpr std::string_view kTags[] = {kImagePlaceholder, "<image 1>", "<image_", "</img>"};
+  return std::ranges::any_of(kTags,
+                             [&](std::string_view tag) { return text.find(tag) != text.npos; });
 }
+
+bool has_image_marker(const std::string& text) { return find_image_marker(text).has_value(); }
 
 bool has_text(const Json& cell, bool (*is_sought)(const std::string&)) {
   if (cell.is_string()) return is_sought(cell.get_ref<const std::string&>());
@@ -75,8 +78,7 @@ class ImageTaker {
 
   Status take() && {
     for (const std::string& name : settings_.use.images.columns.value_or(Names())) {
-      if (table_.find_column(name) || (flagged_.empty() && !settings_.use.images.needs_columns))
-        continue;
+      if (table_.find_column(name) || !settings_.use.images.needs_columns) continue;
       return bad_file("--image_column names the column " + quote(name) + ", but the file has " +
                       quote_all(table_.columns()));
     }
@@ -94,7 +96,7 @@ class ImageTaker {
       return bad_file("no row has an image in " + joined_names(in_order(flagged_)) +
                       "; put each image's path into its cell" + kWithoutImages);
     }
-    if (!is_off) warn_of_unseen(chats);
+    is_off ? warn_of_images_as_text() : warn_of_unseen(chats);
     return erase_binary_values();
   }
 
@@ -206,14 +208,23 @@ class ImageTaker {
                                [&](const Row& row) { return has_text(row.at(column), is_sought); });
   }
 
+  // Data sets often have the name or the address of a row's image in a further column.
+  [[nodiscard]] bool has_only_names(size_t column) const {
+    const auto is_name = [&](const ImageReference& one) { return may_be_name(one, sources_); };
+    return std::ranges::all_of(table_.rows(), [&](const Row& row) {
+      const auto references = image_references(row.at(column));
+      const bool has_image = std::ranges::any_of(
+          row.cells, [](const auto& cell) { return has_text(cell.second, has_image_marker); });
+      return references &&
+             (references->empty() || (has_image && std::ranges::all_of(*references, is_name)));
+    });
+  }
+
   // Empty if the model misses no image of this column, whose cells are as the prompts get them.
   [[nodiscard]] std::string warning_on(size_t column) const {
-    const std::string name = quote(table_.columns()[column]), &key = table_.meaning(column);
+    const std::string name = quote(table_.columns()[column]);
     if (const Content content = content_of(column); content.has_image && content.has_only_images) {
-      // Beside the images themselves, it is probably their names.
-      if (table_.has_images && !content.is_in_file &&
-          (has_image_name(key) || key.find("name") != key.npos || key.find("path") != key.npos))
-        return "";
+      if (has_only_names(column)) return "";
       std::vector<size_t> all = table_.image_columns;
       all.push_back(column);
       return "the model does not see the images in the column " + name +
@@ -236,6 +247,15 @@ class ImageTaker {
       if (is_taken || is_answer(column)) continue;
       if (const std::string text = warning_on(column); !text.empty())
         table_.notes.push_back("warning: " + text);
+    }
+  }
+
+  void warn_of_images_as_text() {
+    for (const size_t column : in_prompt_) {
+      if (!content_of(column).has_image) continue;
+      table_.notes.push_back("warning: the model gets the paths or data in the column " +
+                             quote(table_.columns()[column]) +
+                             " as text; to leave them out, remove it from --prompt");
     }
   }
 
