@@ -96,7 +96,8 @@ std::vector<std::string> HalfSaid::look() {
   for (const Held& one : all) in_all += one.bytes;
   std::vector<std::string> closed;
   for (const Held& one : all) {
-    if (one.bytes <= limits_.of_one && in_all <= limits_.in_all) break;
+    const uint64_t limit = one.connection->admitted_ ? limits_.of_node : limits_.of_one;
+    if (one.bytes <= limit && in_all <= limits_.in_all) continue;
     in_all -= one.bytes;
     if (one.connection->close()) closed.push_back(one.peer);
   }

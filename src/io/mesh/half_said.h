@@ -25,6 +25,7 @@ class HalfSaid {
  public:
   struct Limits {
     uint64_t of_one = kHalfSaidBytes, in_all = kHalfSaidBytesInAll;
+    uint64_t of_node = kHalfSaidBytesOfNode;  // Replaces `of_one` after Connection::admit().
   };
   class Connection;
 
@@ -61,6 +62,8 @@ class HalfSaid::Connection {
   void heard(size_t bytes) { heard_ += bytes + bytes / 256 + kAround; }
   // One was sent to it, which it acknowledges. Any thread.
   void sent() { heard_ += kAcknowledgement; }
+  // Marks it as the connection of a machine that has proven its key. Any thread.
+  void admit() { admitted_ = true; }
 
  private:
   friend class HalfSaid;
@@ -75,6 +78,7 @@ class HalfSaid::Connection {
 
   const HeldSocket socket_;
   std::atomic<uint64_t> heard_ = 0;
+  std::atomic<bool> admitted_ = false;
   uint64_t forgone_ = 0;  // What was heard beyond what had come: nobody saves that up.
   bool closed_ = false;
 };

@@ -125,6 +125,28 @@ TEST(HalfSaid, OfAllTogetherWhoHoldsTheMostIsClosed) {
   EXPECT_FALSE(callers[0].is_closed(MSG_DONTWAIT));
 }
 
+TEST(HalfSaid, AnAdmittedNodeHasItsOwnLimitAndShieldsNobody) {
+  HalfSaid half_said({.of_one = 50'000, .in_all = kNoLimit, .of_node = 200'000});
+  const Caller node, stranger;
+  half_said.add(node.far());
+  half_said.add(stranger.far());
+  half_said.find(node.name())->admit();
+  node.say(190'000);
+  stranger.say(60'000);
+  EXPECT_THAT(half_said.look(), ElementsAre(stranger.name()));
+  node.say(20'000);
+  EXPECT_THAT(half_said.look(), ElementsAre(node.name()));
+}
+
+TEST(HalfSaid, AnAdmittedNodeCountsTowardsTheTotal) {
+  HalfSaid half_said({.of_one = 50'000, .in_all = 100'000, .of_node = kNoLimit});
+  const Caller node;
+  half_said.add(node.far());
+  half_said.find(node.name())->admit();
+  node.say(110'000);
+  EXPECT_THAT(half_said.look(), ElementsAre(node.name()));
+}
+
 TEST(HalfSaid, APeerOfIPv6HasTheNameThatGrpcGivesHim) {
   HalfSaid half_said({.of_one = 100'000, .in_all = kNoLimit});
   const Caller caller(AF_INET6);

@@ -20,6 +20,10 @@ constexpr int kMaxReceivedBytes = 4 << 20;
 // two, what comes within a tenth of a second, and some 150 KiB for itself and calls that it only
 // begins; an address, which may have thousands, those 150 KiB for each and the second for all.
 constexpr uint64_t kHalfSaidBytes = 8u << 20, kHalfSaidBytesInAll = 512u << 20;
+// The limit of a machine that has joined. It streams its messages, and whole ones that wait for a
+// busy server cannot be told from incomplete ones. They fill gRPC's flow-control window, which has
+// no setting and grows beyond 8 MiB on a fast connection. So the limit is a send queue's size.
+constexpr uint64_t kHalfSaidBytesOfNode = 64u << 20;
 constexpr int kStreams = 8;  // At once on a connection; further ones wait.
 
 }  // namespace muster::io

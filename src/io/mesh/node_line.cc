@@ -117,6 +117,7 @@ void NodeLine::take_hello() {
   const std::string machine = wire::machine_id(hello.public_key());
   if (!lines_.admit(machine, hello.instance(), *this)) return;
   speaker_ = {machine, hello.role_flag()};
+  connection_->admit();
   {
     std::lock_guard lock(mutex_);
     proven_ = true;
