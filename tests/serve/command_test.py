@@ -12,7 +12,7 @@ from pathlib import Path
 from tests.serve.script import say
 from tests.serve.support import BOS, TEXT, Served, ServePool, add_bos_token
 from tests.slurm import stand_in
-from tests.support.descendants import flags_of, processes_with
+from tests.support.descendants import flags_of, processes_with, programs_with
 from tests.support.processes import free_port
 from tests.support.waiting import eventually
 
@@ -36,10 +36,10 @@ class ServeTest(unittest.TestCase):
         self.model = self.pool.model()
 
     def processes(self) -> list[int]:
-        return processes_with(f"MUSTER_STAND_IN={self.pool.folder}")
+        return programs_with(f"MUSTER_STAND_IN={self.pool.folder}")
 
     def assert_nothing_is_left(self) -> None:
-        eventually(lambda: not self.processes(), "a process is left")
+        eventually(lambda: not processes_with(f"MUSTER_STAND_IN={self.pool.folder}"), "a process is left")
 
 
 class Flags(ServeTest):

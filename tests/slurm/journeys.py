@@ -8,7 +8,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from tests.support.descendants import flags_of, processes_with
+from tests.support.descendants import flags_of, processes_with, programs_with
 from tests.support.processes import files_up_to, free_port
 from tests.support.programs import BIN, ENGINE, NEOX
 from tests.support.stand_in_engine import StandInEngine
@@ -147,10 +147,10 @@ class Journeys(HubPoolTest):
         run = self.begin_run(*JOB)
         eventually(lambda: sum("lease" in log for log in self.logs()) == 2, "a worker has no lease")
         self.assertGreaterEqual(metrics(self.status_port)["muster_wanted_workers"], 2)
-        commands = " ".join(" ".join(flags_of(pid)) for pid in processes_with("MUSTER_STAND_IN=" + self.engine.folder))
+        commands = " ".join(" ".join(flags_of(pid)) for pid in programs_with("MUSTER_STAND_IN=" + self.engine.folder))
         self.assertEqual(len(re.findall("--safetensors_only=true", commands)), 2)
         self.assertNotIn(token, commands)
-        self.assertEqual(processes_with("MUSTER_TOKEN=" + token), [lender.process.pid])
+        self.assertEqual(programs_with("MUSTER_TOKEN=" + token), [lender.process.pid])
         self.engine.scores.open()
         self.table_of(run, votes=2)
         self.wait_for_empty_queue()

@@ -9,7 +9,7 @@ import sqlite3
 import unittest
 from pathlib import Path
 
-from tests.support.descendants import flags_of, processes_with
+from tests.support.descendants import flags_of, processes_with, programs_with
 from tests.support.programs import NEOX, SMOL
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
@@ -26,12 +26,12 @@ class Local(PoolTest):
     def folders(self):
         return glob.glob(self.path("state", "muster", "local-runs", "*"))
 
-    def parts(self):
+    def parts(self, find=programs_with):
         """The daemons and their engine, which all inherit the state directory in their environment."""
-        return processes_with("XDG_STATE_HOME=" + self.path("state", "muster", "local-runs"))
+        return find("XDG_STATE_HOME=" + self.path("state", "muster", "local-runs"))
 
     def assert_nothing_runs(self):
-        eventually(lambda: not self.parts(), "a process of the local pool is left")
+        eventually(lambda: not self.parts(processes_with), "a process of the local pool is left")
 
     def test_two_runs_at_once_print_their_tables_and_leave_only_their_runs(self):
         runs = [self.begin_run("--local", *SHORT_JOB) for _ in range(2)]

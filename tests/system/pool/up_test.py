@@ -12,7 +12,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from tests.support.descendants import flags_of, processes_with
+from tests.support.descendants import flags_of, processes_with, programs_with
 from tests.support.namespaces import needs_namespaces
 from tests.support.processes import Process, free_port
 from tests.support.programs import NEOX
@@ -28,9 +28,9 @@ class UpTest(PoolTest):
         self.daemons.append(Process(command, env={**self.environment, **(env or {})}, **more))
         return self.daemons[-1]
 
-    def parts(self):
+    def parts(self, find=programs_with):
         """The processes of `muster up`, by command."""
-        commands = {pid: flags_of(pid) for pid in processes_with("XDG_STATE_HOME=" + self.path("state"))}
+        commands = {pid: flags_of(pid) for pid in find("XDG_STATE_HOME=" + self.path("state"))}
         return {words[1]: pid for pid, words in commands.items() if words[:1] == [self.program]}
 
 
@@ -97,14 +97,14 @@ class Up(UpTest):
         up.wait_for("worker: connected to the server", 2)
         eventually(lambda: os.path.basename(NEOX) in self.listed_jobs(), "the website does not list the job")
         self.assertEqual(up.stop(signal.SIGINT), 0)
-        eventually(lambda: not self.parts(), "a part is left")
+        eventually(lambda: not self.parts(processes_with), "a part is left")
         self.assertNotRegex("\n".join(up.lines + up.printed), TOKEN)
 
     def test_no_part_outlives_a_kill(self):
         up = self.up("--no_worker")
         self.assertEqual(set(self.parts()), {"up", "server", "coordinator", "website"})
         up.kill()
-        eventually(lambda: not self.parts(), "a part is left")
+        eventually(lambda: not self.parts(processes_with), "a part is left")
 
     def test_a_worker_of_another_pool_is_left_alone(self):
         for _ in range(2):  # The second start finds a worker of its own pool.
@@ -139,7 +139,7 @@ class Up(UpTest):
         config = self.write("muster.toml", f"[website]\ndownloads = '{self.path('missing')}'\n")
         done = self.muster("up", *self.flags, "--no_worker", "--config", config)
         self.assert_fails(done, 78, "is not a directory")
-        self.assertEqual(self.parts(), {})
+        self.assertEqual(self.parts(processes_with), {})
 
 
 @needs_namespaces
