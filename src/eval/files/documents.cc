@@ -124,15 +124,19 @@ Status place_numbered_images(const std::map<size_t, std::string>& markers, std::
   return {};
 }
 
-// An image has the number of its column, or else its position from 1. Those that the prompt or the
-// choices name in this way leave their cells.
+// An image has the number of its column, or else its position from 1, where an empty column counts
+// too. Those that the prompt or the choices name in this way leave their cells.
 Result<Row> with_numbered_images(const Table& table, const Layout& layout, Row row) {
   std::map<size_t, std::string> markers;
   std::vector<std::pair<size_t, size_t>> columns_by_number;
+  size_t position = 0;
   for (const size_t column : layout.images) {
     const std::optional<size_t> own = number_in_name(table.meaning(column));
-    for (const ImageMarker& marker : find_image_markers(cell_text(row.at(column)).value_or(""))) {
-      const size_t number = own.value_or(markers.size() + 1);
+    const auto in_cell = find_image_markers(cell_text(row.at(column)).value_or(""));
+    if (in_cell.empty()) ++position;
+    for (const ImageMarker& marker : in_cell) {
+      ++position;
+      const size_t number = own.value_or(position);
       markers[number] += image_marker(marker.digest);
       columns_by_number.emplace_back(number, column);
     }
