@@ -20,7 +20,7 @@ SEND = ("--apply_chat_template", "--image_column", "image")
 WRITE_PARQUET = """
 import json, pickle, sys, pyarrow.parquet
 label = {"names": ["a", "b"], "_type": "ClassLabel"}
-features = {"label": label, "target": {"feature": label, "_type": "List"}}
+features = {"label": label, "target": {"feature": label, "_type": "List"}, "meta": {"kind": label}}
 metadata = {"huggingface": json.dumps({"info": {"features": features}})}
 pyarrow.parquet.write_table(pyarrow.Table.from_pylist(pickle.load(sys.stdin.buffer), metadata=metadata), sys.argv[1])
 """
@@ -84,6 +84,8 @@ class Layouts(ImageTest):
         self.assertEqual(self.asked("own.parquet", rows, "--image_column", "images"), ["[a.png]?", "[c.png]?"])
         rows[1]["images"][0]["bytes"] = C[:-9]
         self.assertRegex(self.refusal("own.parquet", rows, "--image_column", "images"), "row 2.*cut off")
+        rows[1]["images"][0] = {"bytes": b"", "path": "lost.png"}
+        self.assertRegex(self.refusal("own.parquet", rows, "--image_column", "images"), "row 2.*'lost.png'")
 
     def test_images_take_their_places(self):
         row = {"left": "a.png", "right": "b.png", "question": "Is <image> like <image>?", "answer": "no"}
@@ -107,10 +109,20 @@ class Layouts(ImageTest):
                                "--image_column", ",".join(choices))
             self.assertEqual(asked, ["?\nA. [a.png]\nB. [b.png]\nAnswer with the letter."])
 
+    def test_an_empty_place_shifts_no_image(self):
+        row = {"x": "", "y": "b.png", "z": "c.png", "question": "In <image 2>?", "answer": "no"}
+        self.assertEqual(self.asked("own.csv", [row], "--image_column", "x,y,z"), ["[c.png]In [b.png]?"])
+        row = {"image": ["a.png", "b.png", None], "question": "In <image 2>?", "answer": "no"}
+        self.assertEqual(self.asked("own.jsonl", [row], *SEND[1:]), ["[a.png]In [b.png]?"])
+        for gap in (None, "", {"bytes": None}):
+            refused = self.refusal("own.jsonl", [row | {"image": [gap, "b.png", "c.png"]}], *SEND[1:])
+            self.assertRegex(refused, "'b.png'.*empty entry")
+
     def test_the_classes_of_the_hub_have_names(self):
-        for column, cells in (("label", (0, 1, -1)), ("target", ([0], [0, 1], None))):
+        nested = ("meta", [{"kind": n} for n in (0, 1, -1)], "--gold_column", "meta.kind")
+        for column, cells, *flags in (("label", (0, 1, -1)), ("target", ([0], [0, 1], None)), nested):
             rows = [{"image": {"bytes": file}, column: cell} for file, cell in zip((A, B, C), cells, strict=True)]
-            words = ("--tasks", self.write("own.parquet", rows), "--prompt", "Which?", *SEND)
+            words = ("--tasks", self.write("own.parquet", rows), "--prompt", "Which?", *SEND, *flags)
             result = self.results(self.serve(names_the_image).url, *words)
             self.assertEqual(result["results"]["own"]["exact_match,none"], 1)
             self.assertEqual(result["n-samples"]["own"]["effective"], 2)
@@ -202,12 +214,17 @@ class Refusals(ImageTest):
             {"question": f"![]({data_url(A)})"},
             {"question": "<image>?"},
             {"question": "<img>a.png</img>?"},
+            {"question": "What is ![chart](b.png)?"},
+            {"question": 'What is <img width=9 src="d.jpg">?'},
             {"question": "<image_00>?", "image": {"<image_00>": "a.png"}},
             {"question": "?", "image": "a.png", "A": "b.png", "B": "c.png"},
             {"question": "?", "extra": {"attachments": [data_url(A)]}},
         ):
             self.write("own.jsonl", [row | {"target": "A"}])
             self.assertRegex(self.muster("requests", "own.jsonl").stderr, "warning.*--image_column")
+        chat = {"messages": [{"role": "user", "content": "?", "img_paths": ["a.png"]}], "target": "A"}
+        done = self.run_on(self.serve().url, "--tasks", self.write("own.jsonl", [chat]), "--apply_chat_template")
+        self.assertRegex(done.stderr, "warning.*'a.png'.*--image_column")
         self.assertIn("no row has an image", self.refusal("own.csv", [{"image": "", "question": "?"}], *SEND[1:]))
 
     def test_a_further_column_has_a_warning_unless_it_names_the_same_images(self):
@@ -220,6 +237,9 @@ class Refusals(ImageTest):
                 self.assertNotIn("warning", warnings([{"image": data_url(A), column: cell}]))
             for rows in ([{"image": data_url(A), column: "b.png"}], [{"image": data_url(A)}, {column: "a.png"}]):
                 self.assertIn(f"--image_column 'image,{column}'", warnings(rows))
+        row = {"note": "![](missing.png) and ![](a.png)", "image": "a.png"}
+        self.assertNotIn("warning", warnings([row], "--prompt", "{note}{question}"))
+        self.assertIn("1 of 2 rows has no image", warnings([{"image": "a.png"}, {"image": ""}]))
         self.assertIn("as text", warnings([{"image": "a.png"}], "--prompt", "{image}{question}", "--image_column", ""))
 
     def test_a_path_stays_below_the_folder_unless_the_flag_names_its_column(self):

@@ -1,6 +1,7 @@
 #include "eval/files/images/image_cells.h"
 
 #include <algorithm>
+#include <climits>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -69,19 +70,27 @@ Status add_image_references(const Json& cell, const std::string& name,
     return {};
   }
   if (cell.is_array()) {
-    for (const Json& one : cell) MUSTER_TRY_STATUS(add_image_references(one, name, all));
+    bool has_gap = false;
+    for (const Json& one : cell) {
+      const size_t first = all.size();
+      MUSTER_TRY_STATUS(add_image_references(one, name, all));
+      has_gap |= all.size() == first;
+      if (all.size() > first) all[first].follows_gap |= has_gap;
+    }
     return {};
   }
+  const auto is_empty = [](const Json& value) { return value.is_null() || value == ""; };
   for (const char* key : kImageKeys) {
-    if (const Json& value = get_or_null(cell, key); !value.is_null())
+    if (const Json& value = get_or_null(cell, key); !is_empty(value))
       return add_image_references(value, get_string(cell, "path").value_or(name), all);
   }
-  if (cell.is_object() && std::all_of(cell.begin(), cell.end(), std::mem_fn(&Json::is_null)))
-    return {};
+  if (cell.is_object() && std::all_of(cell.begin(), cell.end(), is_empty)) return {};
   return bad_file("expected the path or the data URL of an image");
 }
 
 Result<Image> load_image(const ImageReference& reference, bool is_confined, ImageSources& sources) {
+  if (reference.follows_gap)
+    return bad_file("an empty entry precedes it in its list; fill or remove that entry");
   if (reference.form == ImageForm::kAddress)
     return bad_file("it is an address, and muster fetches none; download it and give its path");
   if (reference.form == ImageForm::kPrinted)
@@ -131,6 +140,28 @@ bool may_be_name(const ImageReference& reference, const ImageSources& sources) {
   if (reference.form != ImageForm::kPath) return reference.form == ImageForm::kAddress;
   const auto image = sources.open(reference.value.get<std::string>(), /*is_confined=*/true);
   return image ? sources.images.contains(image->digest) : image.error().code == Code::kNotFound;
+}
+
+std::string unloaded_file_in(const Json& cell, const ImageSources& sources) {
+  if (cell.is_structured()) {
+    for (const Json& part : cell) {
+      if (std::string path = unloaded_file_in(part, sources); !path.empty()) return path;
+    }
+  }
+  const auto* text = cell.get_ptr<const std::string*>();
+  for (size_t dot = 0; text != nullptr && (dot = text->find('.', dot)) != text->npos; ++dot) {
+    const std::string ending = lower(text->substr(dot, std::string_view(".jpeg").size()));
+    const auto* extension = std::ranges::find_if(
+        kImageExtensions, [&](std::string_view one) { return ending.starts_with(one); });
+    if (extension == std::end(kImageExtensions)) continue;
+    // A path begins after markup or a quote, and may have spaces.
+    const size_t from = dot - std::min<size_t>(dot, NAME_MAX);
+    std::string path = text->substr(from, dot + extension->size() - from);
+    path.erase(0, path.find_last_of("\"'(=>\n") + 1);
+    const auto image = sources.open(path, /*is_confined=*/true);
+    if (image && !sources.images.contains(image->digest)) return path;
+  }
+  return "";
 }
 
 Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,

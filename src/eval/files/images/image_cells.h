@@ -30,7 +30,8 @@ struct ImageReference {
   enum class Form : uint8_t { kPath, kAddress, kText, kBinary, kPrinted };  // The last: by Python.
   Form form;
   Json value;
-  std::string name;  // For messages. May be empty.
+  std::string name;          // For messages. May be empty.
+  bool follows_gap = false;  // An empty entry precedes it in its list, so its number is unclear.
 
   [[nodiscard]] bool is_in_file() const { return form == Form::kText || form == Form::kBinary; }
 };
@@ -44,6 +45,10 @@ bool looks_like_image(const ImageReference& reference, const ImageSources& sourc
 // Whether it may only name an image that is loaded: it is an address, or a path to such an image or
 // to no file.
 bool may_be_name(const ImageReference& reference, const ImageSources& sources);
+
+// The first path in the cell's texts that leads to an image that is not loaded, as in Markdown, in
+// HTML or under an unknown key. Empty if there is none.
+std::string unloaded_file_in(const Json& cell, const ImageSources& sources);
 
 // Loads the images, and returns their markers. kDataLoss names the bad image. kDisk as in BlobFile.
 Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,

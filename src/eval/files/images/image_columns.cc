@@ -63,6 +63,11 @@ bool has_text(const Json& cell, bool (*is_sought)(const std::string&)) {
          });
 }
 
+bool has_loaded_image(const Row& row) {
+  return std::ranges::any_of(
+      row.cells, [](const auto& cell) { return has_text(cell.second, has_image_marker); });
+}
+
 class ImageTaker {
  public:
   ImageTaker(Table& table, const Settings& settings, ImageSources& sources)
@@ -213,10 +218,8 @@ class ImageTaker {
     const auto is_name = [&](const ImageReference& one) { return may_be_name(one, sources_); };
     return std::ranges::all_of(table_.rows(), [&](const Row& row) {
       const auto references = image_references(row.at(column));
-      const bool has_image = std::ranges::any_of(
-          row.cells, [](const auto& cell) { return has_text(cell.second, has_image_marker); });
-      return references &&
-             (references->empty() || (has_image && std::ranges::all_of(*references, is_name)));
+      return references && (references->empty() ||
+                            (has_loaded_image(row) && std::ranges::all_of(*references, is_name)));
     });
   }
 
@@ -234,6 +237,12 @@ class ImageTaker {
       return "the column " + name + " has image data that the model does not get as images; " +
              "move it to a column of its own, or give its path to --image_column";
     }
+    for (const Row& row : table_.rows()) {
+      const std::string path = unloaded_file_in(row.at(column), sources_);
+      if (path.empty()) continue;
+      return "the column " + name + " names the image " + quote(path) + ", which the model " +
+             "does not see; put its path into a column, and name that with --image_column";
+    }
     if (table_.has_images || !has_any(column, has_image_tag)) return "";
     return "the column " + name + " has tags for images, but muster has found none; put their " +
            "paths into a column, and name it with --image_column";
@@ -248,6 +257,12 @@ class ImageTaker {
       if (const std::string text = warning_on(column); !text.empty())
         table_.notes.push_back("warning: " + text);
     }
+    if (!table_.has_images) return;
+    const auto without = std::ranges::count(table_.rows(), false, has_loaded_image);
+    if (without == 0) return;
+    table_.notes.push_back("warning: " + std::to_string(without) + " of " +
+                           std::to_string(table_.rows().size()) + " rows " +
+                           (without == 1 ? "has" : "have") + " no image");
   }
 
   void warn_of_images_as_text() {
