@@ -12,12 +12,13 @@ from xml.sax.saxutils import escape
 
 import pyte
 
-from tests.support.terminal import on_terminal
+from tests.support.terminal import on_terminal, render
 
 COLUMNS = 100
 CELL_WIDTH_PX, CELL_HEIGHT_PX, MARGIN_PX = 8.4, 20, 16
 COLOURS = {"red": "#ff7b72", "green": "#56d364", "brown": "#e3b341", "brightblack": "#9198a1"}
 PLAIN = "#e6edf3"
+END_OF_BUILD = "ninja: no work to do.\r\n"  # ./dev checks the build first, which the picture omits.
 
 
 def prompt(command: list[str]) -> str:
@@ -51,10 +52,11 @@ def main() -> None:
     shown = on_terminal(command, os.getcwd(), {}, COLUMNS)
     if shown.code != 0:
         sys.exit(shown.text)
-    rows = prompt(command).count("\n") + len(shown.rows)
+    written = shown.written.rpartition(END_OF_BUILD)[2]
+    rows = prompt(command).count("\n") + len(render(written, COLUMNS))
     screen = pyte.Screen(COLUMNS, 2 * rows + COLUMNS)  # Progress may take more rows than the result.
     # pyte has no faint text, so that becomes grey.
-    pyte.Stream(screen).feed(prompt(command) + shown.written.replace("\033[2m", "\033[90m"))
+    pyte.Stream(screen).feed(prompt(command) + written.replace("\033[2m", "\033[90m"))
     width, height = 2 * MARGIN_PX + COLUMNS * CELL_WIDTH_PX, 2 * MARGIN_PX + rows * CELL_HEIGHT_PX
     Path(sys.argv[1]).write_text(
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{width:g}" height="{height}" viewBox="0 0 {width:g} {height}" '
