@@ -2,6 +2,7 @@
 //
 //   node test/tutorial.ts LINK FOLDER WORD
 // LINK is the one that `muster view` printed, FOLDER receives the screenshots, and WORD is searched for among the wrong answers.
+// After the tutorial's commands with its real models, 2-run.png and 6-changed-part.png are its pictures in docs/pictures.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { axe, launch, open, overflow, settled, visible_answers } from './browser.ts';
