@@ -96,6 +96,7 @@ export function summary(query: URLSearchParams, scenario: fx.Scenario): fx.Schem
       ...(is_grouped && t === 1 && { group_by: [{ column, notes: ['Groups with fewer than 5 questions are not tested.'], shown: 4, values }] }),
     }));
     const warnings = [...(is_pair ? [] : [fx.kHostile.markup]), ...(column === null || is_grouped ? [] : [`No task has the column '${column}'.`])];
-    return { models, tasks, columns: ['topic', 'level'], caption: 'acc in %; 100 random questions each.', warnings, verdicts: rows.length === 1 ? [] : [{ text: `${models.at(-1)!.name} is mixed against ${models[0]!.name}.`, trend: 'mixed' }] };
+    const loss = rows.length === 2 ? " Loss: the second model's cross-entropy on the right answers, divided by the first's; above 1x is worse." : '';
+    return { models, tasks, columns: ['topic', 'level'], caption: `acc in %; 100 random questions each.${loss}`, warnings, verdicts: rows.length === 1 ? [] : [{ text: `${models.at(-1)!.name} is mixed against ${models[0]!.name}.`, trend: 'mixed' }] };
   }).map((one) => (pair ? compared_summary(one, query, scenario) : one));
 }
