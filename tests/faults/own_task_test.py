@@ -103,6 +103,21 @@ class OwnTask(ServedTest):
         rows = self.result("a")[1]["label"]["values"]
         self.assertCountEqual([(one["n"], one["score"]) for one in rows], [(2, 0), (4, 1)])
 
+    def test_rare_labels_count_or_get_a_warning(self):
+        common, rare = ["fee", "fee", "rate", "rate"], ["limit", "refund", "login", "privacy", "other"]
+
+        def rows(labels):
+            return [{"text": f"Text {n}", "label": one} for n, one in enumerate(labels)]
+
+        def listing(labels):
+            return [row | {"prediction": ", ".join(sorted(set(labels)))} for row in rows(labels)]
+
+        half, most = common + rare[:4], common + rare
+        self.keep("a", listing(half))
+        self.assertEqual([one["score"] for one in self.result("a")[1]["label"]["values"]], [0] * 6)
+        self.assertIn("with 6 labels", self.muster("requests", self.write("own.csv", rows(half))).stderr)
+        self.assertIn("not read as labels", self.muster("score", self.write("own.csv", listing(most))).stdout)
+
     def test_minus_one_hides_a_target_only_beside_three_classes(self):
         for labels, scored in (([-1, 0, 1, 2], 9), ([-1, 0, 1], 9), ([-1, 1], 6), ([-2, -1, 0, 1, 2], 15)):
             rows = [{"text": f"{n} {one}", "label": one, "prediction": one} for n in range(3) for one in labels]

@@ -43,7 +43,8 @@ void run(std::string_view input) {
   check_reading(scorer, problem, response, conventions);
   for (eval::answers::Problem& one : file)
     one = {.targets = one.targets, .is_array = file.size() % 4 == 0};
-  apply_target_kind(target_kind_of(file, true), file, {}, conventions);
+  apply_target_kind(target_kind_of(file, eval::answers::LabelHint::kColumnName), file, {},
+                    conventions);
   check_reading(scorer, file.front(), response, conventions);
 
   const double overlap = eval::chrf(own_answer(problem, response).text, problem.targets);

@@ -120,7 +120,7 @@ std::vector<std::string> notes_on(const Conventions& conventions,
                      std::ranges::none_of(readings, has_call))) {
     notes.push_back(
         (unread > 0 ? std::to_string(unread) + " of " + std::to_string(readings.size()) +
-                          " texts have a call that is no valid JSON"
+                          " texts have a call that muster cannot read"
                     : "no text has a call in JSON") +
         "; if a checkpoint writes another format, run: muster serve --local --llm_name MODEL -- "
         "muster run --model openai-chat-completions --model_args model=MODEL --tasks FILE");

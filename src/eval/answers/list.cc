@@ -179,6 +179,7 @@ void check_whole_list(Type type, const Case& c, Judgement& judgement) {
 }
 
 bool is_list(std::string_view question, std::string_view target) {
+  if (has(target, "\n\n")) return false;  // Paragraphs.
   const auto commas = std::ranges::count_if(target, [](char c) { return is_any(c, ",;|\n"); });
   if (commas == 0 && (is_upper(target[0]) || std::ranges::count(target, ' ') < 2)) return false;
   const Words words = words_of(target);

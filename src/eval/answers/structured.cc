@@ -339,7 +339,7 @@ std::optional<Reading> read_calls(const values::Calls& target, std::string_view 
     return Reading{.reason = "the response has no call", .doubt = Doubt::kNoCall};
   }
   if (found.has_unread)
-    return Reading{.reason = "the response has a call that is no valid JSON",
+    return Reading{.reason = "the response has a call that muster cannot read",
                    .doubt = Doubt::kCallFormat};
   std::string key;
   for (const values::Call& call : found.calls) key += call.name + call.arguments.dump();

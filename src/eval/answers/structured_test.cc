@@ -173,6 +173,19 @@ TEST(StructuredTargets, JsonComparesByValueAndSaysWhatDiffers) {
   }
 }
 
+TEST(StructuredTargets, JsonThatClosesTooEarlyIsNotValid) {
+  const char* target = R"({"item": "lamp"})";
+  for (const char* damaged : {R"({"item": "lamp"}})", "Here:\n{\"item\": \"lamp\"}\n]",
+                              R"({"item": "lamp"}, "city": "Oslo"})"}) {
+    const Reading reading = reading_for(target, damaged);
+    EXPECT_EQ(reading.score, 0) << damaged;
+    EXPECT_EQ(reading.vote, "") << damaged;
+  }
+  expect_verdicts(
+      target,
+      {R"(It is {"item": "lamp"}, "as asked".)", R"({"item": "lamp"} has a score in (0, 1].)"}, {});
+}
+
 TEST(StructuredTargets, SpacingNeverCountsAndAValueAlwaysDoes) {
   std::mt19937 random(7);  // NOLINT(bugprone-random-generator-seed): a failure must repeat.
   // A token with a slash has a right and a wrong form.

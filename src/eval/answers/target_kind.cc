@@ -39,8 +39,8 @@ bool have_same_choices(std::span<const Problem> problems) {
          });
 }
 
-// Short targets, nearly all of which answer several different questions.
-bool are_labels(std::span<const Problem> problems, bool in_label_column) {
+// Targets of one line that answer several different questions.
+bool are_labels(std::span<const Problem> problems, LabelHint hint) {
   constexpr size_t kMaxLabelBytes = 200, kShortBytes = 80, kShortWords = 7;
   struct Use {
     std::string_view target, question, images;
@@ -63,11 +63,14 @@ bool are_labels(std::span<const Problem> problems, bool in_label_column) {
   for (const auto& [key, use] : uses) {
     const bool is_short = use.target.size() <= kShortBytes &&
                           std::ranges::count(use.target, ' ') < std::ptrdiff_t{kShortWords};
-    if (!is_short || !use.is_repeated) unlike += use.rows;
+    const bool is_like_label = (is_short || hint >= LabelHint::kColumnName) &&
+                               (use.is_repeated || hint == LabelHint::kAssumed);
+    if (!is_like_label) unlike += use.rows;
   }
   // A small file may have one label only once.
-  if (uses.size() < 2 || unlike == problems.size() || 10 * unlike > problems.size() + 10)
-    return false;
+  const size_t allowed =
+      std::max(problems.size() / 10 + 1, hint >= LabelHint::kColumnName ? problems.size() / 2 : 0);
+  if (uses.size() < 2 || unlike == problems.size() || unlike > allowed) return false;
   size_t letters = 0, numbers = 0, others = 0;
   for (const auto& [key, use] : uses) {
     const std::string plain = PlainText(use.target, '.').text;
@@ -79,7 +82,7 @@ bool are_labels(std::span<const Problem> problems, bool in_label_column) {
                   : 0;
   }
   return letters < uses.size() && 2 * others < uses.size() &&
-         (in_label_column || 2 * numbers < uses.size()) && !are_lists(problems);
+         (hint != LabelHint::kNone || 2 * numbers < uses.size()) && !are_lists(problems);
 }
 
 }  // namespace
@@ -92,7 +95,7 @@ std::optional<TargetKind> to_target_kind(std::string_view name) {
   return static_cast<TargetKind>(found - kKindNames.begin() + 1);
 }
 
-TargetKind target_kind_of(std::span<const Problem> problems, bool in_label_column) {
+TargetKind target_kind_of(std::span<const Problem> problems, LabelHint hint) {
   if (problems.empty()) return TargetKind::kOther;
   if (have_same_choices(problems)) return TargetKind::kLabels;
   // Such a file also has rows that expect no call.
@@ -105,7 +108,7 @@ TargetKind target_kind_of(std::span<const Problem> problems, bool in_label_colum
            structured_target(target).syntax == Syntax::kJson;
   };
   if (2 * count_first_targets(problems, is_json) > problems.size()) return TargetKind::kJson;
-  if (are_labels(problems, in_label_column)) return TargetKind::kLabels;
+  if (are_labels(problems, hint)) return TargetKind::kLabels;
   const auto is_long = [](const std::string& target) { return is_running_text(trimmed(target)); };
   if (2 * count_first_targets(problems, is_long) > problems.size() &&
       2 * std::ranges::count_if(problems, has_only_sentences) > std::ssize(problems))

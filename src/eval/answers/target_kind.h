@@ -2,6 +2,7 @@
 // (docs/reference/benchmark-files.md#kinds-of-targets).
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,8 +17,16 @@ namespace muster::eval::answers {
 std::string_view to_string(TargetKind kind);
 std::optional<TargetKind> to_target_kind(std::string_view name);
 
-// Numbers are labels only `in_label_column`. Choices that are the same in every row are labels too.
-TargetKind target_kind_of(std::span<const Problem> problems, bool in_label_column = false);
+// What speaks for labels, apart from the targets. Each value asks less of them than the one before.
+enum class LabelHint : uint8_t {
+  kNone,        // Nearly all rows must share a short target with another, and it is no number.
+  kPossible,    // Numbers may be labels too.
+  kColumnName,  // Half of the rows are enough, and labels may be long.
+  kAssumed,     // No target has to repeat.
+};
+
+// Choices that are the same in every row are labels too.
+TargetKind target_kind_of(std::span<const Problem> problems, LabelHint hint = LabelHint::kNone);
 
 // Sets the kind, and its labels or tools. `other_labels` are those of rows that have not run.
 void apply_target_kind(TargetKind kind, std::span<const Problem> problems,

@@ -23,7 +23,7 @@ std::vector<Problem> file_with(std::string_view targets, int rows_each = 3) {
 
 Conventions conventions_of_file(const std::vector<Problem>& problems) {
   Conventions conventions = conventions_of(problems);
-  apply_target_kind(target_kind_of(problems, true), problems, {}, conventions);
+  apply_target_kind(target_kind_of(problems, LabelHint::kColumnName), problems, {}, conventions);
   return conventions;
 }
 
@@ -33,9 +33,9 @@ TEST(TargetKinds, TheTargetsDecide) {
   EXPECT_EQ(target_kind_of(file_with("正面~负面~中性")), kLabels);
   EXPECT_EQ(target_kind_of(file_with("Paris~Rome~Lima~Oslo", 1)), kOther);
   EXPECT_EQ(target_kind_of(file_with("0~1~2")), kOther);
-  EXPECT_EQ(target_kind_of(file_with("0~1~2"), true), kLabels);
-  EXPECT_EQ(target_kind_of(file_with("A~B~C~D"), true), kOther);
-  EXPECT_EQ(target_kind_of(file_with("art, law~art~law, tax"), true), kOther);
+  EXPECT_EQ(target_kind_of(file_with("0~1~2"), LabelHint::kPossible), kLabels);
+  EXPECT_EQ(target_kind_of(file_with("A~B~C~D"), LabelHint::kColumnName), kOther);
+  EXPECT_EQ(target_kind_of(file_with("art, law~art~law, tax"), LabelHint::kColumnName), kOther);
   EXPECT_EQ(target_kind_of(file_with(R"({"name": "Ann"}~{'name': 'Bo'})", 1)), kJson);
   EXPECT_EQ(target_kind_of(file_with(R"({"name": "f", "arguments": {}}~Hello!~Goodbye!)", 1)),
             kCalls);
@@ -43,6 +43,31 @@ TEST(TargetKinds, TheTargetsDecide) {
   EXPECT_EQ(target_kind_of(file_with("渡轮每天中午离开港口。~我不知道。", 1)), kSentences);
   EXPECT_EQ(target_kind_of(file_with("She has 3 and buys 4 more, so she has 7.\n#### 7", 1)),
             kOther);
+}
+
+TEST(TargetKinds, AColumnsNameAdmitsRareAndLongLabels) {
+  using enum TargetKind;
+  const auto half_rare = file_with("fee~fee~rate~rate~limit~refund~pin~login", 1),
+             mostly_rare = file_with("fee~fee~rate~tax~limit~refund~pin~login", 1),
+             long_ones = file_with(
+                 "Problem with a purchase shown on your statement~"
+                 "Problem with a fee shown on your statement");
+  EXPECT_EQ(target_kind_of(half_rare, LabelHint::kPossible), kOther);
+  EXPECT_EQ(target_kind_of(half_rare, LabelHint::kColumnName), kLabels);
+  EXPECT_EQ(target_kind_of(mostly_rare, LabelHint::kColumnName), kOther);
+  EXPECT_EQ(target_kind_of(mostly_rare, LabelHint::kAssumed), kLabels);
+  EXPECT_EQ(target_kind_of(long_ones, LabelHint::kPossible), kSentences);
+  EXPECT_EQ(target_kind_of(long_ones, LabelHint::kColumnName), kLabels);
+  EXPECT_EQ(target_kind_of(file_with("Wo ist der Bahnhof?~Ich weiß es nicht.", 1),
+                           LabelHint::kColumnName),
+            kSentences);
+}
+
+TEST(TargetKinds, ShortParagraphsAreNoList) {
+  EXPECT_EQ(target_kind_of(file_with("Dear Ann,\n\nThanks for your help.\n\nBest,\nBob~"
+                                     "Hi Eve,\n\nSee you on Monday, at noon.",
+                                     1)),
+            TargetKind::kSentences);
 }
 
 TEST(TargetKinds, SamplesOfOneQuestionAreNoLabels) {
@@ -95,6 +120,11 @@ TEST(FileOfLabels, AReplyGivesOneLabelOrNone) {
   expect_labels("yes~no~maybe", {{"No, it is not.", "no"}, {"Maybe. There is no proof.", "maybe"}});
   expect_labels("-1~0~1",
                 {{"-1", "-1"}, {"Label: 1", "1"}, {"1.0", "1"}, {"7", ""}, {"0 or 1", ""}});
+  expect_labels(
+      "Problem with a fee shown on your statement~Problem with a purchase shown on your statement",
+      {{"problem with a fee shown on your statement.",
+        "Problem with a fee shown on your statement"},
+       {"Problem with your statement", ""}});
   expect_labels("0~1", {{"Yes.", "1"}, {"-1", ""}});
 }
 
@@ -140,9 +170,16 @@ TEST(FileOfCalls, CallsCompareByNameAndArgumentsInAnyOrder) {
             "a call has other arguments");
   EXPECT_EQ(read("Hello!", "Hi there.").score, 1);
   EXPECT_EQ(read("Hello!", "Hello! " + tagged(ping)).score, 0);
+  for (const char* no_call :
+       {R"(I have ["time", "ping"].)", R"({"greeting": "Hello!"})",
+        R"(I have {"name": "ping", "description": "Pings.", "parameters": {}})"})
+    EXPECT_EQ(read("Hello there, how are you?", no_call).score, 1) << no_call;
   EXPECT_EQ(read("Paris", "Lyon").score, 0);
-  for (const char* other : {"[time(zone='UTC', hours=12)]", "<function=time><parameter=zone>UTC",
-                            R"({"name": "time", "arguments": {"zo)"}) {
+  for (const char* other :
+       {"[time(zone='UTC', hours=12)]", "<function=time><parameter=zone>UTC",
+        R"({"tool": "time", "args": {"zone": "UTC"}})", R"([{"time": {"zone": "UTC"}}])",
+        R"({"action": "ping", "action_input": ""})", R"({"name": "ping", "arguments": {}}})",
+        R"({"name": "time", "arguments": {"zo)"}) {
     for (const std::string& target : {time, std::string("Hello!")}) {
       const Reading reading = read(target, other);
       EXPECT_EQ(reading.score, 0) << other;

@@ -356,9 +356,9 @@ std::string find_kind(const Table& table, const Layout& layout, const Settings& 
     if (target.is_string()) problem.targets = {target.get<std::string>()};
     if (target.is_null()) problem.targets = {document.choices[static_cast<size_t>(document.gold)]};
   }
-  file.kind = answers::target_kind_of(
-      problems, layout.needs_label_prompt ||
-                    (layout.has_answer && is_label_column(table.meaning(layout.answer))));
+  if (layout.has_answer)
+    file.kind = answers::target_kind_of(
+        problems, label_hint(table.meaning(layout.answer), layout.needs_label_prompt));
   if (layout.type != Output::kGenerate && file.kind != TargetKind::kLabels)
     file.kind = TargetKind::kOther;
   answers::Conventions all;

@@ -573,7 +573,8 @@ class LayoutFinder {
   [[nodiscard]] bool may_be_choices(const Columns& columns) const {
     size_t count = 0;
     for (const size_t column : columns) {
-      if (kind_of_column(table_, column, std::nullopt, true) == answers::TargetKind::kLabels)
+      if (kind_of_column(table_, column, std::nullopt, answers::LabelHint::kPossible) ==
+          answers::TargetKind::kLabels)
         continue;
       const auto has_list = [&](const Row& row) {
         return structure_in(row.at(column)).is_structured() ||
@@ -623,7 +624,7 @@ class LayoutFinder {
     const std::optional<size_t> question =
         table_.image_columns.empty() ? layout.prompt.front().column : table_.image_columns.front();
     const answers::TargetKind kind =
-        kind_of_column(table_, layout.answer, question, is_named || is_label_column(key));
+        kind_of_column(table_, layout.answer, question, label_hint(key, is_named));
     const bool has_labels = kind == answers::TargetKind::kLabels;
     if (!has_similar_name && (may_name_choices ? has_labels && !may_be_choices(unused)
                                                : is_named || kind != answers::TargetKind::kOther)) {
@@ -631,9 +632,16 @@ class LayoutFinder {
           has_labels && !settings_.prompt && !layout.messages && !table_.has_images;
       return {};
     }
+    const bool has_rare_labels =
+        kind == answers::TargetKind::kOther && !has_similar_name && !may_name_choices &&
+        kind_of_column(table_, layout.answer, question, answers::LabelHint::kAssumed) ==
+            answers::TargetKind::kLabels;
     return bad_file("no column is called 'choices'; " + found_columns() +
                     ". For multiple choice, rename the column or pass --choice_columns; otherwise "
-                    "pass --task_type exact_match or --task_type perplexity");
+                    "pass --task_type exact_match or --task_type perplexity" +
+                    (has_rare_labels
+                         ? ". If the targets are labels, add rows, because too many occur only once"
+                         : ""));
   }
 
   const Table& table_;
@@ -719,7 +727,8 @@ std::string describe(const Layout& layout, const Table& table) {
   add("not used: ", unused);
   if (layout.type != Output::kRolling) return text;
   for (const size_t column : unused) {
-    const auto kind = kind_of_column(table, column, layout.prompt.front().column, true);
+    const auto kind =
+        kind_of_column(table, column, layout.prompt.front().column, answers::LabelHint::kPossible);
     if (kind != answers::TargetKind::kLabels && kind != answers::TargetKind::kJson) continue;
     return text + "; --gold_column " + quote(table.columns()[column]) + " would score the " +
            (kind == answers::TargetKind::kJson ? "JSON" : "labels") + " in that column instead";

@@ -128,9 +128,15 @@ class ResponseTableReader {
   void find_kind() {
     std::vector<answers::Problem> problems;
     for (ResponseRow& row : out_.rows) problems.push_back(std::move(row.problem));
-    if (layout_.has_answer)
-      out_.kind =
-          answers::target_kind_of(problems, is_label_column(table_.meaning(layout_.answer)));
+    using answers::LabelHint, answers::TargetKind;
+    const LabelHint hint =
+        layout_.has_answer ? label_hint(table_.meaning(layout_.answer)) : LabelHint::kNone;
+    if (layout_.has_answer) out_.kind = answers::target_kind_of(problems, hint);
+    if (hint == LabelHint::kColumnName && out_.kind == TargetKind::kOther &&
+        answers::target_kind_of(problems, LabelHint::kAssumed) == TargetKind::kLabels)
+      out_.notes.emplace_back(
+          "warning: most targets occur only once, so they are not read as labels, and a response "
+          "that lists several may count as right");
     for (size_t i = 0; i < problems.size(); ++i) out_.rows[i].problem = std::move(problems[i]);
     if (out_.kind != answers::TargetKind::kOther)
       gold_note_ +=

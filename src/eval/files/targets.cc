@@ -140,14 +140,16 @@ bool has_lists_in_text(const Table& table, const std::vector<const Row*>& rows,
   return false;
 }
 
-bool is_label_column(std::string_view meaning) {
+answers::LabelHint label_hint(std::string_view meaning, bool is_possible) {
   constexpr std::string_view kNames[] = {"class",  "classid",   "category",
                                          "intent", "sentiment", "ytrue"};
-  return meaning.find("label") != std::string_view::npos || is_among(kNames, meaning);
+  if (meaning.find("label") != std::string_view::npos || is_among(kNames, meaning))
+    return answers::LabelHint::kColumnName;
+  return is_possible ? answers::LabelHint::kPossible : answers::LabelHint::kNone;
 }
 
 answers::TargetKind kind_of_column(const Table& table, size_t column,
-                                   std::optional<size_t> question, bool in_label_column) {
+                                   std::optional<size_t> question, answers::LabelHint hint) {
   const bool has_hidden = hides_targets(table, column);
   std::vector<answers::Problem> problems;
   for (const Row& row : table.rows()) {
@@ -159,7 +161,7 @@ answers::TargetKind kind_of_column(const Table& table, size_t column,
                         .targets = std::move(target->accepted),
                         .is_array = target->is_array});
   }
-  return answers::target_kind_of(problems, in_label_column);
+  return answers::target_kind_of(problems, hint);
 }
 
 bool is_hidden_target(const Json& cell) {
@@ -167,7 +169,7 @@ bool is_hidden_target(const Json& cell) {
 }
 
 bool hides_targets(const Table& table, size_t column) {
-  if (!is_label_column(table.meaning(column))) return false;
+  if (label_hint(table.meaning(column)) == answers::LabelHint::kNone) return false;
   std::set<std::string> values;
   size_t rows = 0;
   for (const Row& row : table.rows()) {

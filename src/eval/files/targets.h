@@ -9,7 +9,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
-#include "eval/answers/reading.h"
+#include "eval/answers/target_kind.h"
 #include "eval/files/settings.h"
 #include "eval/files/table.h"
 
@@ -44,13 +44,13 @@ bool has_lists_in_text(const Table& table, const std::vector<const Row*>& rows,
                        const std::function<Json(const Row&)>& answer_in,
                        std::vector<std::string>& notes);
 
-// Whether numbers in a column with this meaning may be labels.
-bool is_label_column(std::string_view meaning);
+// `is_possible` says that something other than the column's name speaks for labels.
+answers::LabelHint label_hint(std::string_view meaning, bool is_possible = false);
 
 // The kind of a column's cells as targets. `question` tells the samples of one question apart from
 // different questions.
 answers::TargetKind kind_of_column(const Table& table, size_t column,
-                                   std::optional<size_t> question, bool in_label_column);
+                                   std::optional<size_t> question, answers::LabelHint hint);
 
 // Whether -1 in this column marks a row without a target, as it does in hidden test sets.
 bool hides_targets(const Table& table, size_t column);

@@ -100,6 +100,18 @@ void add_fields(const Value& target, const Value* answer, const std::string& pre
   }
 }
 
+// The size of what continues a value that has closed too early: a further closing bracket, possibly
+// after further members.
+size_t size_of_surplus(std::string_view rest) {
+  constexpr std::string_view kSpace = " \t\r\n";
+  const size_t next = rest.find_first_not_of(kSpace), bracket = rest.find_first_of("{[}]");
+  if (bracket == rest.npos || rest[bracket] == '{' || rest[bracket] == '[') return 0;
+  const bool has_member =
+      rest[next] == ',' &&
+      std::string_view("\"'").find(rest[rest.find_first_not_of(kSpace, next + 1)]) != rest.npos;
+  return next == bracket || has_member ? bracket + 1 : 0;
+}
+
 }  // namespace
 
 std::vector<std::string_view> json_parts(std::string_view text) {
@@ -112,7 +124,7 @@ std::vector<std::string_view> json_parts(std::string_view text) {
     const auto has = [&](std::string_view piece) { return part.find(piece) != part.npos; };
     if (part.find_first_of("\":,") != std::string_view::npos || has("['") || has("true") ||
         has("false") || has("null") || std::ranges::none_of(part, is_of_word))
-      parts.push_back(part);
+      parts.emplace_back(part.data(), part.size() + size_of_surplus(text.substr(at)));
   }
   return parts;
 }

@@ -99,6 +99,19 @@ bool has_name_with_arguments(std::string_view text, const std::vector<std::strin
   return false;
 }
 
+// Whether an object has a known name as a key or a value, as {"tool": "get_time", ...} has. A
+// tool's definition does not count.
+bool names_a_tool(const Value& value, const std::vector<std::string>& tools) {
+  if (value.is_array())
+    return std::ranges::any_of(value, [&](const Value& one) { return names_a_tool(one, tools); });
+  if (!value.is_object() || value.contains("description")) return false;
+  return std::ranges::any_of(value.get_ref<const Value::object_t&>(), [&](const auto& member) {
+    const auto* text = member.second.template get_ptr<const std::string*>();
+    return std::ranges::binary_search(tools, member.first) ||
+           (text != nullptr && std::ranges::binary_search(tools, *text));
+  });
+}
+
 }  // namespace
 
 Calls calls_of_target(std::string_view target) {
@@ -126,7 +139,7 @@ ReplyCalls calls_of_reply(std::string_view reply, const std::vector<std::string>
       continue;
     }
     found.has_unread |=
-        found.calls.size() > known ||
+        found.calls.size() > known || (value && names_a_tool(*value, tools)) ||
         (!value && has_piece(part, "name") &&
          std::ranges::any_of(kArgumentKeys, [&](auto key) { return has_piece(part, key); }));
     found.calls.resize(known);
