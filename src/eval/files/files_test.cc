@@ -296,6 +296,7 @@ TEST(BenchmarkFile, ARightAnswerScoresOrTheResultHasANote) {
       {"70", R"-({"pattern": "(?<=is )\\d+"})-", "is 70", ""},
       {R"("a b c")", R"({"max_gen_toks": 2})", "a b", "raise max_gen_toks"},
       {R"("7 x 10\n#### 70")", "{}", "70", "worked solution"},
+      {R"("{\n  \"age\": 31\n}")", "{}", "{\n  \"age\": 31\n}", ""},
       {R"("7 x 10\n#### 70")", R"-({"pattern": "#### (\\d+)", "target_format": "pattern"})-",
        "#### 70", ""}};
   for (const Case& c : cases) {

@@ -64,11 +64,9 @@ std::optional<PythonPattern> filter_outputs(std::string_view pattern, const Exac
 }
 
 bool looks_like_worked_solution(const std::string& answer) {
-  constexpr int64_t kMaxAnswerWords = 20;
-  constexpr std::string_view kMarks[] = {"\n", "#### ", "\\boxed{", "he answer is"};
-  return count_space_runs(answer) >= kMaxAnswerWords ||
-         std::ranges::any_of(
-             kMarks, [&](std::string_view mark) { return answer.find(mark) != answer.npos; });
+  constexpr std::string_view kMarks[] = {"#### ", "\\boxed{", "he answer is"};
+  return std::ranges::any_of(
+      kMarks, [&](std::string_view mark) { return answer.find(mark) != answer.npos; });
 }
 
 // Each method returns the cause and the remedy, or an empty text.
