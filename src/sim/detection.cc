@@ -197,6 +197,7 @@ class JobRun final : private Observer {
     if (envelope.has_submit_reply()) {
       pb::Envelope watch = wire::envelope_to_server();
       watch.mutable_watch()->set_job(envelope.submit_reply().job());
+      watch.mutable_watch()->set_takes_changes(true);
       world_.lines.ask_server("researcher", watch);
     }
     cost_.job_done |= envelope.job_update().row().state() == pb::JOB_STATE_DONE;

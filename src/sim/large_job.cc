@@ -166,6 +166,7 @@ class LargeJobPool final : private Observer {
     if (envelope.has_submit_reply()) {
       pb::Envelope watch = wire::envelope_to_server();
       watch.mutable_watch()->set_job(envelope.submit_reply().job());
+      watch.mutable_watch()->set_takes_changes(true);
       world_.lines.ask_server("researcher", watch);
     }
     if (!envelope.has_job_update()) return;

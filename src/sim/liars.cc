@@ -122,6 +122,7 @@ class LiarRun final : private Observer {
       pb::Envelope watch = wire::envelope_to_server();
       job_ = envelope.submit_reply().job();
       watch.mutable_watch()->set_job(job_);
+      watch.mutable_watch()->set_takes_changes(true);
       world_.lines.ask_server("researcher", watch);
     }
     if (!envelope.has_job_update()) return;

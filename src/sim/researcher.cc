@@ -52,6 +52,7 @@ void Researcher::act() {
       world_.lines.ask_server(name_, envelope);
     }
     envelope.mutable_watch()->set_job(job_);
+    envelope.mutable_watch()->set_takes_changes(true);
     world_.lines.ask_server(name_, envelope);
   }
   world_.agenda.in(seconds(3), [this] { act(); });

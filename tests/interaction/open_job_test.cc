@@ -55,19 +55,6 @@ TEST_F(OpenJob, ARequestBeyondThePoolsLimitsFailsAlone) {
   EXPECT_EQ(stage.stored_answers(), 1);
 }
 
-TEST_F(OpenJob, ALargePromptAvoidsAnOlderWorker) {
-  run({"pool workers=2 storage=2", "join old release=older role=compute", "open redundancy=1",
-       "join new role=compute"});
-  EXPECT_THAT(run({"append", "await"}), HasSubstr("-> old  Grant"));
-  eval::Item large = sim::turn_item("/m", 1, 0, 0);
-  large.requests[0].context.append(wire::kMaxOrdinaryItemBytes, 'x');
-  stage.transcript.clear();
-  stage.append({large});
-  stage.await_replies(seconds(20));
-  EXPECT_THAT(stage.transcript, Not(HasSubstr("-> old")));
-  EXPECT_EQ(stage.stored_answers(), 2);
-}
-
 TEST_F(OpenJob, ADisputeBorrowsAThirdMachine) {
   run({"pool workers=5 storage=2", "lie w3", "open", "append", "await"});
   EXPECT_EQ(stage.stored_answers(), 1);

@@ -67,6 +67,7 @@ class RepeatedJob : public testing::TestWithParam<const char*>, private Observer
       if (row.request().redundancy() == votes) job_ = id;
     }
     envelope.mutable_watch()->set_job(job_);
+    envelope.mutable_watch()->set_takes_changes(true);
     world_.lines.ask_server("call", envelope);
   }
   const pb::JobRow& row() { return world_.server().database.rows.at(job_); }

@@ -121,10 +121,9 @@ sim::Node& Stage::node(const std::string& name) { return pool_.node(name); }
 void Stage::start_server() { pool_.start(node("server")); }
 
 void Stage::join(const std::string& name, pb::RoleFlag flag, const std::string& owner,
-                 bool is_older, int bytes_per_second) {
+                 int bytes_per_second) {
   pool_.add(name, flag).engine.model_class.exact = true;
   node(name).owner = owner;
-  if (is_older) node(name).version = "older";
   node(name).line.bytes_per_second = static_cast<uint64_t>(bytes_per_second);
   if (bytes_per_second > 0) pool_.lines.have_limits = true;
   pool_.start_and_connect_now(node(name));
@@ -357,6 +356,7 @@ void Stage::submit(const pb::JobRequest& request, const std::string& idempotency
   job_ = *roles::server::job_id(complete, request.directory_pin(), researcher);
   ask(envelope);
   envelope.mutable_watch()->set_job(job_);
+  envelope.mutable_watch()->set_takes_changes(true);
   ask(envelope);
 }
 

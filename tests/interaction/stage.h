@@ -57,7 +57,7 @@ class Stage final : private sim::Observer {
 
   void start_server();
   void join(const std::string& name, pb::RoleFlag flag, const std::string& owner = "",
-            bool is_older = false, int bytes_per_second = 0);
+            int bytes_per_second = 0);
   [[nodiscard]] bool has(const std::string& name) const;  // A node, running or not.
   [[nodiscard]] bool has_job() const { return !job_.empty(); }
   [[nodiscard]] bool is_running(const std::string& name) const;

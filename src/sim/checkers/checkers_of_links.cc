@@ -22,8 +22,6 @@ class NoLinkSuspends final : public Checker {
     const bool is_of_copy = says("has not copied") || says("does not let other");
     const Node* blamed = world_.find(note.about.machine);
     if (blamed == nullptr || !(is_of_copy || says(" for 8 s"))) return;
-    // Between two older nodes, a copy's deadline does not follow its bytes.
-    if (is_of_copy && blamed->version == "older") return;
     // A copy's deadline is a minute and more, and it depends on other storage nodes.
     const bool has_cause = is_of_copy ? was_disturbed(world_.now() - seconds(90), "")
                                       : was_disturbed(world_.now() - seconds(30), blamed->name);

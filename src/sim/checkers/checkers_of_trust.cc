@@ -87,25 +87,18 @@ class AnswersAreNotShown final : public Checker {
   }
 };
 
-// Storage nodes vote too, so what current programs send them has no readable response.
+// Storage nodes vote too, so what honest machines send them has no readable response.
 class AnswersAreEncrypted final : public Checker {
  public:
   using Checker::Checker;
   void on_send(const Node& node, const pb::Envelope& envelope) override {
-    if (!envelope.has_put() || node.insider || has_older_key(node)) return;
+    if (!envelope.has_put() || node.insider) return;
     for (const pb::SignedRecord& signed_record : envelope.put().records()) {
       pb::Record record;
       record.ParseFromString(signed_record.body());
       if (record.answer().responses().empty() && record.settled().responses().empty()) continue;
       return wrong(node.name + " sends a storage node a response that it can read");
     }
-  }
-
- private:
-  [[nodiscard]] bool has_older_key(const Node& node) const {
-    return std::any_of(world_.nodes().begin(), world_.nodes().end(), [&](const auto& entry) {
-      return entry.second->machine == node.machine && entry.second->version == "older";
-    });
   }
 };
 

@@ -86,6 +86,7 @@ class Collusion::Colluder final : public Insider {
     pb::Envelope ready = answer_to(granted);
     *ready.mutable_ready()->mutable_key() = granted.grant().key();
     ready.mutable_ready()->set_numeric_class(class_);
+    ready.mutable_ready()->mutable_capacity()->set_texts(node_.engine.max_texts);
     pb::HeldLease& held = *ready.mutable_ready()->add_leases();
     *held.mutable_terms() = granted.grant().terms();
     for (const pb::ItemRequests& item : granted.grant().items()) held.add_items(item.item());

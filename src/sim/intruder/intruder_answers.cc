@@ -63,8 +63,8 @@ void UnaskedAnswers::answer_all(const OverheardRun& run) {
       *record.mutable_answer()->mutable_grant() =
           terms_of_its_own(record, *node_.keys, node_.owner, rng_);
     }
-    own.push_back(wire::sign_record(record, *node_.keys));
-    if (rng_.below(8) == 0) others.push_back(wire::sign_record(record, voice_.made_up_keys()));
+    own.push_back(sign_answer(record, *node_.keys));
+    if (rng_.below(8) == 0) others.push_back(sign_answer(record, voice_.made_up_keys()));
     if (own.size() >= kRecordsAtOnce) flush();
   }
   flush();
@@ -95,7 +95,7 @@ void UnaskedAnswers::answer_again() {
   std::vector<pb::SignedRecord> records;
   for (size_t n = 0; n < kRecordsAtOnce; ++n) {
     record.mutable_answer()->mutable_responses(0)->set_margin(static_cast<double>(n));
-    records.push_back(wire::sign_record(record, *node_.keys));
+    records.push_back(sign_answer(record, *node_.keys));
   }
   voice_.put(pb::ROLE_WORKER, records);
 }
@@ -128,6 +128,7 @@ void UnaskedAnswers::ask_for_answers() {
     ask.set_run(run->key.run());
     ask.set_epoch(as == pb::ROLE_COORDINATOR ? run->key.epoch() : 0);
     ask.set_copying(true);
+    ask.set_max_bytes(UINT32_MAX);
     ask.set_view(overheard_.view().number());
     for (const auto& [name, node] : voice_.world().nodes()) {
       if (node->name.starts_with('w')) voice_.say(as, pb::ROLE_STORAGE, node->machine, envelope);

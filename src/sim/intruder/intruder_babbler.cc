@@ -65,6 +65,7 @@ void Babbler::malform() {
     voice_.say_to_stores([&](pb::Envelope& envelope) {
       if (kind == 0) {
         pb::Subscribe& ask = *envelope.mutable_subscribe();
+        ask.set_max_bytes(UINT32_MAX);
         ask.set_job(run->key.job());
         ask.set_run(run->key.run());
         ask.set_copying(true);

@@ -41,6 +41,7 @@ pb::Envelope FalseFeeds::answer_to(const std::string& id, const pb::Subscribe& a
   feed.set_next(ask.cursor() + 1);
   feed.set_epoch(ask.epoch());
   feed.set_view(ask.view());
+  feed.set_max_bytes(ask.max_bytes());
   feed.set_copying(ask.copying());
   feed.set_picked(!ask.digests().empty());
   feed.set_at_end(true);
@@ -70,6 +71,7 @@ void FalseFeeds::push_feeds() {
     feed.set_at_end(true);
     feed.set_view(overheard_.view().number());
     feed.set_next(1000);
+    feed.set_max_bytes(UINT32_MAX);
     for (size_t n = 0; n < std::min(kRecordsAtOnce, records.size()); ++n)
       *feed.add_records() = records[(first + n) % records.size()];
     // The seals are the last.
@@ -98,7 +100,7 @@ void FalseFeeds::invent_votes(pb::Record& record, std::vector<pb::SignedRecord>&
     if (!steals) {
       *record.mutable_answer()->mutable_grant() = terms_of_its_own(record, keys, owner, rng_);
     }
-    records.push_back(wire::sign_record(record, keys));
+    records.push_back(sign_answer(record, keys));
   }
 }
 

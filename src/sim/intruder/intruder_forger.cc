@@ -127,6 +127,7 @@ void Forger::claim_leases() {
   pb::Ready& ready = *envelope.mutable_ready();
   *ready.mutable_key() = run->key;
   ready.set_numeric_class(run->numeric_class);
+  ready.mutable_capacity()->set_texts(node_.engine.max_texts);
   for (uint64_t number = 1; number <= 60; ++number) {
     pb::HeldLease& held = *ready.add_leases();
     held.add_items(static_cast<uint32_t>(rng_.below(run->items.size() + 1)));
@@ -285,6 +286,7 @@ void Forger::ask_server_for(const pb::JobKey& key) {
   *progress.mutable_job_progress()->mutable_key() = key;
   progress.mutable_job_progress()->set_settled(1'000'000);
   *holding.mutable_holding()->mutable_key() = key;
+  holding.mutable_holding()->set_keeps_weights(true);
   for (pb::Envelope* envelope : {&want, &frozen, &numeric, &progress, &holding})
     voice_.say_to_server(std::move(*envelope));
 }

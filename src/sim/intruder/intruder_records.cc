@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "roles/grants.h"
+#include "sim/world/record_entries.h"
 #include "sim/world/stand_in_model.h"
 #include "wire/pages/item_requests.h"
 #include "wire/records/keys.h"
+#include "wire/records/record.h"
 
 namespace muster::sim {
 namespace {
@@ -37,6 +39,12 @@ pb::Record wrong_answer(const OverheardRun& run, const pb::ItemRequests& item) {
     *answer.add_responses() = response;
   }
   return record;
+}
+
+pb::SignedRecord sign_answer(const pb::Record& answer, const HashKeys& keys) {
+  const std::string key = wire::batch_key(wire::run_secret(kPoolSecret, wire::run_key(answer)),
+                                          wire::machine_id(keys.public_key()));
+  return wire::sign_record(wire::pack_records({answer}, key).front().record, keys);
 }
 
 pb::SignedRecord terms_of_its_own(const pb::Record& answer, const HashKeys& keys,

@@ -113,6 +113,7 @@ void Silence::be_ready_at_once(const pb::Prepare& prepare, const std::string& co
   pb::Envelope envelope;
   *envelope.mutable_ready()->mutable_key() = prepare.key();
   envelope.mutable_ready()->set_numeric_class("exact, of " + node_.name);
+  envelope.mutable_ready()->mutable_capacity()->set_texts(node_.engine.max_texts);
   voice_.say(pb::ROLE_WORKER, pb::ROLE_COORDINATOR, coordinator, std::move(envelope));
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/probe.h"
-#include "compat/releases.h"
 #include "sim/world/process.h"
 #include "sim/world/world.h"
 #include "wire/envelope.h"
@@ -30,15 +29,9 @@ roles::NodeJoined hello_of(const Node& node) {
   joined.hello.set_role_flag(said_flag(node));
   joined.hello.set_owner(node.owner);
   joined.hello.set_version(node.version);
-  joined.hello.set_release(
-      node.version == "older" ? 1 : wire::kRelease + (node.version == "newer" ? 1 : 0));
-  if (node.version != "older") {
-    *joined.hello.mutable_capabilities() = wire::own_capabilities();
-    pb::Abilities& abilities = *joined.hello.mutable_abilities() =
-        compat::upgraded(pb::Abilities());
-    abilities.mutable_offers(0)->mutable_capabilities()->add_features(pb::FEATURE_LARGE_PROMPTS);
-    abilities.mutable_offers(0)->mutable_capabilities()->add_features(pb::FEATURE_SHARED_WEIGHTS);
-  }
+  joined.hello.set_release(wire::kRelease - (node.version == "previous" ? 1 : 0));
+  *joined.hello.mutable_capabilities() = wire::own_capabilities();
+  wire::add_engine(kNativeEngine, *joined.hello.mutable_abilities());
   joined.hello.set_instance(node.name + " " + std::to_string(node.life));
   if (node.stores()) joined.hello.set_store_id(node.records.store_id());
   return joined;

@@ -51,7 +51,7 @@ void NodeEngine::load(pb::Role owner, const roles::LoadModel& load) {
   if (load.model.name().starts_with(kNobodyHas)) outcome = fail(Code::kNotFound, "model not here");
   model_ = load.model;
   roles::ModelLoaded loaded{wire::load_key(load.model), outcome};
-  if (node_.version != "older") loaded.capacity.set_texts(node_.engine.max_texts);
+  loaded.capacity.set_texts(node_.engine.max_texts);
   later(node_.engine.loading, owner, std::move(loaded));
 }
 
@@ -82,7 +82,7 @@ void NodeEngine::score_next() {
 bool NodeEngine::has_room_for(const Running& next) const {
   if (running_.empty()) return true;
   if (!next.generates || !running_.begin()->second.generates) return false;
-  return node_.engine.max_texts > 0 && (next.is_check || running_texts() < node_.engine.max_texts);
+  return next.is_check || running_texts() < node_.engine.max_texts;
 }
 
 void NodeEngine::start(const roles::ScoreItem& item, Running running) {

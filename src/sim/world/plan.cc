@@ -11,7 +11,7 @@
 namespace muster::sim {
 namespace {
 
-constexpr const char* kVersions[] = {"test", "older", "newer"};
+constexpr const char* kVersions[] = {"test", "previous", "extended"};
 constexpr Instant kStart{seconds(100)};  // World's first instant.
 constexpr Duration kHurt = seconds(60);  // From then on, for so long.
 
@@ -96,7 +96,7 @@ void draw_natures(Rng rng, Plan& plan) {
 }
 
 void draw_batch_sizes(Rng rng, Plan& plan) {
-  constexpr std::array<uint32_t, 5> kSizes = {0, 1, 4, 16, 256};
+  constexpr std::array<uint32_t, 5> kSizes = {1, 2, 4, 16, 256};
   for (NodePlan& node : plan.nodes) node.max_texts = kSizes[rng.below(kSizes.size())];
 }
 
@@ -651,8 +651,6 @@ static void age_pool(Rng& rng, Plan& plan) {
     run.records = 1 + bytes_of_run / run.record_bytes;
   }
   for (NodePlan& node : plan.nodes) {
-    // An "older" node only says that it is, and its copies have other deadlines.
-    if (node.version == "older") node.version = "test";
     node.has_old_runs = node.name == "w1" || node.name == "w2";
     if (node.has_old_runs) node.joins = kStart + between(rng, {}, seconds(5));
   }

@@ -17,7 +17,7 @@ inline constexpr uint32_t kLongTextTokens = 10'000;
 // The lies about long texts.
 inline constexpr char kSwapsTokens[] = "swaps tokens";          // Takes every loose runner-up.
 inline constexpr char kGuessesLogprobs[] = "guesses logprobs";  // Of a draft, with the right sum.
-inline constexpr char kOmitsLogprobs[] = "omits logprobs";      // Of a draft, as if it were older.
+inline constexpr char kOmitsLogprobs[] = "omits logprobs";      // Of a draft.
 inline constexpr char kRepairsFalsely[] = "repairs falsely";    // With a text that needs a repair.
 
 bool is_long_text(const Question& question);

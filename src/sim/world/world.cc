@@ -179,11 +179,7 @@ void World::schedule_wake(Node& node) {
 }
 
 void World::send(Node& from, pb::Envelope envelope) {
-  if (from.version == "newer") add_unknown_fields(envelope);
-  if (envelope.has_grant()) {  // An older worker does not know the field.
-    const Node* to = find(envelope.to().machine());
-    if (to != nullptr && to->version == "older") envelope.mutable_grant()->clear_batch_key();
-  }
+  if (from.version == "extended") add_unknown_fields(envelope);
   observer_.on_send(from, envelope);
   if (!from.is_server()) return lines.say(from, std::move(envelope));
   const pb::Address& to = envelope.to();

@@ -38,7 +38,7 @@ struct EngineTraits {
   bool objects_to_model = false;  // Broken: says of each that it cannot work anywhere.
   bool objects_to_items = false;  // The same of every other item.
   bool reloads = false;           // A crash costs a load.
-  uint32_t max_texts = 1;         // That it runs at once. 0: one, and it reports no capacity.
+  uint32_t max_texts = 1;         // That it runs at once.
   uint32_t memory_texts = 0;      // It crashes with more texts than this. 0: never.
   Duration per_token{};           // If set, it replaces `per_item` for texts. A check takes one.
 };
@@ -92,7 +92,8 @@ struct Node {
   [[nodiscard]] Instant goes_off(Instant due) const;
 
   std::string name, machine, owner;
-  std::string version = "test";      // "newer" puts unknown fields into all it says.
+  // "previous" reports the previous release, and "extended" adds unknown fields to its messages.
+  std::string version = "test";
   pb::RoleFlag flag{};               // What its process does.
   pb::RoleFlag says_flag{};          // What its Hello says it does, when that is something else.
   std::unique_ptr<Insider> insider;  // Of an intruder.
