@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # src/wire/release.h counts these.
-project(muster VERSION 0.9.0 LANGUAGES CXX)
+project(muster VERSION 0.10.0 LANGUAGES CXX)
 
 option(MUSTER_SANITIZE "Build the unit and interaction tests with address and UB sanitizers" OFF)
 option(MUSTER_FUZZ "With MUSTER_SANITIZE and clang: the fuzz targets find their way by coverage" OFF)

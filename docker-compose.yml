@@ -11,7 +11,7 @@ x-muster: &muster
 
 x-worker: &worker
   <<: *muster
-  image: muster-worker:0.9.0
+  image: muster-worker:0.10.0
   depends_on: {server: {condition: service_healthy}}
 
 # Comes back with what it stores, so that nobody has to copy it when it stops for a moment.
@@ -23,7 +23,7 @@ services:
   # It shares the folder of its socket with the server, and nothing reaches it over a network.
   sql:
     <<: *muster
-    image: muster-sql:0.9.0
+    image: muster-sql:0.10.0
     build: {context: ., dockerfile: docker/Dockerfile, target: muster-sql}
     network_mode: none
     volumes: ["sql:/var/lib/muster-sql", "sql-socket:/run/muster-sql"]
@@ -31,7 +31,7 @@ services:
 
   server:
     <<: *muster
-    image: muster:0.9.0
+    image: muster:0.10.0
     build: {context: ., dockerfile: docker/Dockerfile, target: muster}
     command: ["server", "--ip", "0.0.0.0", "--database", "postgresql:///muster?host=/run/muster-sql", "--token_dir", "/run/muster", "--operator_token_dir", "/run/muster-operator", "--idle_after_takeover"]
     environment: {MUSTER_ADDRESS: "${MUSTER_ADDRESS:-}"}
@@ -45,7 +45,7 @@ services:
   # More flags, as for TLS, are a `command` in a docker-compose.override.yml.
   website:
     <<: *muster
-    image: muster:0.9.0
+    image: muster:0.10.0
     entrypoint: ["/usr/bin/muster", "website", "--listen", "0.0.0.0:30001", "--ip", "server", "--token_file", "/run/muster-operator/operator.token", "--database", "postgresql:///muster?host=/run/muster-sql", "--downloads", "/downloads"]
     environment: {MUSTER_ADDRESS: "${MUSTER_ADDRESS:-}"}
     ports: ["30001:30001"]
@@ -55,7 +55,7 @@ services:
   # Mails wait until it knows a mail server: MUSTER_SMTP=smtp://USER@HOST:587, MUSTER_SMTP_PASSWORD, MUSTER_MAIL_FROM, MUSTER_URL in the file .env.
   email:
     <<: *muster
-    image: muster:0.9.0
+    image: muster:0.10.0
     command: ["mailer", "--database", "postgresql:///muster?host=/run/muster-sql"]
     environment:
       MUSTER_SMTP: "${MUSTER_SMTP:-}"
@@ -67,7 +67,7 @@ services:
 
   coordinator:
     <<: *muster
-    image: muster:0.9.0
+    image: muster:0.10.0
     command: ["coordinator", "--ip", "server", "--token_file", "/run/muster/coordinator.token"]
     depends_on: {server: {condition: service_healthy}}
     # A job's requests go to /var/tmp, because /tmp is memory here.
@@ -90,7 +90,7 @@ services:
   # Workers that run any model. None starts by default: docker-compose up -d --scale transformers-worker=2
   transformers-worker:
     <<: *worker
-    image: muster-worker-transformers:0.9.0
+    image: muster-worker-transformers:0.10.0
     build: {context: ., dockerfile: docker/Dockerfile, target: muster-worker-transformers}
     command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--priority", "normal", "--status_port", "8787", "--drain", "5s"]
     deploy: {replicas: 0}
@@ -99,7 +99,7 @@ services:
   # A worker for GGUF files. It is built and started only by name: docker-compose up -d --scale llama-worker=2 llama-worker
   llama-worker:
     <<: *worker
-    image: muster-worker-llama:0.9.0
+    image: muster-worker-llama:0.10.0
     build: {context: ., dockerfile: docker/Dockerfile, target: muster-worker-llama}
     command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--priority", "normal", "--status_port", "8787", "--drain", "5s"]
     profiles: [llama]

@@ -12,7 +12,7 @@ from pathlib import Path
 # then the pool of `muster login`, then this machine. --ip and --port override it.
 SERVER = ""
 
-IMAGE = "muster:0.9.0"
+IMAGE = "muster:0.10.0"
 BUILD_DIRECTORY = Path(__file__).resolve().parent / "build" / "release" / "bin"
 EXIT_CANNOT_EXECUTE = 126
 EXIT_NOT_FOUND = 127

@@ -158,7 +158,7 @@ def measure(bin_dir, items, args):
         given_up, left_out = pool.said(GIVEN_UP), pool.said(LEFT_OUT)
         starved = watch.end()
         opened = [relay.carried for relay in pool.relays]
-        opened[-1] = max(1, opened[-1] - 1)  # A coordinator of release 2 has a second connection, for reusable answers.
+        opened[-1] = max(1, opened[-1] - 1)  # A coordinator has a second connection, for reusable answers.
         cpu_seconds, memory_bytes = pool.cpu_seconds(), pool.memory_bytes()
     finally:
         pool.close()

@@ -17,6 +17,7 @@
 #include "roles/server/server.h"
 #include "wire/envelope.h"
 #include "wire/records/run_key.h"
+#include "wire/release.h"
 
 namespace muster::bench {
 namespace {
@@ -51,6 +52,7 @@ class World final : public host::Net {
   void begin() {
     roles::NodeJoined joined{kCoordinator, {}, {}};
     joined.hello.set_role_flag(pb::ROLE_FLAG_COORDINATOR);
+    joined.hello.set_release(wire::kRelease);
     joined.holder.set_role(pb::POOL_ROLE_COORDINATOR);
     loop_.post(pb::ROLE_SERVER, joined);
     while (asked_ < std::min(jobs_, window_)) submit();

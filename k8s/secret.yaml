@@ -39,7 +39,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: secret
-          image: muster:0.9.0
+          image: muster:0.10.0
           imagePullPolicy: IfNotPresent
           env:
             - {name: JOB, value: muster-secret-0-9-0}

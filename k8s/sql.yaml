@@ -22,7 +22,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: sql
-          image: muster-sql:0.9.0
+          image: muster-sql:0.10.0
           imagePullPolicy: IfNotPresent
           env: [{name: POSTGRES_PASSWORD_FILE, value: /run/secrets/muster/sql_password}]
           ports: [{name: postgresql, containerPort: 5432}]

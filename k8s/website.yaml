@@ -26,7 +26,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: website
-          image: muster:0.9.0
+          image: muster:0.10.0
           imagePullPolicy: IfNotPresent
           args:
             - website

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that folders stay small and free of dependency cycles, and that only src/compat knows older releases.
+"""Checks that folders stay small and free of dependency cycles, and that no code decides by a text or a release number.
 
 Prints one line per finding, and exits with 1 if there is one.
 """

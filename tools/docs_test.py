@@ -169,7 +169,7 @@ class Checks(Tree):
             ("    A=b build/bin/muster run \\\n      --gone", "'muster run' has no flag --gone"),
             ("Type `muster token ls\n--gone`.", "'muster token ls' has no flag --gone"),
             ("    docker exec --tty x sh -c 'muster run --gone'", "'muster run' has no flag --gone"),
-            ("    docker run --rm muster-worker:0.9.0 run --gone", "'muster run' has no flag --gone"),
+            ("    docker run --rm muster-worker:0.10.0 run --gone", "'muster run' has no flag --gone"),
             ("`muster-engine --limit`", "'muster-engine' has no flag --limit"),
             ("`muster token gone`", "'muster token' has no command 'gone'"),
             ("Pass `--gone 1`.", "no command has the flag --gone"),

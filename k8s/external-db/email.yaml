@@ -21,7 +21,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: email
-          image: muster:0.9.0
+          image: muster:0.10.0
           imagePullPolicy: IfNotPresent
           args: [mailer, "--database=$(DATABASE)", --status_ip=0.0.0.0, --log_format=json]
           env:

@@ -17,7 +17,7 @@ spec:
       tolerations: [{key: nvidia.com/gpu, operator: Exists, effect: NoSchedule}]
       containers:
         - name: worker
-          image: muster-worker:0.9.0
+          image: muster-worker:0.10.0
           imagePullPolicy: IfNotPresent
           args: [worker, --ip=server, --token_file=/run/secrets/muster/worker, --role=compute, --priority=normal, --device=cuda, --status_port=8787, --status_ip=0.0.0.0]
           ports: [{name: status, containerPort: 8787}]

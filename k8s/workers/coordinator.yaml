@@ -14,7 +14,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: coordinator
-          image: muster:0.9.0
+          image: muster:0.10.0
           imagePullPolicy: IfNotPresent
           args: [coordinator, --ip=server, --token_file=/run/secrets/muster/coordinator, --status_ip=0.0.0.0]
           # Downloaded and unpacked data sets would fill the claim.

@@ -25,7 +25,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: storage
-          image: muster-worker:0.9.0
+          image: muster-worker:0.10.0
           imagePullPolicy: IfNotPresent
           args: [worker, --ip=server, --token_file=/run/secrets/muster/worker, --role=storage, --drain=0, --status_port=8787, --status_ip=0.0.0.0]
           ports: [{name: status, containerPort: 8787}]

@@ -135,7 +135,7 @@ def _failure(code: int, job: Job, messages: list[str]) -> MusterError:
         is_shown = bool(messages) and reason in messages[-1]
         return MusterError(f"job {job.id} {job.summary['state']}: {reason}", EXIT_FAILED, is_shown)
     if code > 0 and messages:
-        # A wrong command line can only come from the model's arguments, or from an older muster.
+        # A wrong command line can only come from the model's arguments.
         if code == 2:
             advice = "check --model_args, and that muster is as new as this plugin"
             return MusterError(f"'muster ask' refused its arguments ({messages[-1]}); {advice}", EXIT_UNSUPPORTED)

@@ -238,8 +238,6 @@ class MusterLM(LM):  # type: ignore[misc]
         if isinstance(self._think_end_token, str) and self._think_end_token:
             flags.append(f"--strip_thinking={self._think_end_token}")
         responses = list(self._ask("generate_until", asked, *flags))
-        if not all("answer" in response for response in responses):
-            raise MusterError("the program 'muster' is older than this plugin; upgrade it and repeat the command")
         results = []
         for index, request in zip(indices, requests, strict=True):
             results.append(self._answer(request, responses[index]))

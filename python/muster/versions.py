@@ -6,6 +6,8 @@ import shlex
 from collections.abc import Sequence
 from typing import NamedTuple
 
+RELEASE = 10  # This package's own, as kRelease in src/wire/release.h.
+
 
 class Range(NamedTuple):
     """From `oldest` up to, but excluding, `below`. With `is_exact`, only `oldest`."""

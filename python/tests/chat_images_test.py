@@ -40,14 +40,12 @@ def test_placeholders_replace_the_markers_in_their_places(tmp_path: Path) -> Non
     reply = render(tmp_path, turns(PARTS), *messages, parts=[{"conversations": 1, "generates": True}])
     user = "<|user|><pic><pic>(Or )<pic>(? <image:a>)<|eot|>"
     assert reply["prompts"] == [f"<|system|>(Look.)<|eot|>{user}<|assistant|>(It"]
-    assert reply["takes_images"] is True
 
 
 def test_a_marker_is_text_in_a_request_without_images(tmp_path: Path) -> None:
     (tmp_path / "chat_template.json").write_text(json.dumps({"chat_template": turns(PARTS)}))
     reply = render(tmp_path, turns("{{ m.content }}"), said("user", FIRST), has_images=False)
     assert reply["prompts"] == [f"<|user|>{FIRST}<|eot|><|assistant|>"]
-    assert "takes_images" not in reply
 
 
 def test_the_template_is_the_one_that_a_processor_loads(tmp_path: Path) -> None:

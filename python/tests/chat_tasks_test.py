@@ -12,8 +12,8 @@ from muster.chat.task_files import reply_code
 from muster.chat.tasks import CHAT_FOLDER, CHAT_TASKS
 
 # Job ids know a task by its name alone. To change what one asks, add a task with a new name. To correct its scoring,
-# raise its version, which gives it a new leaderboard column, and list it under "Corrected scores" in
-# docs/reference/compatibility.md. Otherwise update a hash only for a change that no request and no score can show.
+# raise its version, which gives it a new leaderboard column, and list it under "Scores that change" in
+# CHANGELOG.md. Otherwise update a hash only for a change that no request and no score can show.
 FROZEN = {
     "_choice": "c62a27fb4c63841e",
     "_math": "26713a8f7aab4bbd",

@@ -187,12 +187,6 @@ def test_unexpected_thinking_ends_at_a_special_token(muster, llama):
     assert lm.generate_until([instance("Q", {"until": ["."]})]) == ["42"]
 
 
-def test_a_muster_that_returns_no_final_answer_is_refused(muster):
-    muster.plan(response={"text": "42"})
-    with pytest.raises(MusterError, match="older than this plugin"):
-        MusterLM("lab/tiny").generate_until([instance("Q", {})])
-
-
 def test_the_samples_of_a_task_do_not_depend_on_other_tasks(muster):
     first, second = ([instance("Q", {"temperature": 1.0}, task=task)] * 2 for task in "ab")
     assert MusterLM("lab/tiny").generate_until(first + second) == ["one two0", "one two1"] * 2

@@ -55,6 +55,7 @@ class Child:
         status = int(self._process.stdout.readline())
         reply = json.loads((self.folder / "reply.json").read_text())
         assert status == ("error" in reply)
+        del reply["release"]
         return reply
 
     def build(self, **request):

@@ -12,8 +12,8 @@ std::string to_string(Cause cause) {
       return "pool full";
     case Cause::kNoCoordinator:
       return "no coordinator";
-    case Cause::kOlderRelease:
-      return "older release";
+    case Cause::kCoordinatorRefused:
+      return "coordinator refused";
     case Cause::kNoDefaultExamples:
       return "no default examples";
     case Cause::kNoSuchRevision:

@@ -15,8 +15,8 @@ enum class Cause : uint8_t {
   kJobQuota,  // The researcher has as many running jobs as the pool allows.
   kPoolFull,  // A limit of the whole pool is reached.
   kNoCoordinator,
-  kOlderRelease,       // The server or the coordinator lacks a feature of the job.
-  kNoDefaultExamples,  // Only the data for a bundled task's default examples is unavailable.
+  kCoordinatorRefused,  // None is connected, and one is refused for its release.
+  kNoDefaultExamples,   // Only the data for a bundled task's default examples is unavailable.
   kNoSuchRevision,
   kNoSuitableMachine,
   kTooFewVoters,  // The job is in its --quorum_wait.

@@ -16,7 +16,8 @@ struct ModelOption {
     kProcessor,  // JSON that the client composes; see wire/model/processor.h.
   };
   const char* name;   // In --model_args, as a flag of muster-engine and in the engine protocol.
-  const char* field;  // Of pb::ModelOptions. Its pb::Feature has the same name.
+  const char* field;  // Of pb::ModelOptions. A pb::Feature of the same name, if there is one,
+  // says which engines apply it.
   Type type;
   const char* help;
   const char* advice = "";  // For a number that cannot be read.

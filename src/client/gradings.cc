@@ -31,14 +31,11 @@ Result<std::vector<wire::Gradings>> list_gradings(PoolClient& pool,
     for (size_t i = lists.size(); i < runs.size() && asked.runs_size() < wire::kMaxListedGradedRuns;
          ++i)
       ask_about_run(runs[i].job(), runs[i].run(), asked);
-    const auto reply = through_outage(pool, [&] { return pool.get_gradings(asked); });
-    if (!reply && reply.error().code == Code::kUnsupported) break;
-    if (!reply) return fail(reply.error());
-    if (reply->runs().empty()) return fail(Code::kDataLoss, "the server did not list the gradings");
-    for (const pb::GradedRun& run : reply->runs())
+    MUSTER_TRY(const auto reply, through_outage(pool, [&] { return pool.get_gradings(asked); }));
+    if (reply.runs().empty()) return fail(Code::kDataLoss, "the server did not list the gradings");
+    for (const pb::GradedRun& run : reply.runs())
       lists.emplace_back(run.gradings().begin(), run.gradings().end());
   }
-  lists.resize(runs.size());
   return lists;
 }
 

@@ -9,7 +9,7 @@
 #include "client/pool_client.h"
 #include "wire/results/gradings.h"
 
-// Stores and reads the gradings of runs. A server before release 5 has none.
+// Stores and reads the gradings of runs.
 namespace muster::client {
 
 // For each run, those that this user may see.
@@ -28,11 +28,11 @@ Result<pb::ItemChunk> graded_answers(PoolClient& pool, const pb::JobRow& run,
                                      const pb::TaskResult& task, uint32_t item);
 
 // `grades` has all items of each task of the grading. kPermission: the run is another user's.
-// kUnsupported: the server is too old, or the run takes no further grading.
+// kUnsupported: the run takes no further grading.
 Status keep_grading(PoolClient& pool, const pb::JobRow& run, const pb::Grading& grading,
                     const std::vector<pb::ItemScores>& grades);
 
-// Lets the job's own verdicts lead again. All gradings stay. A server before release 7 refuses it.
+// Lets the job's own verdicts lead again. All gradings stay.
 Status end_grading_lead(PoolClient& pool, const pb::JobRow& run);
 
 // Makes the server remove `judge_job` together with the run. It fails like keep_grading().

@@ -28,8 +28,7 @@ std::string random_open_id() {
   return bytes;
 }
 
-// The requests are not known yet, so the job declares what they may need. The coordinator keeps
-// large prompts from the workers that lack that feature.
+// The requests are not known yet, so the job declares what they may need.
 void declare_open_job(pb::JobRequest& request) {
   request.set_is_open(true);
   request.add_tasks(wire::kStreamTask);
@@ -86,7 +85,6 @@ void StreamInput::wake() {
 
 Status ItemStream::open(pb::JobRequest request, std::optional<ShareOptions> share,
                         bool keeps_token_limit) {
-  MUSTER_TRY_STATUS(pool_.require_feature(pb::FEATURE_OPEN_JOBS, "add requests to a running job"));
   declare_open_job(request);
   request.set_keeps_token_limit(keeps_token_limit);
   next_job_id_ = random_open_id();

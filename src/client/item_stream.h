@@ -68,7 +68,7 @@ class ItemStream {
       : pool_(pool), input_(input), listener_(std::move(listener)), name_(std::move(name)) {}
 
   // Uploads the shared weights, if any, and submits the first job. `request` is from
-  // make_request(), without tasks. kUnsupported: the server is too old.
+  // make_request(), without tasks.
   Status open(pb::JobRequest request, std::optional<ShareOptions> share, bool keeps_token_limit);
   // Returns when the input has ended and each line has had on_answer() or on_missing(), or after an
   // error, which makes the remaining lines missing. kInterrupted drops them instead. In each case

@@ -67,15 +67,9 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   request.clear_features();
   if (std::ranges::any_of(tasks, has_long_generation))
     request.add_features(pb::FEATURE_LONG_GENERATION);
-  if (std::ranges::any_of(tasks, &eval::Scoring::lacks_targets, &eval::TaskData::scoring))
-    request.add_features(pb::FEATURE_NO_TARGETS);
   if (std::ranges::any_of(tasks, eval::is_divergence_task))
     request.add_features(pb::FEATURE_TOKEN_LISTS);
-  if (std::ranges::any_of(tasks,
-                          [](const auto& task) { return task.config.contains(eval::kCallsKey); }))
-    request.add_features(pb::FEATURE_TARGET_KINDS);
   wire::set_file_facts(tasks, request);
-  if (job.has_sections) request.add_features(pb::FEATURE_MANIFEST_SECTIONS);
   return job;
 }
 
@@ -96,7 +90,6 @@ Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
                                        const std::vector<eval::TaskData>& tasks,
                                        std::optional<ShareOptions> share, bool checks_job_first) {
   MUSTER_TRY(const wire::PackedJob job, attach_tasks(tasks, request));
-  if (!tasks.empty()) MUSTER_TRY_STATUS(pool.check_capabilities(request));
   // The weights go first, because they can take longer than the server keeps unused pages.
   if (share) {
     share->say = pool.on_news;

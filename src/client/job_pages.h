@@ -13,10 +13,10 @@
 namespace muster::client {
 
 // Uploads the shared weights and the caller's own tasks, if there are any, and returns the request
-// to submit. The tasks' limits and the server's release are checked before anything is sent. Only
+// to submit. The tasks' limits are checked before anything is sent. Only
 // pages that the server lacks are sent. It waits for a server that restarts meanwhile.
 // With `checks_job_first`, the pool also looks the model up before it gets the tasks.
-// kUnsupported: a limit or the quota is exceeded, or the server is too old.
+// kUnsupported: a limit or the quota is exceeded.
 Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
                                        const std::vector<eval::TaskData>& tasks,
                                        std::optional<ShareOptions> share,

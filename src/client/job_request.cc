@@ -13,6 +13,7 @@
 #include "wire/model/capabilities.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
+#include "wire/route.h"
 #include "wire/runs/redundancy.h"
 #include "wire/task_options.h"
 
@@ -137,10 +138,9 @@ bool prevents_default_examples(const Error& refusal, const pb::JobRequest& fallb
   switch (refusal.cause) {
     case Cause::kNoDefaultExamples:
       return true;
-    case Cause::kOlderRelease:
-      return wire::suits_every_release(wire::needs_of(fallback));
     case Cause::kNoCoordinator:
-      return !wire::needs_pages(fallback) && fallback.has_directory_pin();
+      return wire::route_of(fallback).is_built_in() && !wire::needs_data(fallback) &&
+             fallback.has_directory_pin();
     default:
       return false;
   }

@@ -19,7 +19,6 @@
 #include "client/job_request.h"
 #include "client/logging_in.h"
 #include "client/whole_status.h"
-#include "compat/releases.h"
 #include "dial/tunnel.h"
 #include "identity/certificate.h"
 #include "identity/channels/client_credentials.h"
@@ -29,7 +28,6 @@
 #include "muster/v1/pool.grpc.pb.h"
 #include "muster/v1/weights.grpc.pb.h"
 #include "wire/failure.h"
-#include "wire/model/model_needs.h"
 #include "wire/release.h"
 #include "wire/results/row_changes.h"
 #include "wire/route.h"
@@ -59,6 +57,7 @@ std::string draw_idempotency_key() {
 // The Hub's rate limits reset every five minutes.
 constexpr std::chrono::minutes kMaxRateLimitWait{10};
 constexpr int kMaxRateLimitWaits = 3;
+constexpr std::chrono::seconds kCoordinatorWait{2};
 
 void say_on_stderr(const std::string& news) {
   std::fprintf(stderr, "muster: %s\n", printable(news).c_str());
@@ -77,6 +76,7 @@ static std::shared_ptr<grpc::Channel> open_channel(
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingWaitMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetMaxReceiveMessageSize(64 << 20);
+  arguments.SetUserAgentPrefix(wire::user_agent());
   identity::set_server_name(arguments);
   return grpc::CreateCustomChannel(target, credentials, arguments);
 }
@@ -206,6 +206,7 @@ struct PoolClient::Line {
   std::optional<identity::Login> login;                    // What they are of, but for --insecure.
   std::optional<identity::Certificate> certificate;        // Of the credentials; parsing is slow.
   std::atomic<bool> given_up = false;
+  bool has_checked_release = false;
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<pb::Pool::Stub> stub;
   std::chrono::seconds watch_timeout = kWatchSilence;
@@ -262,6 +263,7 @@ std::unique_ptr<PoolClient> PoolClient::clone() const {
   auto other = std::make_unique<PoolClient>(line_->access);
   other->on_news = on_news;
   other->line_->login = line_->login;
+  other->line_->has_checked_release = line_->has_checked_release;
   return other;
 }
 
@@ -274,6 +276,10 @@ bool PoolClient::is_refused_by_proxy() const {
 
 namespace {
 
+Error unfit_release(const Error& error, const std::string& address) {
+  return error.in("this program cannot use the pool at " + address);
+}
+
 Error refused_by_transport(const grpc::Status& status, const std::string& address) {
   switch (status.error_code()) {
     case grpc::StatusCode::INVALID_ARGUMENT:
@@ -282,6 +288,8 @@ Error refused_by_transport(const grpc::Status& status, const std::string& addres
     case grpc::StatusCode::PERMISSION_DENIED:
       return {Code::kPermission,
               "the server at " + address + " refused the request: " + status.error_message()};
+    case grpc::StatusCode::FAILED_PRECONDITION:
+      return unfit_release({Code::kUnsupported, status.error_message()}, address);
     case grpc::StatusCode::RESOURCE_EXHAUSTED:
       return {Code::kTryLater, "the server at " + address + ": " + status.error_message()};
     case grpc::StatusCode::DEADLINE_EXCEEDED:
@@ -300,6 +308,7 @@ Error refused_by_transport(const grpc::Status& status, const std::string& addres
 // connection, while `tries` last when the server is lost before it has answered.
 template <typename Reply, typename Call>
 Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
+  MUSTER_TRY_STATUS(check_server_release());
   MUSTER_TRY_STATUS(line_->open());
   const auto now = std::chrono::system_clock::now();
   const bool has_order = is_repeated && std::is_same_v<Reply, pb::SubmitReply>;
@@ -326,6 +335,20 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
   return fail(refused.code == Code::kUnavailable ? line_->nobody(refused.message) : refused);
 }
 
+// A server before release 10 does not read the client's release, and would ignore the parts of a
+// request that it does not know. So the client asks once, before its first call.
+Status PoolClient::check_server_release() {
+  if (std::exchange(line_->has_checked_release, true)) return {};
+  const auto server = brief_status();
+  // A worker's certificate may not ask. Any other refusal recurs in the call itself.
+  if (!server && server.error().code == Code::kPermission) return {};
+  const Status fits =
+      server ? wire::check_release(wire::kRelease, 0, server->release()) : fail(server.error());
+  line_->has_checked_release = fits.has_value();
+  if (fits || !server) return fits;
+  return fail(unfit_release(fits.error(), line_->address));
+}
+
 // The server refuses to change a record while it writes an earlier change to it.
 template <typename Reply, typename Call>
 Result<Reply> PoolClient::call_to_change(const Call& send, bool may_repeat) {
@@ -338,45 +361,27 @@ Result<Reply> PoolClient::call_to_change(const Call& send, bool may_repeat) {
   }
 }
 
-Status PoolClient::check_capabilities(const pb::JobRequest& request) {
-  wire::Needs needs = wire::needs_of(request);
-  needs.features[pb::FEATURE_PRIVATE_RUNS] = request.is_private();
-  if (wire::suits_every_release(needs)) return {};
-  const auto send = [&](auto& stub, auto* context, auto* out) {
-    return stub.Status(context, pb::GetStatus(), out);
-  };
-  MUSTER_TRY(const auto server, call<pb::PoolStatus>(send, kTries));
-  const pb::Capabilities capabilities = compat::upgraded(server).capabilities();
-  if (wire::supports(capabilities, needs)) return {};
-  const wire::Needs unmet = wire::unmet(capabilities, needs);
-  if (unmet.features[pb::FEATURE_PRIVATE_RUNS]) {
-    return fail(Code::kUnsupported,
-                "the server at " + line_->address +
-                    " is too old for private runs and would publish this one, so it was not "
-                    "submitted; ask the pool's operator to upgrade the server");
-  }
-  return fail(
-      Code::kUnsupported,
-      "the server at " + line_->address + " runs an older release of muster (release " +
-          std::to_string(std::max(server.release(), 1u)) + "; this program is release " +
-          std::to_string(wire::kRelease) + "), which does not support " +
-          (unmet.features[pb::FEATURE_TRUSTED_ALONE] ? "--redundancy trusted"
-           : unmet.features[pb::FEATURE_SUBSETS]     ? "--subset"
-                                                     : "this model, its options or these tasks") +
-          "; ask the pool's operator to upgrade the server",
-      Cause::kOlderRelease);
-}
-
-// The server cannot hold a call for as long as a rate limit of the Hub lasts, so the client waits.
+// The server cannot hold a call for as long as a rate limit of the Hub or the upgrade of a
+// coordinator lasts, so the client waits.
 Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request, const std::string& name) {
   pb::Submit asked;
   asked.set_name(name);
   *asked.mutable_request() = request;
-  for (int waits = 0;; ++waits) {
+  std::string shown;
+  for (int rate_limits = 0;;) {
     auto reply = submit(asked);
-    const std::chrono::seconds wait(reply ? 0 : reply.error().retry_after_s);
-    if (wait.count() == 0 || wait > kMaxRateLimitWait || waits == kMaxRateLimitWaits) return reply;
-    on_news(reply.error().message + "; waiting until then");
+    if (reply) return reply;
+    const Error& error = reply.error();
+    std::chrono::seconds wait(error.retry_after_s);
+    if (error.cause == Cause::kCoordinatorRefused) {
+      wait = kCoordinatorWait;
+      if (std::exchange(shown, error.message) != error.message) on_news(error.message);
+    } else if (wait.count() == 0 || wait > kMaxRateLimitWait ||
+               ++rate_limits > kMaxRateLimitWaits) {
+      return reply;
+    } else {
+      on_news(error.message + "; waiting until then");
+    }
     for (const auto end = std::chrono::steady_clock::now() + wait;
          std::chrono::steady_clock::now() < end;) {
       if (line_->given_up) return fail(Code::kInterrupted, "the job was not submitted");
@@ -386,9 +391,6 @@ Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request, const 
 }
 
 Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
-  MUSTER_TRY_STATUS(check_capabilities(asked.request()));
-  if (!asked.name().empty())
-    MUSTER_TRY_STATUS(require_feature(pb::FEATURE_MANAGED_RUNS, "name runs"));
   if (asked.idempotency_key().empty()) asked.set_idempotency_key(draw_idempotency_key());
   const auto send = [&](auto& stub, auto* context, auto* out) {
     if (wire::route_of(asked.request()).needs_lm_eval())
@@ -401,9 +403,6 @@ Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
 }
 
 Status PoolClient::check_job(const pb::JobRequest& request) {
-  if (const Status able = require_feature(pb::FEATURE_CHECK_JOB, "check a job"); !able) {
-    return able.error().code == Code::kUnsupported ? Status() : able;
-  }
   pb::Submit asked;
   *asked.mutable_request() = request;
   asked.set_check_only(true);
@@ -429,8 +428,7 @@ Result<pb::JobList> PoolClient::list_all() {
   pb::JobList all;
   while (true) {
     MUSTER_TRY(pb::JobList page, call<pb::JobList>(send, kTries));
-    const bool is_last = page.left_out() == 0 || page.rows().empty() || !page.is_continued();
-    if (!page.is_continued()) all.clear_rows();  // An older server has begun at the top.
+    const bool is_last = page.left_out() == 0 || page.rows().empty();
     for (pb::JobRow& row : *page.mutable_rows()) *all.add_rows() = std::move(row);
     all.set_left_out(page.left_out());
     if (is_last) return all;
@@ -444,7 +442,6 @@ Result<pb::JobList> PoolClient::list_all() {
 // A removal is sent only once, because an operator's second one takes a run from its other
 // submitters too.
 Result<pb::ChangeJobReply> PoolClient::change_job(const pb::ChangeJob& asked) {
-  MUSTER_TRY_STATUS(require_feature(pb::FEATURE_MANAGED_RUNS, "rename, hide or remove runs"));
   return call_to_change<pb::ChangeJobReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.ChangeJob(context, asked, out); },
       !asked.remove());
@@ -481,21 +478,7 @@ Result<pb::PoolStatus> PoolClient::brief_status() {
   return call<pb::PoolStatus>(send, kTries);
 }
 
-Status PoolClient::require_feature(pb::Feature feature, const std::string& action) {
-  // A worker may not ask for the status, and a server of release 1 refuses its other calls too.
-  if (const auto& login = line_->access.login) {
-    const auto own = identity::read_certificate(login->certificate);
-    if (own && own->holder.role() == pb::POOL_ROLE_WORKER) return {};
-  }
-  MUSTER_TRY(const auto pool, brief_status());
-  if (wire::supports(compat::upgraded(pool).capabilities(), wire::needs_of(feature))) return {};
-  return fail(Code::kUnsupported, "the server runs an older release of muster, which cannot " +
-                                      action + "; upgrade it");
-}
-
 Result<pb::RemoveMachineReply> PoolClient::remove_machine(const pb::RemoveMachine& asked) {
-  if (asked.pause())
-    MUSTER_TRY_STATUS(require_feature(pb::FEATURE_PAUSE, "pause or resume machines"));
   return call_to_change<pb::RemoveMachineReply>([&](auto& stub, auto* context, auto* out) {
     return stub.RemoveMachine(context, asked, out);
   });
@@ -555,21 +538,13 @@ Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {
 }
 
 Result<pb::PardonReply> PoolClient::pardon(const pb::Pardon& request) {
-  if (request.resume())
-    MUSTER_TRY_STATUS(require_feature(pb::FEATURE_PAUSE, "pause or resume machines"));
   return call_to_change<pb::PardonReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.Pardon(context, request, out); });
 }
 
 Result<pb::BeginUploadReply> PoolClient::begin_upload(const pb::BeginUpload& asked) {
   const auto send = [&](auto&, auto* context, auto* out) {
-    grpc::Status status = pb::Weights::NewStub(line_->channel)->Begin(context, asked, out);
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-      *out->mutable_failure() = wire::to_failure(
-          {Code::kUnsupported, "the server at " + line_->address +
-                                   " is too old for --share_weights; upgrade the server"});
-    }
-    return status;
+    return pb::Weights::NewStub(line_->channel)->Begin(context, asked, out);
   };
   return call<pb::BeginUploadReply>(send, kTries);
 }
@@ -591,13 +566,7 @@ std::future<Result<pb::UploadChunkReply>> PoolClient::upload(pb::UploadChunk chu
 template <typename Reply, typename Call>
 Result<Reply> PoolClient::call_pages(const Call& send) {
   const auto send_to_pages = [&](auto&, grpc::ClientContext* context, Reply* out) {
-    grpc::Status status = send(*pb::Pages::NewStub(line_->channel), context, out);
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-      *out->mutable_failure() = wire::to_failure(
-          {Code::kUnsupported, "the server at " + line_->address +
-                                   " is too old to store this data; upgrade the server"});
-    }
-    return status;
+    return send(*pb::Pages::NewStub(line_->channel), context, out);
   };
   return call<Reply>(send_to_pages, kTries);
 }
@@ -647,7 +616,6 @@ Result<pb::GetExperimentsReply> PoolClient::get_experiments(const pb::GetExperim
 }
 
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {
-  if (asked.trusted()) MUSTER_TRY_STATUS(require_feature(pb::FEATURE_TRUST, "trust machines"));
   if (line_->access.insecure) {
     return fail(
         Code::kUnsupported,
@@ -676,13 +644,11 @@ Result<pb::TokenList> PoolClient::tokens(bool all) {
 }
 
 Result<pb::RevokeTokenReply> PoolClient::trust_token(const pb::TrustToken& asked) {
-  MUSTER_TRY_STATUS(require_feature(pb::FEATURE_TRUST, "trust machines"));
   return call_to_change<pb::RevokeTokenReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.TrustToken(context, asked, out); });
 }
 
 Result<pb::RemoveMachineReply> PoolClient::trust_machine(const pb::TrustMachine& asked) {
-  MUSTER_TRY_STATUS(require_feature(pb::FEATURE_TRUST, "trust machines"));
   return call_to_change<pb::RemoveMachineReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.TrustMachine(context, asked, out); });
 }
@@ -713,9 +679,8 @@ Status PoolClient::watch(const std::string& job,
     if (line_->interrupted) return fail(Code::kInterrupted, "");
   }
   if (status.ok() || !wanted) return {};
-  if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
-    return fail(refused_by_transport(status, line_->address));
-  }
+  const Error refused = refused_by_transport(status, line_->address);
+  if (refused.code == Code::kPermission || refused.code == Code::kUnsupported) return fail(refused);
   line_->renew();
   MUSTER_TRY_STATUS(line_->check_pool());
   return fail(Code::kUnavailable,

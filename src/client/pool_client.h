@@ -36,7 +36,7 @@ namespace muster::client {
 // key that is kept nowhere, and renews it while it lives. Blocking calls; errors are those of the
 // pool, or kUnavailable when no server answers at the address, kPermission when another pool's
 // does. A connection that nothing passes any more is noticed within 10 s and given up; a call has
-// 90 s.
+// 90 s. kUnsupported from any call: the server's release does not fit this program's.
 class PoolClient {
  public:
   explicit PoolClient(identity::Access access);
@@ -57,33 +57,28 @@ class PoolClient {
   // which another client would not know.
   [[nodiscard]] bool is_refused_by_proxy() const;
 
-  // kUnsupported if the server's release would ignore or misread a part of the request. It asks the
-  // server only for such a request. submit() calls it.
-  Status check_capabilities(const pb::JobRequest& request);
-  // The same for one feature. `action` names what the server then cannot do.
-  Status require_feature(pb::Feature feature, const std::string& action);
   // Fails if the pool would refuse the job for good, so that nothing is uploaded for it. A
-  // temporary refusal is left to submit(), and so is everything on a server before release 3.
+  // temporary refusal is left to submit().
   Status check_job(const pb::JobRequest& request);
 
   // Goes on through a server that is lost meanwhile, if it is back within 30 s: what it began under
   // this call's key is found.
-  // With a name, the run gets it; kUnsupported if the server is too old for that.
+  // With a name, the run gets it. It waits while the only coordinators are of another release.
   Result<pb::SubmitReply> submit(const pb::JobRequest& request, const std::string& name = "");
   // The same under its own key, if it has one, and for whom it says.
   Result<pb::SubmitReply> submit(pb::Submit asked);
-  // `name` is as in pb::ListJobs. A server before release 4 ignores it.
+  // `name` is as in pb::ListJobs.
   Result<pb::JobList> list(const std::string& name = "");
-  // All jobs, however many calls that takes. A server before release 7 may still leave some out.
+  // All jobs, however many calls that takes.
   Result<pb::JobList> list_all();
-  // Renames, hides or removes a run. kUnsupported: the server is too old.
+  // Renames, hides or removes a run.
   Result<pb::ChangeJobReply> change_job(const pb::ChangeJob& asked);
   // With all machines that are there, however many questions that takes; `all`: with those, too,
   // that were there within a week, or are let in or lent no more.
   Result<pb::PoolStatus> status(bool all = false);
   // The status without machines and jobs.
   Result<pb::PoolStatus> brief_status();
-  // A worker's certificate may ask this too. Release 3.
+  // A worker's certificate may ask this too.
   Result<pb::Demand> demand(bool has_queued_workers = false);
   Result<pb::CancelReply> cancel(const pb::CancelJob& asked);
   // Extends or closes an open job, or shows that its client is alive.
@@ -95,18 +90,16 @@ class PoolClient {
   Result<pb::ItemChunk> answers(const std::string& job, uint32_t run, const std::string& task,
                                 uint32_t item);
   Result<pb::PardonReply> pardon(const std::string& machine);
-  // A resume or a pause fails with kUnsupported if the server is too old, which would take it for a
-  // pardon or a removal.
   Result<pb::PardonReply> pardon(const pb::Pardon& request);
   Result<pb::RemoveMachineReply> remove_machine(const pb::RemoveMachine& asked);
 
-  // The calls of an upload (weights.proto). kUnsupported: the server is too old to have them.
+  // The calls of an upload (weights.proto).
   Result<pb::BeginUploadReply> begin_upload(const pb::BeginUpload& asked);
   // Starts the call on the connection of begin_upload(), which must have succeeded, and does not
   // repeat it. The future must not outlive the client.
   std::future<Result<pb::UploadChunkReply>> upload(pb::UploadChunk chunk);
 
-  // The calls of pages.proto; job_pages.h is built on them. kUnsupported: the server is too old.
+  // The calls of pages.proto; job_pages.h is built on them.
   Result<pb::MissingPagesReply> missing_pages(const pb::MissingPages& asked);
   Result<pb::PutPageReply> put_page(const pb::PutPage& asked);
   Result<pb::GetPageReply> get_page(const pb::GetPage& asked);
@@ -137,6 +130,7 @@ class PoolClient {
  private:
   struct Line;
   class Watching;
+  Status check_server_release();
   Result<pb::ItemsReply> items(const pb::GetItems& asked);
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);

@@ -11,7 +11,7 @@
 #include "dial/listener_for_test.h"
 #include "muster/v1/pool.grpc.pb.h"
 #include "wire/failure.h"
-#include "wire/model/capabilities.h"
+#include "wire/release.h"
 
 namespace muster::client {
 namespace {
@@ -19,6 +19,10 @@ namespace {
 // Is lost with the first order before it has answered.
 class LostOnce final : public pb::Pool::Service {
  public:
+  grpc::Status Status(grpc::ServerContext*, const pb::GetStatus*, pb::PoolStatus* reply) override {
+    reply->set_release(wire::kRelease);
+    return grpc::Status::OK;
+  }
   grpc::Status Submit(grpc::ServerContext*, const pb::Submit*, pb::SubmitReply* reply) override {
     if (orders++ == 0) return {grpc::StatusCode::UNAVAILABLE, "lost"};
     reply->set_job("j");
@@ -61,7 +65,6 @@ class ServerOfRelease final : public pb::Pool::Service {
  public:
   grpc::Status Status(grpc::ServerContext*, const pb::GetStatus*, pb::PoolStatus* reply) override {
     reply->set_release(release);
-    if (release > 2) *reply->mutable_capabilities() = wire::own_capabilities();
     return grpc::Status::OK;
   }
   grpc::Status Submit(grpc::ServerContext*, const pb::Submit*, pb::SubmitReply*) override {
@@ -72,7 +75,7 @@ class ServerOfRelease final : public pb::Pool::Service {
   std::atomic<int> submissions = 0;
 };
 
-TEST(PoolClientTest, ARequestWithNewOptionsNeverReachesAnOldServer) {
+TEST(PoolClientTest, ARequestNeverReachesAnOldServer) {
   ServerOfRelease service;
   int port = 0;
   grpc::ServerBuilder builder;
@@ -82,23 +85,24 @@ TEST(PoolClientTest, ARequestWithNewOptionsNeverReachesAnOldServer) {
   PoolClient pool({.address = "127.0.0.1:" + std::to_string(port), .insecure = true});
   pb::JobRequest request;
   request.set_model("lab/m");
-  request.mutable_options()->set_dtype("float32");
-  EXPECT_TRUE(pool.submit(request));
-
-  request.mutable_options()->set_dtype("bfloat16");
+  service.release = wire::kRelease - 1;
   const auto refused = pool.submit(request);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Code::kUnsupported);
   EXPECT_NE(refused.error().message.find("upgrade the server"), std::string::npos);
-  EXPECT_EQ(service.submissions, 1);
+  EXPECT_EQ(service.submissions, 0);
 
-  service.release = 2;
+  service.release = wire::kRelease;
   EXPECT_TRUE(pool.submit(request));
-  EXPECT_EQ(service.submissions, 2);
+  EXPECT_EQ(service.submissions, 1);
 }
 
 class BusyTwice final : public pb::Pool::Service {
  public:
+  grpc::Status Status(grpc::ServerContext*, const pb::GetStatus*, pb::PoolStatus* reply) override {
+    reply->set_release(wire::kRelease);
+    return grpc::Status::OK;
+  }
   grpc::Status Cancel(grpc::ServerContext*, const pb::CancelJob*, pb::CancelReply* reply) override {
     if (++calls <= 2) *reply->mutable_failure() = wire::to_failure({Code::kTryLater, "busy"});
     return grpc::Status::OK;

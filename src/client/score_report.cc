@@ -17,7 +17,6 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/report.h"
 #include "wire/score_limits.h"
-#include "wire/wide_job.h"
 
 namespace muster::client {
 namespace {
@@ -41,15 +40,13 @@ void add_reported_metrics(const std::string& name,
 }
 
 // The metrics as a wire::Report, which /api/v1 serves. Empty if they exceed its limits.
-std::string plain_report(const pb::JobResult& scores, const std::string& source, bool is_wide) {
+std::string plain_report(const pb::JobResult& scores, const std::string& source) {
   Json report{{"source", source.empty() ? Json() : Json(source)}};
   for (const auto& task : scores.tasks())
     add_reported_metrics(task.task(), task.metrics(), report["metrics"]);
   for (const auto& group : scores.groups())
     add_reported_metrics(group.group(), group.metrics(), report["metrics"]);
   const std::string text = report.dump();
-  // Only the server of a wide job is known to take more than release 3 does.
-  if (!is_wide && (text.size() > (512U << 10) || report["metrics"].size() > 4096)) return "";
   return wire::parse_report(text) ? text : "";
 }
 
@@ -61,10 +58,9 @@ Status send_report(PoolClient& pool, const pb::JobRow& row, pb::PutReport& call)
   return through_outage(pool, [&] { return pool.put_report(sent); });
 }
 
-// The server reads the job's row for each call, so the tasks of a wide job share calls.
+// The server reads the job's row for each call, so tasks share calls.
 Status send_item_scores(PoolClient& pool, const pb::JobRow& row,
                         const std::vector<pb::ItemScores>& tasks) {
-  const bool is_wide = wire::is_wide(row.request());
   pb::PutReport call;
   int items = 0;
   size_t bytes = 0;
@@ -77,7 +73,7 @@ Status send_item_scores(PoolClient& pool, const pb::JobRow& row,
       part.mutable_items()->Assign(task.items().begin() + first, task.items().begin() + end);
       items += end - first;
       bytes += part.ByteSizeLong();
-      if (is_wide && items + kScoredItemsPerCall <= wire::kMaxReportedItems && bytes < kPartBytes &&
+      if (items + kScoredItemsPerCall <= wire::kMaxReportedItems && bytes < kPartBytes &&
           1 + call.more_items_size() < wire::kMaxReportedTasks)
         continue;
       MUSTER_TRY_STATUS(send_report(pool, row, call));
@@ -93,7 +89,7 @@ Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
                        const pb::JobRequest& settings) {
   MUSTER_TRY_STATUS(send_item_scores(pool, row, evaluation.items));
   pb::PutReport call;
-  call.set_report(plain_report(evaluation.result, source, wire::is_wide(row.request())));
+  call.set_report(plain_report(evaluation.result, source));
   size_t bytes = call.report().size();
   for (const pb::TaskResult& task : evaluation.result.tasks()) {
     if (bytes > kPartBytes) {
@@ -178,10 +174,6 @@ Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
   MUSTER_TRY(auto evaluation,
              host::summarize_verdicts(tasks, std::move(report.scores), row.request().repeats()));
   MUSTER_TRY_STATUS(grade_reported_tasks(pool, row, tasks, evaluation));
-  if (Status able = pool.require_feature(pb::FEATURE_DOCUMENT_SCORES, "store scores"); !able) {
-    if (able.error().code != Code::kUnsupported) return able;
-    evaluation.items.clear();
-  }
   return send_evaluation(pool, row, evaluation, report.source, report.settings);
 }
 

@@ -12,7 +12,7 @@
 // Attaches scores that were computed on this machine to a finished upload.
 namespace muster::client {
 
-// Run 0 is the latest. A server before release 3 gets only the metrics of tasks and groups.
+// Run 0 is the latest.
 Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
                      host::ScoreReport report);
 

@@ -8,7 +8,6 @@
 #include "base/disk/file_digest.h"
 #include "client/weights_conversion.h"
 #include "client/weights_upload.h"
-#include "compat/pins.h"
 #include "host/model/model_directory.h"
 #include "wire/model/shared_weights.h"
 
@@ -125,7 +124,6 @@ Result<pb::ModelPin> pin_shared_files(const LocalModel& local, SharedFileList& l
   }
   pin.set_has_pickle(false);
   if (list.new_obstacle()) pin.set_native_obstacle(*list.new_obstacle());
-  compat::mark_for_release_2(pin);
   *pin.mutable_shared() = list.shared();
   return pin;
 }

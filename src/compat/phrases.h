@@ -1,23 +1,13 @@
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 #include <vector>
 
-#include "base/cause.h"
 #include "muster/v1/job.pb.h"
 
-// Older releases send and store only text where later ones have a typed field. This is the only
-// code that derives meaning from muster's own messages.
-//
-// Programs of those releases search the messages of later ones for the same phrases. Rewording one
-// therefore costs them a countdown, a retry or a fallback.
+// Older releases stored only text where later ones have a typed field. This is the only code that
+// derives meaning from muster's own messages.
 namespace muster::compat {
-
-Cause cause_in(std::string_view message);
-
-// The wait that a message about the Hub's rate limit states; otherwise 0.
-uint32_t retry_seconds_in(std::string_view message);
 
 // Splits a result's joined note.
 std::vector<v1::Note> notes_in(std::string_view joined);

@@ -136,12 +136,7 @@ Result<std::vector<uint32_t>> to_suppressed_tokens(const Json& value) {
 }
 
 bool asks_for_long_generation(const Json& kwargs) {
-  return token_budget(kwargs).value_or(0) > kSegmentTokens ||
-         !get_or_null(kwargs, "suppress_tokens").empty() ||
-         std::ranges::any_of(kGenerationSettings, [&](const GenerationSetting& setting) {
-           const Json& value = get_or_null(kwargs, setting.name);
-           return setting.is_extension && value.is_number() && value != setting.neutral;
-         });
+  return token_budget(kwargs).value_or(0) > kSegmentTokens;
 }
 
 }  // namespace muster::eval

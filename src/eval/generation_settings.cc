@@ -43,11 +43,7 @@ Generation without_idle_extensions(Generation generation) {
 }
 
 bool needs_long_generation(const Generation& generation) {
-  return generation.max_tokens > kSegmentTokens || generation.thinks() ||
-         !generation.suppressed_tokens.empty() ||
-         std::ranges::any_of(kGenerationSettings, [&](const GenerationSetting& setting) {
-           return setting.is_extension && setting.has_effect(generation);
-         });
+  return generation.max_tokens > kSegmentTokens || generation.thinks();
 }
 
 }  // namespace muster::eval

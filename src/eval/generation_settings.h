@@ -36,7 +36,7 @@ struct GenerationSetting {
   double fallback;     // transformers' default, if neither the request nor the model has a value.
   SettingRange valid;  // What the engines can apply.
   SettingRange typed;  // What --gen_kwargs accepts. It is narrower, to catch typing errors.
-  // It needs FEATURE_LONG_GENERATION. Digests, ids and grants have it only if it is not neutral.
+  // Digests, ids and grants have it only if it is not neutral.
   bool is_extension = false;
   bool has_model_default = true;  // transformers reads it from generation_config.json.
 

@@ -22,7 +22,7 @@ bool has_large_prompt(const pb::ItemRequests& item) {
   return bytes > wire::kMaxOrdinaryItemBytes;
 }
 
-// Older releases never get such an envelope. The network drops, and reports, one that is too large.
+// The network drops, and reports, an envelope that is too large.
 bool needs_fragments(const pb::Envelope& envelope) {
   if (!wire::may_say(envelope.from().role(), envelope.to().role(), pb::Envelope::kFragment))
     return false;

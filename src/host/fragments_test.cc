@@ -68,7 +68,7 @@ struct FragmentsTest : testing::Test {
   std::vector<pb::Progress> progress;
 };
 
-TEST_F(FragmentsTest, WhatOlderWorkersTakeTravelsWhole) {
+TEST_F(FragmentsTest, AnOrdinaryPromptTravelsWhole) {
   sender.send(now, grant_with_prompt(256U << 10));
   ASSERT_EQ(net.in_flight.size(), 1U);
   EXPECT_TRUE(net.in_flight[0].has_grant());

@@ -37,7 +37,7 @@ Result<Application> examine(const pb::JoinRequest& request, const std::string& a
   MUSTER_TRY_STATUS(wire::check_bounds(request));
   Application out;
   out.join.set_check_only(request.check_only());
-  // A token is checked without a key. Release 1 refuses that, and so cannot use the token up.
+  // A token is checked without a key.
   if (!request.check_only() || !request.certificate().empty()) {
     MUSTER_TRY(out.public_key, read_signing_request(request.signing_request()));
     out.join.set_machine(wire::machine_id(out.public_key));

@@ -36,9 +36,8 @@ struct Backlog {
 //
 // Each feed, copy and writer has a window. While a job runs, a copy of finished runs adds about 0.1
 // s of queueing. A reader names its limit in Subscribe.max_bytes. After 2 s without a reply it asks
-// for only 2 KiB, so batches that are still on their way are not sent again. A source before
-// release 7 ignores the limit and sends 192 KiB. A second request (Subscribe.follows) continues a
-// reply of several batches without a pause.
+// for only 2 KiB, so batches that are still on their way are not sent again. A second request
+// (Subscribe.follows) continues a reply of several batches without a pause.
 class LinkWindow {
  public:
   static constexpr size_t kMinBytes = kFloorBytesPerSecond;

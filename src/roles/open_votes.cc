@@ -17,24 +17,6 @@ std::string text_digest(const pb::Response& text) {
   return std::string(sha256(text.SerializeAsString()).view());
 }
 
-// A check without log-probabilities cannot be verified, and release 8's form would not show that.
-bool suits_unfinished_answer(const pb::StoredVote& vote) {
-  if (vote.late() || vote.responses().empty()) return false;
-  return vote.drafts().empty() || !vote.responses(0).logprobs().empty();
-}
-
-void list_voter(const pb::StoredVote& vote, pb::ItemResult& item) {
-  pb::FirstVote& entry = *item.add_first_votes();
-  entry.set_machine(vote.machine());
-  entry.set_model_digest(vote.model_digest());
-  entry.set_tolerance(vote.tolerance());
-  if (std::ranges::count(item.votes(), vote.machine(), &pb::ItemVote::machine) > 0) return;
-  pb::ItemVote& voter = *item.add_votes();
-  voter.set_machine(vote.machine());
-  voter.set_owner(vote.owner());
-  voter.set_numeric_class(vote.numeric_class());
-}
-
 }  // namespace
 
 void set_responses(std::vector<pb::Response> responses, pb::StoredVote& vote, pb::OpenVotes& part) {
@@ -63,10 +45,6 @@ std::vector<pb::Response> responses_of(const pb::StoredVote& vote, const pb::Ope
 void replace_votes(const pb::OpenVotes& part, pb::OpenVotes& stored) {
   pb::OpenVotes earlier = std::exchange(stored, part);
   if (part.texts().empty()) stored.mutable_texts()->Swap(earlier.mutable_texts());
-}
-
-bool is_unfinished_answer(const pb::ItemResult& item) {
-  return item.marks() == 0 && item.responses().empty() && !item.first_votes().empty();
 }
 
 std::vector<pb::OpenVotes> from_unfinished_answer(const pb::ItemResult& item) {
@@ -115,29 +93,6 @@ std::vector<pb::OpenVotes> take_unfinished_answers(pb::ItemChunk& chunk) {
     item.Clear();
   }
   return parts;
-}
-
-void to_unfinished_answer(pb::ItemResult& found) {
-  constexpr int kMaxLogprobs = 16;  // A coordinator of release 8 stores no more.
-  TokenIds tokens;
-  for (const pb::OpenVotes& part : std::exchange(*found.mutable_open_votes(), {})) {
-    const auto first =
-        std::find_if(part.votes().begin(), part.votes().end(), suits_unfinished_answer);
-    if (part.is_disputed() || first == part.votes().end() ||
-        part.segment_digest() != wire::segment_digest(found.request_digest(), tokens))
-      return;
-    std::vector<pb::Response> responses = responses_of(*first, part);
-    if (responses.empty()) return;
-    for (pb::Response& response : responses) {
-      tokens.MergeFrom(response.token_ids());
-      response.clear_repairable();
-      response.mutable_logprobs()->Truncate(std::min(kMaxLogprobs, response.logprobs_size()));
-      *found.add_first_votes()->mutable_segment() = std::move(response);
-    }
-    for (const pb::StoredVote& vote : part.votes()) {
-      if (suits_unfinished_answer(vote)) list_voter(vote, found);
-    }
-  }
 }
 
 }  // namespace muster::roles

@@ -19,15 +19,11 @@ void set_responses(std::vector<pb::Response> responses, pb::StoredVote& vote, pb
 // Stores `part` over `stored`, whose texts stay if it has none.
 void replace_votes(const pb::OpenVotes& part, pb::OpenVotes& stored);
 
-// Release 8 has "unfinished answers" instead, which pb::ItemResult.first_votes describes. These
-// functions serve its coordinators, servers and databases.
+// A database of release 8 has "unfinished answers" instead, which pb::ItemResult.first_votes
+// describes. These functions convert them.
 
-[[nodiscard]] bool is_unfinished_answer(const pb::ItemResult& item);
 [[nodiscard]] std::vector<pb::OpenVotes> from_unfinished_answer(const pb::ItemResult& item);
 // Removes them from the chunk, in which their items are then like other open ones.
 [[nodiscard]] std::vector<pb::OpenVotes> take_unfinished_answers(pb::ItemChunk& chunk);
-// Replaces `found.open_votes`. That form has no disputed, late or unverifiable votes, so it may be
-// left without any.
-void to_unfinished_answer(pb::ItemResult& found);
 
 }  // namespace muster::roles

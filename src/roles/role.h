@@ -166,7 +166,6 @@ struct RequestsFrozen {
   Result<std::shared_ptr<const FrozenTasks>> tasks;
   std::string manifest;  // As in pb::JobRow.
   ReusableAnswers reusable;
-  bool has_sections = false;  // As in pb::CommitFrozen.
 };
 // Answers ReadAppended. Indices, including ItemFacts::parent, count from the job's first item.
 struct AppendedRead {

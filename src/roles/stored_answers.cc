@@ -84,12 +84,6 @@ void keep_own_votes(const pb::ItemChunk& earlier, const std::set<std::string>& r
     const pb::ItemResult& own = earlier.results(i);
     pb::ItemResult& item = *chunk.mutable_results(i);
     if (own.request_digest() != item.request_digest()) continue;
-    for (pb::ItemVote& vote : *item.mutable_votes()) {
-      const auto was_own = [&](const pb::ItemVote& before) {
-        return before.machine() == vote.machine() && !before.reused();
-      };
-      if (vote.reused() && std::ranges::any_of(own.votes(), was_own)) vote.set_reused(false);
-    }
     if (repeats_own_answer(item, own, revoked)) restore_votes(own, item);
   }
 }

@@ -21,10 +21,9 @@ namespace muster::roles {
 [[nodiscard]] pb::ItemResult reusable_part(const pb::ItemResult& item, bool is_own);
 [[nodiscard]] inline bool is_own_answer(const pb::ItemResult& found) { return found.at_ms() != 0; }
 
-// A coordinator that takes over a run does not send the votes of its settled answers again, and one
-// of release 8 reports the run's own votes as reused. This restores them from `earlier`, so that
-// the answers stay reusable and their machines keep the credit. `revoked` are the machines whose
-// votes in this run do not count.
+// A coordinator that takes over a run does not send the votes of its settled answers again. This
+// restores them from `earlier`, so that the answers stay reusable and their machines keep the
+// credit. `revoked` are the machines whose votes in this run do not count.
 void keep_own_votes(const pb::ItemChunk& earlier, const std::set<std::string>& revoked,
                     pb::ItemChunk& chunk);
 

@@ -2,8 +2,6 @@
 
 #include <array>
 
-#include "compat/phrases.h"
-
 namespace muster::wire {
 namespace {
 
@@ -32,17 +30,12 @@ pb::Failure to_failure(const Error& error) {
 }
 
 Error to_error(const pb::Failure& failure) {
-  const std::string& message = failure.message();
-  return {to_code(failure.code()), message, cause_of(failure.cause(), message),
-          failure.cause().empty() ? compat::retry_seconds_in(message) : failure.retry_after_s()};
-}
-
-Cause cause_of(std::string_view name, std::string_view text) {
-  return name.empty() ? compat::cause_in(text) : to_cause(name);
+  return {to_code(failure.code()), failure.message(), to_cause(failure.cause()),
+          failure.retry_after_s()};
 }
 
 Cause waiting_cause(const pb::JobRow& row) {
-  return row.reason().empty() ? Cause::kNone : cause_of(row.cause(), row.reason());
+  return row.reason().empty() ? Cause::kNone : to_cause(row.cause());
 }
 
 }  // namespace muster::wire

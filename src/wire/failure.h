@@ -17,9 +17,6 @@ Code to_code(std::string_view word);
 pb::Failure to_failure(const Error& error);
 Error to_error(const pb::Failure& failure);
 
-// The cause that a message names beside its text. Older releases name none.
-Cause cause_of(std::string_view name, std::string_view text);
-
 // Why a running job waits; kNone if it does not.
 Cause waiting_cause(const pb::JobRow& row);
 

@@ -27,20 +27,7 @@ TEST(Failure, TheCauseDoesNotDependOnTheText) {
     EXPECT_EQ(back.in("somewhere").cause, Cause{value});
     EXPECT_EQ(back.in("somewhere").retry_after_s, 7u);
   }
-  EXPECT_EQ(cause_of("of a later release", "full; try again later"), Cause::kNone);
-}
-
-TEST(Failure, ThatOfAnOlderReleaseGetsItsCauseFromThePhrases) {
-  const auto older = [](const char* message) {
-    pb::Failure failure;
-    failure.set_message(message);
-    return to_error(failure);
-  };
-  EXPECT_EQ(older("1,000 jobs are already waiting; try again later").cause, Cause::kPoolFull);
-  EXPECT_EQ(older("yielding to its owner: busy").cause, Cause::kYielding);
-  EXPECT_EQ(older("machine 12345678: yielding to its owner: busy").cause, Cause::kNone);
-  EXPECT_EQ(older("a/b: the Hub's rate limit is reached; retry in 255 s").retry_after_s, 255u);
-  EXPECT_EQ(older("a/b: the Hub answered 503").retry_after_s, 0u);
+  EXPECT_EQ(to_cause("of a later release"), Cause::kNone);
 }
 
 }  // namespace

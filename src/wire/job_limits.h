@@ -10,7 +10,7 @@ constexpr size_t kMaxJobGroups = 1024;
 constexpr size_t kMaxTaskNameBytes = 128;       // Also of a group. lm-eval's longest has 86.
 constexpr size_t kMaxJobItems = 1'000'000;      // Each sample of --repeats is an item.
 constexpr size_t kMaxItemTextBytes = 8U << 20;  // Of one item's requests.
-// An item with more text needs FEATURE_LARGE_PROMPTS.
+// An item with more text travels in fragments.
 constexpr size_t kMaxOrdinaryItemBytes = 256U << 10;
 constexpr size_t kMaxStoredItemBytes = 32U << 20;  // With its document, target and messages.
 constexpr size_t kMaxJobBytes = size_t{16} << 30;  // Of all stored items. Samples count once.

@@ -59,9 +59,8 @@ bool is_valid_generation(const pb::Response& response, uint32_t max_tokens,
       response.text().size() <= generated_bytes_limit(max_tokens) &&
       std::all_of(ids.begin(), ids.end(), [](uint32_t id) { return id < kTokenIdLimit; });
   if (!fits || (response.continues() && (tokens < kSegmentTokens || tokens == left))) return false;
-  return response.logprobs().empty() ||
-         (has_valid_logprobs(response) &&
-          response.continues() == (response.ending() == pb::ENDING_UNSPECIFIED));
+  return has_valid_logprobs(response) &&
+         response.continues() == (response.ending() == pb::ENDING_UNSPECIFIED);
 }
 
 void append_segment(const pb::Response& segment, pb::Response& text) {

@@ -18,7 +18,8 @@ std::string segment_digest(const std::string& text_digest,
 std::vector<uint32_t> compared_positions(uint64_t seed, uint32_t tokens);
 
 // Whether the response has the form and size of the segment after `earlier_tokens` of a text with
-// the limit `max_tokens`. An older worker's has neither log-probabilities nor an ending.
+// the limit `max_tokens`. That includes its log-probabilities, without which no check can be
+// verified.
 bool is_valid_generation(const pb::Response& response, uint32_t max_tokens,
                          uint32_t earlier_tokens = 0);
 

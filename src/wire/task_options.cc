@@ -114,10 +114,6 @@ bool needs_data(const pb::JobRequest& request) {
       request, [&](const eval::Task& task) { return !eval::needed_splits(task, options).empty(); });
 }
 
-bool needs_pages(const pb::JobRequest& request) {
-  return !route_of(request).is_built_in() || needs_data(request);
-}
-
 bool has_kind(const pb::JobRequest& request, pb::RequestKind kind) {
   if (!route_of(request).is_built_in()) {
     return std::find(request.kinds().begin(), request.kinds().end(), kind) != request.kinds().end();

@@ -52,9 +52,6 @@ void apply_task_set(const eval::TaskSet& set, GivenSettings given, pb::JobReques
 // Whether a coordinator needs data from the Hub or from --data_dir to build the job's requests.
 bool needs_data(const pb::JobRequest& request);
 
-// Whether the job is an upload or needs data. Servers and coordinators of release 1 cannot run it.
-bool needs_pages(const pb::JobRequest& request);
-
 pb::RequestKind kind_of_output(eval::Output output);
 
 // Whether the job has requests of this kind.

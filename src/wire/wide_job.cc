@@ -13,19 +13,9 @@
 namespace muster::wire {
 namespace {
 
-// The limits of releases 2 and 3.
-constexpr int kMaxNarrowTasks = 256, kMaxNarrowGroups = 64;
-constexpr size_t kMaxNarrowNameBytes = 64;
+constexpr int kMaxNarrowTasks = 256;
 constexpr int kAbridgedTasks = 8;
 constexpr size_t kMaxListedBytes = 768U << 10;
-
-template <typename Selection>
-bool is_wide_selection(const Selection& selection) {
-  const auto is_long = [](const std::string& name) { return name.size() > kMaxNarrowNameBytes; };
-  return selection.tasks_size() > kMaxNarrowTasks || selection.groups_size() > kMaxNarrowGroups ||
-         std::ranges::any_of(selection.tasks(), is_long) ||
-         std::ranges::any_of(selection.groups(), is_long);
-}
 
 template <typename Type>
 Type copy_without(const Type& message, std::initializer_list<std::string_view> omitted) {
@@ -54,9 +44,6 @@ pb::JobResult abridged_scores(const pb::JobResult& scores) {
 }
 
 }  // namespace
-
-bool is_wide(const pb::JobRequest& request) { return is_wide_selection(request); }
-bool is_wide(const pb::ResolvedTasks& tasks) { return is_wide_selection(tasks); }
 
 bool has_many_tasks(const pb::JobRow& row) { return row.request().tasks_size() > kMaxNarrowTasks; }
 

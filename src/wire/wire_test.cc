@@ -123,7 +123,7 @@ TEST(Bounds, AFieldOverItsBoundIsNamed) {
   EXPECT_TRUE(check_bounds(envelope));
   envelope.mutable_hello()->set_owner(std::string(65, 'x'));
   EXPECT_EQ(check_bounds(envelope).error().message, "Hello.owner is over its bound: too long");
-  for (int i = 0; i < 65; ++i) envelope.mutable_ready()->add_leases();
+  for (size_t i = 0; i <= kMaxLeasesOfWorker; ++i) envelope.mutable_ready()->add_leases();
   EXPECT_EQ(check_bounds(envelope).error().message, "Ready.leases is over its bound: too many");
   envelope.Clear();
   envelope.mutable_missing_digests()->add_digests(std::string(129, 'x'));

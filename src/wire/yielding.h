@@ -7,7 +7,7 @@
 
 namespace muster::wire {
 
-// The text that goes with Cause::kYielding. Coordinators of release 2 recognize its beginning.
+// The text that goes with Cause::kYielding.
 inline std::string yielding(std::string_view why) {
   return std::string("yielding to its owner: ").append(why);
 }

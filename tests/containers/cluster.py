@@ -14,7 +14,7 @@ from typing import Any
 from tests.containers.docker import CHECKOUT, OWN_NETWORK, TREE, Docker
 from tests.support.waiting import eventually
 
-IMAGES = ("muster:0.9.0", "muster-worker:0.9.0", "muster-sql:0.9.0")
+IMAGES = ("muster:0.10.0", "muster-worker:0.10.0", "muster-sql:0.10.0")
 SCRIPT = os.path.join(TREE, "tests/containers/kubernetes.sh")
 NODE = "10.200.0.1"
 INSIDE = "MUSTER_TEST_NODE"

@@ -22,7 +22,7 @@ from tests.support.waiting import eventually, until
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
 GKE_DRIVER = "/usr/local/nvidia/lib64"
 GGUF_FILES = os.path.join(os.path.dirname(MODELS), "deps/smol-gguf")
-IMAGES = ("muster:0.9.0", "muster-worker:0.9.0", "muster-sql:0.9.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS, FOR_GGUF)
+IMAGES = ("muster:0.10.0", "muster-worker:0.10.0", "muster-sql:0.10.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS, FOR_GGUF)
 docker = None
 
 
@@ -116,7 +116,7 @@ class Images(ContainerTest):
             with self.subTest(image=image):
                 say(f"{image}: {int(docker.state(image, '.Size')) / 1e6:.0f} MB")
                 self.assertNotEqual(self.shell(image, "id -u").stdout.strip(), "0")
-                python = " python3" if image in ("muster-worker:0.9.0", "muster-sql:0.9.0") else ""
+                python = " python3" if image in ("muster-worker:0.10.0", "muster-sql:0.10.0") else ""
                 found = self.shell(image, f"for tool in cc gcc g++ ld make cmake pip{python}; do command -v $tool; done").stdout
                 self.assertEqual(found, "")
                 self.assertEqual(self.shell(image, "sha256sum /etc/ssl/certs/ca-certificates.crt").stdout, base)
@@ -126,16 +126,16 @@ class Images(ContainerTest):
 
     def test_the_coordinator_has_lm_eval(self):
         line = """echo '{"tasks": ["ifeval", "minerva_math500"]}' > /tmp/request.json; muster-lm-eval resolve /tmp >&2; cat /tmp/reply.json"""
-        done = self.shell("muster:0.9.0", line, "--read-only", "--tmpfs", "/tmp", "--network", "none", "-e", "HF_HUB_OFFLINE=1")
+        done = self.shell("muster:0.10.0", line, "--read-only", "--tmpfs", "/tmp", "--network", "none", "-e", "HF_HUB_OFFLINE=1")
         self.assertEqual(json.loads(done.stdout).get("tasks"), ["ifeval", "minerva_math500"], done.stdout)
 
     def test_the_native_worker_is_under_150_mb(self):
-        self.assertLess(int(docker.state("muster-worker:0.9.0", ".Size")), 150e6)
+        self.assertLess(int(docker.state("muster-worker:0.10.0", ".Size")), 150e6)
 
     def test_work_under_a_root_that_cannot_be_written_and_without_capabilities(self):
         done = docker.do("docker", "run", "--rm", "--label", "muster.test", "--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL",
                          "--security-opt", "no-new-privileges", "--network", "none", "-v", f"{MODELS}:/models:ro", "--entrypoint",
-                         "/usr/bin/muster-engine", "muster-worker:0.9.0", "info", "--model", SMOL_THERE)
+                         "/usr/bin/muster-engine", "muster-worker:0.10.0", "info", "--model", SMOL_THERE)
         self.assertIn('"parameters"', done.stdout)
 
     def test_that_for_gpus_has_the_transformers_engine(self):
@@ -146,7 +146,7 @@ class Images(ContainerTest):
             os.chmod(driver, 0o755)
             make_driver(driver)
             flags = ("--read-only", "--tmpfs", "/tmp", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:{GKE_DRIVER}:ro")
-            for_cpus = self.shell("muster-worker:0.9.0", line, *flags, "-e", f"LD_LIBRARY_PATH={GKE_DRIVER}")
+            for_cpus = self.shell("muster-worker:0.10.0", line, *flags, "-e", f"LD_LIBRARY_PATH={GKE_DRIVER}")
             for_gpus = self.shell(FOR_GPUS, line, *flags)
             checked = self.shell(FOR_GPUS, "muster doctor --json --device cuda || true", *flags)
         self.assertIn("transformers cannot use any GPU", checked.stdout)  # muster found the driver and asked PyTorch.
@@ -207,7 +207,7 @@ class Database(ContainerTest):
 class LentContainer(ContainerTest):
     def test_is_paused_and_replaced_as_documented(self):
         self.start_server()
-        worker = ("muster-worker:0.9.0", "worker", "--status_port", "8787", "--ip", HOST, "--port", "30000")
+        worker = ("muster-worker:0.10.0", "worker", "--status_port", "8787", "--ip", HOST, "--port", "30000")
         self.run_container("old", "-e", "MUSTER_TOKEN=" + self.token("worker"), *worker)
         docker.wait_for("old", "connected to the server")
         docker.ask("exec", "old", "muster", "machine", "pause", "--ip", HOST)

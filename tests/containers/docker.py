@@ -26,7 +26,7 @@ UNNEEDED = ("var/lib/apt/lists/*", "var/cache/apt/*", "var/log/*", "usr/share/do
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 BUILD_S = 3600
 FOR_GPUS = "muster-worker:cuda"  # Beside the one for CPUs, whose name it has elsewhere.
-FOR_GGUF = "muster-worker-llama:0.9.0"
+FOR_GGUF = "muster-worker-llama:0.10.0"
 # What the daemon mounts, and its bridges and rules, go with it.
 OWN_MOUNTS = ("unshare", "--mount")
 OWN_NETWORK = (*OWN_MOUNTS, "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")

@@ -4,7 +4,7 @@
 // its bounds, reads the same when it is passed on, and never again once one bit of it, of its key
 // or of its signature was turned; or the terms of an answer, which count only for the run, the
 // machine and the item that they name. Bytes of the first kind are also tried as the plain text of
-// a batch, and as a message of an older release (compat/phrases.h).
+// a batch, and as the stored note of an older release (compat/phrases.h).
 
 #include <google/protobuf/stubs/logging.h>
 #include <sodium.h>
@@ -83,7 +83,8 @@ void check_foreign(std::string_view bytes) {
 
 // No batch opens that was not packed with the key, and a packed entry comes back unchanged.
 void check_batch(const pb::Record& record) {
-  MUSTER_CHECK(wire::unpack_record(record, "key").has_value() == record.batch().empty());
+  MUSTER_CHECK(wire::unpack_record(record, "key").has_value() ==
+               (record.batch().empty() && !record.has_answer()));
   if (!record.has_settled() && !record.answer().has_grant()) return;
   for (const auto& packed : wire::pack_records({record, record}, "key")) {
     const auto entries = wire::unpack_record(packed.record, "key");
@@ -122,8 +123,6 @@ size_t check_batch_text(std::string_view plain) {
 }
 
 void check_phrases(std::string_view message) {
-  (void)compat::cause_in(message);
-  MUSTER_CHECK(compat::retry_seconds_in(message) <= UINT16_MAX);
   std::string joined;
   for (const pb::Note& note : compat::notes_in(message)) joined.append(note.text()).append("; ");
   MUSTER_CHECK(joined.starts_with(message) && joined.size() <= message.size() + 2);

@@ -3,8 +3,9 @@ import os
 import shutil
 import unittest
 
+import grpc
 from tests.insider.insider import WAIT_S, InsiderTest
-from tests.insider.rogue import COMPUTE_FLAG, COORDINATOR_FLAG, Identity, Rogue
+from tests.insider.rogue import COMPUTE_FLAG, COORDINATOR_FLAG, RELEASE, Identity, Researcher, Rogue
 
 
 class Coordinators(InsiderTest):
@@ -50,19 +51,32 @@ class Coordinators(InsiderTest):
 
 
 class Releases(InsiderTest):
-    def of_release(self, number, version):
+    def of_release(self, number, flag=COMPUTE_FLAG):
         def say(hello):
-            hello.release, hello.version = number, version
-        return Rogue(self.port, flag=COMPUTE_FLAG, change=say)
+            hello.release, hello.version = number, f"0.{number}.0"
+        return self.add(Rogue(self.port, flag=flag, change=say))
 
-    def test_one_newer_works_and_two_newer_is_told_what_is_to_be_upgraded(self):
+    def test_a_worker_may_be_one_release_behind_and_a_coordinator_may_not(self):
         self.start_server()
-        self.add(self.of_release(10, "0.10.0")).wait_joined(WAIT_S)
-        far = self.add(self.of_release(11, "0.11.0"))
-        far.wait_closed(WAIT_S)
-        for word in ("it runs muster 0.11.0 and the server runs 0.9.0", "upgrade the server"):
-            self.assertIn(word, far.refusal)
-        self.server.wait_for("is refused: it runs muster 0.11.0")
+        self.of_release(RELEASE - 1).wait_joined(WAIT_S)
+        for number, flag, step in ((RELEASE - 2, COMPUTE_FLAG, f"upgrade it to 0.{RELEASE}"),
+                                   (RELEASE - 1, COORDINATOR_FLAG, f"upgrade it to 0.{RELEASE}"),
+                                   (RELEASE + 1, COMPUTE_FLAG, f"upgrade the server to 0.{RELEASE + 1} first")):
+            node = self.of_release(number, flag)
+            node.wait_closed(WAIT_S)
+            self.assertIn(step, node.refusal)
+            self.server.wait_for(f"is refused: it runs muster 0.{number},")
+
+    def test_a_client_may_be_one_release_behind(self):
+        self.start_server()
+
+        def status(number):
+            return self.add_researcher(Researcher(self.port, user_agent=f"muster-release/{number}")).status()
+        for number in (RELEASE - 1, RELEASE):
+            self.assertEqual(status(number).release, RELEASE)
+        for number, step in ((RELEASE - 2, "upgrade it to"), (RELEASE + 1, "upgrade the server")):
+            with self.assertRaisesRegex(grpc.RpcError, step):
+                status(number)
 
 
 class Identities(InsiderTest):

@@ -18,6 +18,7 @@ import time
 
 import grpc
 from tests.insider import wire
+from nacl.secret import SecretBox
 from nacl.signing import SigningKey
 
 e = wire.envelope
@@ -26,6 +27,7 @@ COMPUTE_FLAG, STORAGE_FLAG, COORDINATOR_FLAG = e.ROLE_FLAG_COMPUTE, e.ROLE_FLAG_
 # What stands before the bytes that are signed, so that no signature serves for another purpose.
 HELLO, RECORD = b"muster hello", b"muster record"
 BEAT_S = 2
+RELEASE = 10
 UNBOUNDED = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1),
              ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)]
 
@@ -92,19 +94,20 @@ class Certificate:
         return cls(bytes.fromhex(login["key"])[:32], login["certificate"], login["authority"])
 
 
-def connection(port, certificate=None):
+def connection(port, certificate=None, user_agent=""):
     """With a certificate over TLS, else without."""
+    options = [*UNBOUNDED, ("grpc.primary_user_agent", user_agent)]
     if not certificate:
-        return grpc.insecure_channel(f"127.0.0.1:{port}", options=UNBOUNDED)
+        return grpc.insecure_channel(f"127.0.0.1:{port}", options=options)
     return grpc.secure_channel(f"127.0.0.1:{port}", certificate.credentials,
-                               options=[*UNBOUNDED, ("grpc.ssl_target_name_override", "server.muster")])
+                               options=[*options, ("grpc.ssl_target_name_override", "server.muster")])
 
 
 class Researcher:
     """The Pool service as a foreign client speaks it: requests may be messages or any bytes."""
 
-    def __init__(self, port, certificate=None):
-        self.channel = connection(port, certificate)
+    def __init__(self, port, certificate=None, user_agent=""):
+        self.channel = connection(port, certificate, user_agent)
 
     def _call(self, name, request, reply):
         call = self.channel.unary_unary(f"/muster.v1.Pool/{name}", request_serializer=serialised,
@@ -164,8 +167,11 @@ class Rogue:
         self.outgoing.put(envelope)
 
     def greet(self, nonce):
-        hello = e.Hello(public_key=self.identity.public_key, version="0.2.0", release=2, role_flag=self.flag, owner=self.owner,
-                        store_id=self.store_id, signature=self.identity.key.sign(HELLO + nonce).signature)
+        hello = e.Hello(public_key=self.identity.public_key, version=f"0.{RELEASE}.0", release=RELEASE,
+                        role_flag=self.flag, owner=self.owner, store_id=self.store_id,
+                        signature=self.identity.key.sign(HELLO + nonce).signature)
+        hello.abilities.engines.append("native")
+        hello.abilities.offers.add(name="native")
         if self.change:
             self.change(hello)
         self.say(SERVER, hello=hello)
@@ -263,9 +269,12 @@ class Lender(Rogue):
 
     def signed_answer(self, grant, item, responses):
         answer = wire.record.Answer(item=item.item, request_digest=item.digest, numeric_class=self.numeric_class,
-                                    responses=responses, grant=grant.terms)
+                                    responses=responses)
+        box = SecretBox(digest_of_fields(grant.batch_key, b"cipher"))
+        batch = bytes(box.encrypt(wire.record.Batch(answers=[answer]).SerializeToString()))
+        visible = wire.record.Answer(item=item.item, grant=grant.terms)
         return self.identity.sign(wire.record.Record(job=grant.key.job, run=grant.key.run, epoch=grant.key.epoch,
-                                                     answer=answer))
+                                                     answer=visible, batch=batch))
 
     def store(self, signed):
         self.unstored[record_digest(signed)] = (signed, set())

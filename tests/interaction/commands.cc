@@ -177,8 +177,7 @@ const std::vector<Command> kCommands = {
     // `storage` workers do not compute, and the operator trusts the first `trusted`.
     {"pool",
      "workers=N storage=N coordinators=N agreed=N trusted=N retain=N own_worker=yes|no loud", pool},
-    {"join",
-     "NAME role=auto|compute|storage|coordinator owner=NAME bytes_per_second=N loud",
+    {"join", "NAME role=auto|compute|storage|coordinator owner=NAME bytes_per_second=N loud",
      [](Stage& stage, const CommandLine& line) {
        stage.join(line.subject, flag_of(line.get("role")), line.get("owner"),
                   line.count("bytes_per_second", 0));

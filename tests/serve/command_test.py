@@ -77,10 +77,6 @@ class Harness(ServeTest):
             self.assertEqual((BOS in chat, text), (False, BOS * is_automatic + "A"))
             self.assertEqual("--model_args=add_bos_token=False" in self.pool.recorded("arguments")[-1], is_automatic)
 
-    def test_a_pool_without_that_option_serves_with_a_warning(self) -> None:
-        served = self.pool.serve([add_bos_token(self.model)], env={"LACKS_ADD_BOS_TOKEN": "1"}).ready()
-        self.assertEqual((served.chat("Hello").status, served.count("so chats get a BOS token")), (200, 1))
-
     def test_it_gets_its_arguments_and_variables_and_its_code_is_returned(self) -> None:
         words = ["--max-tokens", "[a,b]", "", "--", "--help", "$(x) 'é'"]
         script = "import json, os, sys; print(json.dumps([sys.argv[1:], dict(os.environ)])); sys.exit(42)"
@@ -181,7 +177,7 @@ class Local(ServeTest):
         harness = (sys.executable, "-c", CLIENT, "chat", "Hello")
         done = self.pool.muster("serve", "--local", "--llm_name", add_bos_token(self.model), "--", *harness)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("tries add_bos_token=False", done.stderr)
+        self.assertIn("uses add_bos_token=False", done.stderr)
         self.assertNotIn("warning", done.stderr)
 
     def test_local_models_share_one_pool_and_their_runs_are_kept(self) -> None:

@@ -49,9 +49,6 @@ def main() -> None:
     generation = json.loads(Path(settings).read_text()) if os.path.exists(settings) else {}
     pin = {"name": os.path.basename(model), "commit": "0" * 64, "path": model, "generation": generation}
     if "--model_args=add_bos_token=False" in sys.argv:
-        if os.environ.get("LACKS_ADD_BOS_TOKEN"):
-            print("muster: no machine in the pool can run this model", file=sys.stderr)
-            sys.exit(78)
         pin["add_bos_token"] = False
     emit(type="accepted", job="0123456789abcdef", run=1, page="https://pool.example/jobs/0123456789abcdef", model=pin)
     held: list[tuple[int, dict[str, Any]]] = []

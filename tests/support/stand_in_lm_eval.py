@@ -74,7 +74,7 @@ def reply_to(step, request, folder):
     if step == "render":
         return {"prompts": [json.dumps(messages) for messages in request["conversations"]]}
     if step == "build":
-        return {"tasks": build(request, folder), "keys": list(request)}
+        return {"tasks": build(request, folder)}
     answered = {json.loads(line)["task"] for line in (folder / "answers.jsonl").read_text().splitlines()}
     return {"source": "lm-eval 0", "tasks": [score(task, folder) for task in tasks if task in answered]}
 
@@ -82,7 +82,7 @@ def reply_to(step, request, folder):
 def main():
     folder = Path(sys.argv[2])
     reply = reply_to(sys.argv[1], json.loads((folder / "request.json").read_text()), folder)
-    (folder / "reply.json").write_text(json.dumps({"version": "0"} | reply))
+    (folder / "reply.json").write_text(json.dumps({"version": "0", "release": 10} | reply))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-"""An earlier release writes a pool, and the current programs open all of it. Run it with `./dev system upgrade`.
+"""An earlier release writes a pool, and the current programs open all of it. Its machines work with current ones, or are
+refused with the step to take. Run it with `./dev system upgrade`.
 
 MUSTER_RELEASED_BIN is the folder of the released programs. With MUSTER_REWRITE=1 the test also renews
 tests/data/released_pool.json.gz, which tests/system/pool/released_database_test.py opens without those programs.
@@ -24,16 +25,13 @@ from tests.support.waiting import eventually
 
 RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
 VERSION = subprocess.check_output([RELEASED, "--version"], text=True)
-IS_FIRST_RELEASE = VERSION.startswith("muster 0.1.")
-HAS_TIMED_PAUSES = not VERSION.startswith(tuple(f"muster 0.{release}." for release in range(1, 6)))
-HAS_SUBSETS = not VERSION.startswith(tuple(f"muster 0.{release}." for release in range(1, 7)))
-HAS_REUSABLE_ANSWERS = not VERSION.startswith(("muster 0.1.", "muster 0.2."))
-IS_BEFORE_RELEASE_4 = VERSION.startswith(("muster 0.1.", "muster 0.2.", "muster 0.3."))
 RELEASE, CURRENT_RELEASE = (
     int(version.split(".")[1]) for version in (VERSION, subprocess.check_output([MUSTER, "--version"], text=True))
 )
-# A server refuses a machine that is more than one release ahead.
-NEWEST_ADMITTED = MUSTER if CURRENT_RELEASE <= RELEASE + 1 else RELEASED
+IS_FIRST_RELEASE, IS_BEFORE_RELEASE_4, IS_PREVIOUS = RELEASE == 1, RELEASE < 4, RELEASE == CURRENT_RELEASE - 1
+HAS_TIMED_PAUSES, HAS_REUSABLE_ANSWERS = RELEASE >= 6, RELEASE >= 3
+UPGRADE_IT = f"it runs muster 0.{RELEASE}, .* upgrade it to 0.{CURRENT_RELEASE}"
+one_release_behind = unittest.skipUnless(IS_PREVIOUS, "machines of this release are refused")
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
 LONG_JOB = ("--tasks", "tinyMMLU", "--limit", "40")
 NODES = {
@@ -68,14 +66,6 @@ class Upgrade(ReleasedTest):
         done = self.muster("login", token["word"], env=self.laptop)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.job = self.run_job(*SHORT_JOB, model=MODEL, env=self.laptop)[0]["job"]
-        if IS_FIRST_RELEASE:
-            asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True,
-                                   text=True, env={**os.environ, **self.address()}, check=False)
-            self.assert_fails(asked, 78, "too old for private runs")
-        if not HAS_SUBSETS:
-            asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB[:4], "--subset", "3"], text=True,
-                                   capture_output=True, env={**os.environ, **self.address()}, check=False)
-            self.assert_fails(asked, 78, "does not support --subset")
         self.assertEqual(len(self.command_lines("jobs", "--json")), 1)
         self.before, self.machines_before = self.snapshot(self.job, database), self.machines()
         self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")
@@ -131,6 +121,7 @@ class Upgrade(ReleasedTest):
         self.open_pool(self.path("restored"), restore_into)
         self.assert_kept(self.before, self.snapshot(self.job, restore_into))
 
+    @one_release_behind
     def test_a_released_worker_votes_in_a_current_pool(self):
         self.run_with_released("compute-1")
 
@@ -144,34 +135,92 @@ class Upgrade(ReleasedTest):
         done = self.run_job(*SHORT_JOB, model=MODEL)[-1]
         self.assertEqual([votes["least"] for votes in done["results"]["muster"]["votes"].values()], [2, 2])
 
+    @one_release_behind
     def test_a_released_storage_node_serves_a_current_pool(self):
         self.run_with_released("store-1")
 
-    def test_a_released_coordinator_serves_a_current_pool(self):
-        self.run_with_released("coordinator")
-
+    @one_release_behind
     def test_a_released_client_uses_a_current_pool(self):
         self.run_with_released("client")
 
+    @one_release_behind
     def test_released_workers_alone_serve_a_released_client(self):
         self.run_with_released("compute-1", "compute-2", "client")
 
-    @unittest.skipIf(IS_FIRST_RELEASE, "this release has no pauses")
-    def test_a_released_servers_pause_outlasts_the_upgrade(self) -> None:
+    @unittest.skipIf(IS_PREVIOUS, "clients of this release work")
+    def test_an_older_client_gets_the_right_scores_or_is_told_to_upgrade(self) -> None:
+        self.run_with_released()
+        expected = self.run_job(*SHORT_JOB, model=MODEL)[-1]["results"]["results"]
+        self.program = RELEASED
+        done = self.muster("run", "--llm_name", MODEL, *SHORT_JOB, "--json")
+        if done.returncode == 0:
+            self.assert_kept(json.loads(done.stdout.splitlines()[-1])["results"]["results"], expected)
+        else:
+            self.assertIn("upgrade", done.stderr)
+
+    @unittest.skipIf(IS_PREVIOUS, "workers of this release work")
+    def test_an_older_worker_is_refused_until_it_is_upgraded(self) -> None:
         self.server = self.start("server", program=RELEASED, state=self.path("server"))
         self.server.wait_for("serving on")
-        worker = self.start("worker", program=NEWEST_ADMITTED, state=self.path("worker"))
+        self.program = RELEASED
+        worker = self.start("worker", state=self.path("worker"))
         self.server.wait_for("worker .* joined")
         (machine,) = self.machines()
-        if HAS_TIMED_PAUSES:
-            self.assert_fails(self.muster("machine", "pause", machine, "--for", "1h"), 0)
-        else:
-            self.assert_fails(self.muster("machine", "pause", machine, "--for", "1s"), 78, "ignores --for")
         self.server.stop()
+
+        self.program = MUSTER
         self.server = self.start("server", state=self.path("server"))
-        if NEWEST_ADMITTED != MUSTER:
-            worker.stop()
-            worker = self.start("worker", state=self.path("worker"))
+        for daemon in (self.server, worker):
+            daemon.wait_for(UPGRADE_IT)
+        for command in (["status"], ["why", machine]):
+            self.assertRegex(" ".join(self.muster(*command).stdout.split()), UPGRADE_IT)
+        self.start("coordinator")
+        self.server.wait_for("coordinator .* joined")
+        self.begin_run("--llm_name", MODEL, *SHORT_JOB).wait_for("no worker is connected: .*" + UPGRADE_IT)
+        worker.stop()
+        self.start("worker", state=self.path("worker"))
+        self.server.wait_for(f"worker {machine[:8]} joined")
+        self.assertNotIn("refused", self.muster("status").stdout)
+
+    def test_a_job_waits_until_the_coordinator_is_upgraded(self) -> None:
+        self.server = self.start("server")
+        self.server.wait_for("serving on")
+        self.start_nodes(skip="coordinator")
+        old = self.start("coordinator", program=RELEASED, state=self.path("coordinator"))
+        old.wait_for(UPGRADE_IT)
+        run = self.begin_run("--llm_name", MODEL, *SHORT_JOB)
+        run.wait_for("waiting for a coordinator: .*" + UPGRADE_IT)
+        old.stop()
+        self.start("coordinator", state=self.path("coordinator"))
+        self.assertEqual(run.end()[0], 0)
+
+    def test_a_released_server_is_upgraded_first(self) -> None:
+        self.server = self.start("server", program=RELEASED)
+        self.server.wait_for("serving on")
+        step = f"upgrade the server to 0.{CURRENT_RELEASE} first"
+        for role in ("worker", "coordinator"):
+            self.start(role).wait_for(step)
+        for command in (["status"], ["run", "--llm_name", MODEL, *SHORT_JOB, "--private"]):
+            self.assert_fails(self.muster(*command), 78, step)
+        self.assertEqual(self.server.count(" joined"), 0)
+        doctor = self.muster("doctor")
+        self.assertNotEqual(doctor.returncode, 0)
+        if not IS_FIRST_RELEASE:  # That server cannot check a token.
+            self.assertIn(step, " ".join(doctor.stdout.split()))
+
+    @unittest.skipIf(IS_FIRST_RELEASE, "this release has no pauses")
+    def test_a_released_servers_pause_outlasts_the_upgrade(self) -> None:
+        self.program = RELEASED
+        self.server = self.start("server", state=self.path("server"))
+        self.server.wait_for("serving on")
+        self.start("worker", state=self.path("worker"))
+        self.server.wait_for("worker .* joined")
+        (machine,) = self.machines()
+        self.assert_fails(self.muster("machine", "pause", machine, *(["--for", "1h"] if HAS_TIMED_PAUSES else [])), 0)
+        self.forget_daemons()
+        self.program = MUSTER
+        self.server = self.start("server", state=self.path("server"))
+        worker = self.start("worker", state=self.path("worker"))
         if HAS_TIMED_PAUSES:
             self.server.wait_for("worker .* joined")
             (row,) = self.command_lines("status", "--json")[0]["machines"]
@@ -179,8 +228,9 @@ class Upgrade(ReleasedTest):
         else:
             worker.wait_for("paused until 'muster machine resume'")
 
+    @one_release_behind
     def test_a_timed_pause_of_a_released_worker_ends(self) -> None:
-        self.run_with_released("compute-1", "compute-2", "coordinator")
+        self.run_with_released("compute-1", "compute-2")
         run = self.begin_run("--llm_name", MODEL, *LONG_JOB)
         self.daemons[-1].wait_for("40 items")
         for machine in self.command_lines("status", "--json")[0]["machines"]:
@@ -225,14 +275,6 @@ class Upgrade(ReleasedTest):
     def test_texts_in_postgresql(self):
         self.upgrade_texts(self.postgres.url(), restore_into=self.path("pool.db"))
 
-    def test_a_released_coordinator_gets_answers_with_one_vote_only_from_release_4(self):
-        self.reuse = True
-        self.run_with_released("coordinator")
-        for limit, reused in (("5", 3), ("6", 3 if IS_BEFORE_RELEASE_4 else 5)):
-            done = self.run_job("--tasks", "tinyMMLU", "--num_fewshot", "0", "--limit", limit, "--redundancy", "1",
-                                model=MODEL)[-1]
-            self.assertEqual(done["results"]["muster"]["reused"]["tinyMMLU"], 0 if IS_FIRST_RELEASE else reused)
-
     def kept_run(self, name: str) -> dict[str, object]:
         """The scores and samples of a local run."""
         folder = Path(tempfile.mkdtemp(dir=self.folder))
@@ -266,7 +308,7 @@ class Upgrade(ReleasedTest):
         self.assert_fails(self.muster("rm", "--local", "choices", "texts"), 0)
         self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
 
-    @unittest.skipIf(IS_BEFORE_RELEASE_4 or VERSION.startswith("muster 0.4."), "this release lists no interrupted runs")
+    @unittest.skipIf(RELEASE < 5, "this release lists no interrupted runs")
     def test_an_interrupted_local_run_stays_listed_and_resumes(self) -> None:
         self.program = self.path("muster")  # An upgrade keeps the program's path, which is part of the folder's key.
         os.symlink(RELEASED, self.program)
@@ -301,16 +343,13 @@ class Upgrade(ReleasedTest):
         def serve(program: str, state: str) -> None:
             self.server = self.start("server", "--storage_nodes", "1", program=program, state=self.path(state))
             self.server.wait_for("serving on")
-            nodes = NEWEST_ADMITTED if program == RELEASED else MUSTER
-            self.start("worker", "--threads", "1", program=nodes)
-            self.start("coordinator", program=nodes)
+            self.start("worker", "--threads", "1", program=program)
+            self.start("coordinator", program=program)
             self.server.wait_for(" joined", 2)
 
         serve(RELEASED, "server")
-        old = evaluate(MUSTER, "old")
-        self.assertEqual(self.jobs_named("old"), old)
+        old = evaluate(RELEASED, "old")
         self.forget_daemons()
-        self.program = RELEASED
         self.command_lines("backup", self.path("old-backup"), "--state_dir", self.path("server"), "--json")
         self.program = MUSTER
         self.command_lines("restore", self.path("old-backup"), "--state_dir", self.path("restored"), "--json")
@@ -319,10 +358,12 @@ class Upgrade(ReleasedTest):
             serve(MUSTER, state)
             # Each of these reuses the job of tinyMMLU, and gives it another name.
             new = evaluate(MUSTER, "new", "--prompt", "Q: {question}")
-            of_released = evaluate(RELEASED, "released", "--prompt", "A: {question}")
-            self.assertEqual(self.jobs_named("released"), of_released)
-            self.program = MUSTER
-            self.assertEqual([self.jobs_named(name) for name in ("old", "new", "released")], [old, new, of_released])
+            if IS_PREVIOUS:
+                of_released = evaluate(RELEASED, "released", "--prompt", "A: {question}")
+                self.assertEqual(self.jobs_named("released"), of_released)
+                self.program = MUSTER
+                self.assertEqual(self.jobs_named("released"), of_released)
+            self.assertEqual([self.jobs_named(name) for name in ("old", "new")], [old, new])
             self.forget_daemons()
 
         self.command_lines("backup", self.path("new-backup"), "--state_dir", self.path("server"), "--json")
@@ -334,7 +375,11 @@ class Upgrade(ReleasedTest):
     def test_stored_texts_of_a_directorys_template_are_for_the_owner(self) -> None:
         Model("gpt_neox").write(model := self.path("checkpoint"))
         Path(model, "chat_template.jinja").write_text("{{ messages }}")
-        self.environment |= {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM, "NLTK_DATA": self.folder}
+        # Replies have stated their release only since release 10.
+        package = Path(self.path("muster-lm-eval"))
+        package.write_text(Path(stand_in_lm_eval.PROGRAM).read_text().replace(f', "release": {CURRENT_RELEASE}', ""))
+        package.chmod(0o755)
+        self.environment |= {"MUSTER_LM_EVAL": str(package), "NLTK_DATA": self.folder}
         flags = ("--tasks", "quiz", "--apply_chat_template", "--system_instruction", "Top secret")
         self.program = RELEASED
         self.open_pool(self.path("server"), self.path("pool.db"))
@@ -343,9 +388,6 @@ class Upgrade(ReleasedTest):
         run = f"/jobs/{job}/runs/1"
         scores = self.api(f"{run}/files/results.json")["results"]
         self.program = MUSTER
-        if VERSION.startswith("muster 0.4."):  # Its server would show the texts to everyone.
-            self.assertTrue(self.run_job(*flags, model=model)[-1]["results"]["muster"]["uploaded"])
-
         self.forget_daemons()
         self.open_pool(self.path("server"), self.path("pool.db"))
         self.assertEqual(self.api(f"{run}/files/results.json")["results"], scores)

@@ -8,7 +8,7 @@
 #:                     MUSTER_RELEASED_BIN=DIR:DIR: use these released programs instead of building them
 source tools/dev/lib/test_needs.sh
 
-RELEASES=(b6a1391 7b70951 52c8a4a5 a84d1539 70f18eec c639e56d 3d5237f5 46ae4656)
+RELEASES=(b6a1391 7b70951 52c8a4a5 a84d1539 70f18eec c639e56d 3d5237f5 46ae4656 fe3c103e)
 RELEASED_TORCH=("$(pin torch)" "$(pin nvidia-cuda-runtime)" "$(pin nvidia-cuda-cupti)")
 
 torch_wheel() {

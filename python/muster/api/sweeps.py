@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any, Unpack
 
 from muster.api.answers import Row, read_answers, with_columns
-from muster.api.errors import UnsupportedError, UsageError
+from muster.api.errors import UsageError
 from muster.api.html_table import html_table
 from muster.api.options import RunOptions, StrPath, Tasks, location_of, sweep_arguments
 from muster.api.program import Event, call
@@ -102,17 +102,15 @@ def read_ranking(
     line: Event, warnings: Iterable[str], location: Sequence[str] = (), jobs: Sequence[Event] = ()
 ) -> Ranking:
     """Reads the `summary` line of --json. `jobs` are the `accepted` lines, because a model may have several."""
-    summary = line.get("summary", {})  # An older program prints only the ranking.
+    summary = line["summary"]
     if ranking := line.get("ranking"):
         rows = [
             {"task": task["task"], "metric": task["metric"], **row, "job": _job_id(row)}
             for task in ranking["tasks"]
             for row in task["models"]
         ]
-    elif summary:
-        rows = [row for task in summary["tasks"] for row in score_rows(task, summary["models"])]
     else:
-        raise UnsupportedError("the program 'muster' is too old to rank these models")
+        rows = [row for task in summary["tasks"] for row in score_rows(task, summary["models"])]
     runs = list(map(_run_entry, line["models"]))
     return Ranking(
         rows,

@@ -141,21 +141,11 @@ class ServedModel:
         await self._codec.load(pin | {"endpoint_adds_bos": endpoint_adds_bos})
 
     async def _reopen_without_bos(self) -> None:
-        """An older native engine lacks the option, and only an answer shows that the pool has another engine."""
-        say(f"{self.name}: its chat template has no BOS token, so muster tries add_bos_token=False, to match vLLM")
-        await self._replace_stream("--model_args=add_bos_token=False")
-        with contextlib.suppress(FatalError):
-            await self._open_job(endpoint_adds_bos=True)
-            event = await self._generate_one_token()
-            if event["type"] == "answer" or event["code"] == "quota":
-                return
-        await self._replace_stream()
-        self._warn("the job with add_bos_token=False failed; muster continues without it, so chats get a BOS token")
-        await self._open_job()
-
-    async def _replace_stream(self, *arguments: str) -> None:
+        say(f"{self.name}: its chat template has no BOS token, so muster uses add_bos_token=False, to match vLLM")
         await self.stream.close()
-        self.stream = AskStream(replace(self._settings, ask_arguments=[*self._settings.ask_arguments, *arguments]))
+        arguments = [*self._settings.ask_arguments, "--model_args=add_bos_token=False"]
+        self.stream = AskStream(replace(self._settings, ask_arguments=arguments))
+        await self._open_job(endpoint_adds_bos=True)
 
     async def _generate_one_token(self) -> Event:
         """A busy pool lends no machine to a job without items. Raises FatalError if the job ends first."""

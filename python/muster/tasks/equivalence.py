@@ -36,7 +36,6 @@ _SYMBOL = re.compile(r"\\(?:begin|end|mathbb|operatorname)\{\w+\}|\\[A-Za-z]+|([
 
 def compare_all(folder: Path) -> dict[str, list[Verdict]]:
     """Reads formulas.jsonl, and returns one verdict per line."""
-    progress.report()  # The parent can now tell this release from one without the step.
     import math_verify  # noqa: F401  A missing package must be reported even if there are no formulas.
 
     logging.getLogger("math_verify").setLevel(logging.ERROR)

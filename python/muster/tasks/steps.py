@@ -52,7 +52,7 @@ def _build(request: Request, folder: Path, scratch: Path) -> Reply:
     from muster.tasks.building import build
 
     tasks = build(request, folder / "items.jsonl", scratch)
-    return {"version": lm_eval.__version__, "tasks": tasks, "keys": list(vars(request))}
+    return {"version": lm_eval.__version__, "tasks": tasks}
 
 
 def _score(request: Request, folder: Path, scratch: Path) -> Reply:

@@ -251,9 +251,7 @@ def render_conversations(request: Request) -> dict[str, Any]:
         own = itertools.islice(conversations, part["conversations"])
         prompts += [template.with_tools(messages, tools) for messages, tools in own]
         notes.append(template.take_notes() + (template.generation_notes() if part.get("generates") else []))
-    reply: dict[str, Any] = {"prompts": prompts, "takes_tools": True, "parts": [{"notes": own} for own in notes]}
-    if request.has_images:
-        reply["takes_images"] = True
+    reply: dict[str, Any] = {"prompts": prompts, "parts": [{"notes": own} for own in notes]}
     if any(part.get("generates") for part in request.parts):
         if end := template.turn_end:
             reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}

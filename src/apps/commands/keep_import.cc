@@ -15,7 +15,6 @@ Result<pb::JobRow> keep_imported_run(const client::ImportedRun& run, const std::
   MUSTER_TRY(const wire::PackedJob pages, wire::pack_pages(run.tasks));
   pb::JobRow row = run.row;
   row.mutable_request()->set_manifest(pages.manifest);
-  if (pages.has_sections) row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
   row.set_ended_at_ms(io::unix_ms_now());
   if (row.accepted_at_ms() == 0) row.set_accepted_at_ms(row.ended_at_ms());
   pb::Submitter& submitter = *row.add_submitters();

@@ -46,7 +46,7 @@ struct ServerOptions {
   int port = 0;  // 0: that of --ip, else kServerPort.
   uint32_t storage_nodes = 2;
   uint32_t quarantine_after = 3;
-  uint32_t min_release = 1;
+  uint32_t min_release = wire::kRelease - 1;
   double retain_days = 30;
   std::optional<double> shared_weights_gb;
   std::vector<std::string> coordinators, gated_readers;
@@ -175,7 +175,8 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
   // That token is the operator's own, and no account can have its name.
   if (!options.token_dir.empty()) gated_readers.emplace_back(kLocalResearcher);
   return {.storage_nodes = options.storage_nodes,
-          .release = {MUSTER_VERSION, wire::kRelease, options.min_release},
+          .version = MUSTER_VERSION,
+          .min_release = options.min_release,
           .quarantine_after = options.quarantine_after,
           .started_at_ms = io::unix_ms_now(),
           .retain = retention_of(options, database),
@@ -364,8 +365,9 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                    "Can be repeated (default: the first coordinator that connects, permanently)")
       ->check(CLI::Validator(is_machine_id, "MACHINE"));
   command
-      ->add_option("--min_release", options->min_release,
-                   "Refuse workers and coordinators older than release N, which is muster 0.N")
+      ->add_option(
+          "--min_release", options->min_release,
+          "Refuse workers older than release N, which is muster 0.N. It can only raise the default")
       ->check(CLI::Range(uint32_t{1}, wire::kRelease))
       ->capture_default_str();
   add_database_flag(*command, options->state);

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <cstdlib>
@@ -13,6 +14,7 @@
 #include "identity/channels/knock.h"
 #include "identity/machine_login.h"
 #include "io/unix_time.h"
+#include "wire/release.h"
 #include "wire/short_id.h"
 
 namespace muster::apps::doctor {
@@ -45,7 +47,7 @@ std::optional<Credential> saved_certificate(const Path& state_dir) {
                     "machine " + wire::short_id(certificate->machine) + " has already joined"};
 }
 
-// The request has no key. A server of release 1, which would use the token up, refuses it for that.
+// A check of a token needs no key.
 Credential token_credential(const identity::Token& token) {
   pb::JoinRequest request;
   request.set_role(pb::POOL_ROLE_WORKER);
@@ -80,11 +82,7 @@ Result<identity::Pass> present(const identity::Access& access, const Credential&
 
 Check clock_check(const identity::Pass& pass) {
   constexpr int64_t kMaxSkewSeconds = 300;
-  int64_t server_ms = pass.server_now_ms;
-  if (const auto issued = identity::read_certificate(pass.certificate)) {  // By release 1.
-    server_ms = (issued->not_before + identity::kClockSlack) * 1000;
-  }
-  const int64_t skew = io::unix_ms_now() / 1000 - server_ms / 1000;
+  const int64_t skew = io::unix_ms_now() / 1000 - pass.server_now_ms / 1000;
   if (std::abs(skew) < kMaxSkewSeconds) return {"clock", kOk, "within 5 minutes of the server's"};
   return {"clock", kWarning,
           std::to_string((std::abs(skew) + 30) / 60) + " minutes " +
@@ -116,10 +114,17 @@ struct ConnectionChecks {
       if (pass) {
         token = {"token", kOk, credential.if_accepted};
         clock = clock_check(*pass);
+        check_release(access->address, pass->server_release);
         return;
       }
       note_refusal(pass.error());
     }
+  }
+
+  void check_release(const std::string& server, uint32_t release) {
+    const Status fits = wire::check_release(wire::kRelease, std::max(release, 1U) - 1, release);
+    if (fits) return;
+    address = {"address", kFailed, server + " would refuse this machine", fits.error().message};
   }
 
   void note_bad_setting(const Error& error) {
@@ -142,8 +147,6 @@ struct ConnectionChecks {
       clock = {"clock", kFailed, error.message, kSetClock};
     } else if (error.code == Code::kUnavailable) {
       note_unreachable(error);
-    } else if (error.cause == Cause::kBadSigningRequest) {
-      token.detail = "it is for this pool; the server is too old to check it without using it up";
     } else {
       token = {
           "token", kFailed, error.message,

@@ -250,8 +250,6 @@ Status rename_runs(client::PoolClient& pool, const ChangeOptions& options,
 Status change_jobs(const ChangeOptions& options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
-  if (options.change.has_publish())
-    MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_OWNER_TEXTS, "publish runs"));
   MUSTER_TRY(const std::vector<ChangedJob> jobs, plan_changes(pool, options));
   if (options.change.remove()) return remove_runs(pool, options, jobs);
   if (options.change.has_name()) return rename_runs(pool, options, jobs);

@@ -150,11 +150,7 @@ Status pause_machine(const MachineOptions& options) {
     std::printf("machine %s is %s; other machines take over its work\n",
                 printable(reply.machine()).c_str(), pause_phrase(until_ms).c_str());
   }
-  if (asked.pause_s() == 0 || until_ms > 0) return {};
-  std::fflush(stdout);
-  return fail(Code::kUnsupported,
-              "the server runs an older release of muster, which ignores --for; end this pause "
-              "with 'muster machine resume'");
+  return {};
 }
 
 Status resume_machine(const MachineOptions& options) {

@@ -67,8 +67,8 @@ Json status_json(const pb::PoolStatus& status) {
           {"left_out", status.left_out()}};
 }
 
-// Removes the machines that are not connected. Returns a line for each of the first that were lost
-// in the last day, and one for an outage in that time.
+// Removes the machines that are not connected. Returns a line for each of the first that are
+// refused or were lost in the last day, and one for an outage in that time.
 std::string take_troubles(pb::PoolStatus& status) {
   constexpr size_t kMaxLostLines = 10;
   const int64_t now_ms = int64_t{1000} * std::time(nullptr);
@@ -78,13 +78,19 @@ std::string take_troubles(pb::PoolStatus& status) {
             wire::time_span_text(status.outage().to_ms() - status.outage().from_ms()) + " until " +
             local_time(status.outage().to_ms()) + "\n";
   }
-  size_t lost = 0;
+  size_t lost = 0, refused = 0;
   for (const pb::Machine& machine : status.machines()) {
+    if (machine.is_refused() && ++refused <= kMaxLostLines)
+      lines +=
+          printable("machine " + wire::machine_with_host(machine) + " is " + machine.reason()) +
+          "\n";
     if (!wire::is_recently_lost(machine, now_ms) || ++lost > kMaxLostLines) continue;
     lines += printable("machine " + wire::machine_with_host(machine)) + " is gone since " +
              local_time(machine.last_seen_ms()) + "\n";
   }
   if (lost > kMaxLostLines) lines += std::to_string(lost - kMaxLostLines) + " more are gone\n";
+  if (refused > kMaxLostLines)
+    lines += std::to_string(refused - kMaxLostLines) + " more are refused\n";
   const auto is_offline = [](const pb::Machine& machine) {
     return machine.role_flag() == pb::ROLE_FLAG_UNSPECIFIED;
   };

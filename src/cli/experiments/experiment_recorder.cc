@@ -54,11 +54,6 @@ void ExperimentRecorder::record(size_t index, const std::string& job, uint32_t r
 }
 
 Status ExperimentRecorder::store(const pb::ExperimentEntry& changed) {
-  if (id_.empty() && !is_unsupported_) {
-    MUSTER_TRY(const bool is_kept, keeps_experiments(pool_));
-    is_unsupported_ = !is_kept;
-  }
-  if (is_unsupported_) return {};
   // The server finds an entry by these labels, and cutting long values can make two of them equal.
   const auto has_same_labels = [&](const pb::ExperimentEntry& entry) {
     return entry.model() == changed.model() && entry.variant() == changed.variant();

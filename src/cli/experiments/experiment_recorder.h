@@ -39,7 +39,7 @@ class ExperimentRecorder {
   pb::Experiment experiment_;
   std::string id_;
   bool is_stored_ = false;  // The server has everything that was recorded before.
-  bool is_unsupported_ = false, has_warned_ = false;
+  bool has_warned_ = false;
 };
 
 }  // namespace muster::cli

@@ -5,27 +5,11 @@
 #include "results/summary/baseline_order.h"
 
 namespace muster::cli {
-namespace {
-
-Status change_if_kept(client::PoolClient& pool, const pb::PutExperiment& asked) {
-  MUSTER_TRY(const bool is_kept, keeps_experiments(pool));
-  if (is_kept) MUSTER_TRY_STATUS(pool.put_experiment(asked));
-  return {};
-}
-
-}  // namespace
-
-Result<bool> keeps_experiments(client::PoolClient& pool) {
-  const Status kept = pool.require_feature(pb::FEATURE_EXPERIMENTS, "keep experiments");
-  if (!kept && kept.error().code != Code::kUnsupported) return fail(kept.error());
-  return kept.has_value();
-}
 
 Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,
                                                      pb::GetExperiments asked) {
   std::vector<pb::Experiment> all;
-  MUSTER_TRY(bool has_more, keeps_experiments(pool));
-  while (has_more) {
+  for (bool has_more = true; has_more;) {
     MUSTER_TRY(pb::GetExperimentsReply page, pool.get_experiments(asked));
     has_more = page.has_more() && !page.experiments().empty();
     for (pb::Experiment& one : *page.mutable_experiments()) {
@@ -46,7 +30,6 @@ Result<std::vector<pb::Experiment>> experiments_named(client::PoolClient& pool,
 }
 
 Result<std::vector<pb::Experiment>> recent_experiments(client::PoolClient& pool) {
-  MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_EXPERIMENTS, "find your latest experiment"));
   MUSTER_TRY(pb::GetExperimentsReply page, pool.get_experiments({}));
   for (pb::Experiment& one : *page.mutable_experiments()) results::restore_baseline_order(one);
   return std::vector(page.experiments().begin(), page.experiments().end());
@@ -63,13 +46,15 @@ Status rename_experiments(client::PoolClient& pool, const std::string& name,
   pb::PutExperiment asked;
   asked.mutable_renaming()->set_from(name);
   asked.mutable_renaming()->set_to(to);
-  return change_if_kept(pool, asked);
+  MUSTER_TRY_STATUS(pool.put_experiment(asked));
+  return {};
 }
 
 Status remove_experiments(client::PoolClient& pool, const std::string& name) {
   pb::PutExperiment asked;
   asked.set_removed_name(name);
-  return change_if_kept(pool, asked);
+  MUSTER_TRY_STATUS(pool.put_experiment(asked));
+  return {};
 }
 
 }  // namespace muster::cli

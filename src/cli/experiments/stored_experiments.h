@@ -9,12 +9,8 @@
 #include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
 
-// Reads and changes the user's own experiments. An older server has none, and nothing changes
-// there.
+// Reads and changes the user's own experiments.
 namespace muster::cli {
-
-// Whether the server keeps experiments. Without them, a name means only the runs that carry it.
-Result<bool> keeps_experiments(client::PoolClient& pool);
 
 // All that fit, the latest first, however many calls that takes.
 Result<std::vector<pb::Experiment>> list_experiments(client::PoolClient& pool,

@@ -14,7 +14,6 @@
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
 #include "wire/job_options.h"
-#include "wire/model/capabilities.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -178,13 +177,11 @@ TEST(LmEvalFlags, TheNarrowestNameSetsATasksShots) {
                                      {"piqa", 1}};
   for (const auto& [task, shots] : expected) EXPECT_EQ(options.fewshot_of(task), shots) << task;
   EXPECT_EQ(wire::fewshot_text(request), "arc_*=25,mmlu=5,mmlu_anatomy=0,mmlu_stem=2,1");
-  EXPECT_TRUE(wire::needs_of(request).features[pb::FEATURE_TASK_OPTIONS]);
 }
 
-TEST(LmEvalFlags, ASubsetIsAPositiveCountWithoutALimitAndNeedsItsFeature) {
+TEST(LmEvalFlags, ASubsetIsAPositiveCountWithoutALimit) {
   const pb::JobRequest request = client::job_options_of(parse_with_model("--subset 200").run);
   EXPECT_EQ(request.subset(), 200U);
-  EXPECT_TRUE(wire::needs_of(request).features[pb::FEATURE_SUBSETS]);
   for (const std::string value : {"0", "0.1", "-1", "x", "1e3", "4294967297", "5 --limit 5"})
     EXPECT_THROW(parse_with_model("--subset " + value), CLI::ParseError) << value;
 }

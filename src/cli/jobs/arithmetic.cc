@@ -19,10 +19,7 @@ namespace {
 Result<std::string> why_not_packed(client::PoolClient& pool) {
   if (!runs_locally()) {
     MUSTER_TRY(const pb::PoolStatus status, pool.brief_status());
-    return std::string(
-        status.runs_packed()
-            ? ""
-            : "no worker has the llama engine now, or the server or coordinator is too old for it");
+    return std::string(status.runs_packed() ? "" : "no worker has the llama engine now");
   }
   if (!kLlamaEngine.is_installed())
     return "the llama engine is not installed; " + kLlamaEngine.local_advice();

@@ -34,7 +34,7 @@ std::string reason_to_build_here(const RunPlan& plan) {
 }
 
 // Adds the chat template to the request if it is a directory's.
-Status attach_template(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest& request) {
+Status attach_template(const RunPlan& plan, pb::JobRequest& request) {
   if (!request.lm_eval().apply_chat_template()) return {};
   pb::ModelPin model = request.directory_pin();
   *model.mutable_options() = request.options();
@@ -43,10 +43,6 @@ Status attach_template(client::PoolClient& pool, const RunPlan& plan, pb::JobReq
     return fail(Code::kUnsupported, "--share_weights does not send a Hub model's chat template",
                 Cause::kNeedsClient);
   }
-  // An older server would show the template or the rendered prompts to everyone.
-  Status able = pool.require_feature(pb::FEATURE_OWNER_TEXTS, "take a directory's template");
-  if (!able && able.error().code == Code::kUnsupported) able.error().cause = Cause::kNeedsClient;
-  MUSTER_TRY_STATUS(able);
   MUSTER_TRY(const Json files, client::read_template_files(model, request));
   request.mutable_lm_eval()->set_template_files(files.dump());
   return {};
@@ -68,7 +64,7 @@ Status check_can_build_here(const RunPlan& plan, const std::string& reason) {
 
 Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
                             const SubmitRequest& submit) {
-  MUSTER_TRY_STATUS(attach_template(pool, plan, pinned));
+  MUSTER_TRY_STATUS(attach_template(plan, pinned));
   MUSTER_TRY(const auto request, client::upload_job_data(pool, pinned, {}, plan.share));
   Status done = submit(request);
   const auto fallback =
@@ -107,14 +103,11 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
   return upload_own_tasks(pool, plan, pinned, files).and_then(submit);
 }
 
-// The template only labels the run, so the job does without one that the server cannot keep. An
-// older server would show it to everyone.
-void attach_prompt(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest& request) {
+// The template only labels the run, so the job does without one that the server cannot keep.
+void attach_prompt(const RunPlan& plan, pb::JobRequest& request) {
   pb::JobRequest alone;
   alone.set_prompt_template(plan.prompt);
-  if (!plan.prompt.empty() && wire::check_bounds(alone) &&
-      pool.require_feature(pb::FEATURE_PROMPT_TEMPLATE, "keep a prompt template"))
-    request.set_prompt_template(plan.prompt);
+  if (!plan.prompt.empty() && wire::check_bounds(alone)) request.set_prompt_template(plan.prompt);
 }
 
 // lm-eval's backend `vllm` always passes enable_thinking, by default as None. muster follows `hf`,
@@ -137,7 +130,7 @@ Status build_and_submit(client::PoolClient& pool, const RunPlan& plan, pb::JobRe
   }
   if (wire::route_of(pinned).uses_lm_eval) show_step("preparing the tasks with lm-eval");
   note_on_vllm_thinking(plan, pinned);
-  attach_prompt(pool, plan, pinned);
+  attach_prompt(plan, pinned);
   if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
   std::string reason = reason_to_build_here(plan);
   if (reason.empty()) {

@@ -96,7 +96,7 @@ class Sweep {
 
   // Makes the jobs an experiment. Call it before the first is submitted.
   void record_as(const RecordedCommand& command, const std::string& name);
-  // Empty if the jobs are no stored experiment, as on an older server.
+  // Empty if the jobs are no stored experiment.
   [[nodiscard]] std::string experiment_id() const { return recorder_ ? recorder_->id() : ""; }
   // Adds a stored run to the experiment. submit() calls it.
   void record(const SweepJob& job, const std::string& id, uint32_t run);

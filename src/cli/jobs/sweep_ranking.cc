@@ -33,7 +33,7 @@ SweepReader::SweepReader(client::PoolClient& pool, std::span<const SweepJob> job
           model.parts.emplace_back(readable_in_pool(pool, {job.row, {}, job.item_scores})).row;
       if (job.error && row.state() == pb::JOB_STATE_UNSPECIFIED)  // It was never accepted.
         row.set_state(pb::JOB_STATE_FAILED);
-      // This user has typed the settings, even if the server is too old to record or mark them.
+      // This user has typed the settings, even if a reused run does not record or show them.
       if (!job.variant.is_null()) row.set_shows_private_options(true);
       if (!job.prompt.empty()) row.mutable_request()->set_prompt_template(job.prompt);
     }

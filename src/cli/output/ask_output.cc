@@ -14,7 +14,7 @@
 namespace muster::cli {
 namespace {
 
-// Null for the answer of an older worker.
+// Null for an answer that was stored without an ending.
 Json ending_json(pb::Ending ending) {
   if (ending == pb::ENDING_END_TOKEN) return "end_token";
   if (ending == pb::ENDING_STOP_STRING) return "stop_string";

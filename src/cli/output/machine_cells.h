@@ -5,7 +5,7 @@
 #include "wire/pb.h"
 
 // Table cells for what a worker can run. They are empty for a machine that has not reported it: a
-// coordinator, or a worker of release 1.
+// coordinator, or one that is not connected.
 namespace muster::cli {
 
 // "native, transformers"

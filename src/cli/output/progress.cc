@@ -144,8 +144,8 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
 void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_point now) {
   shown_at_ = now;
   const std::string& limit = row.activity().limit();
-  const bool is_wanted = !invocation().hides_pool() ||
-                         wire::cause_of(row.activity().limit_cause(), limit) == Cause::kTokenLimit;
+  const bool is_wanted =
+      !invocation().hides_pool() || to_cause(row.activity().limit_cause()) == Cause::kTokenLimit;
   if (!limit.empty() && is_wanted && shown_limits_.insert(limit).second) mention(limit);
   const std::string countdown = countdown_.text(row, now, terminal_ ? 1 : 10);
   const std::string reason = countdown.empty() ? reason_of(row) : countdown;

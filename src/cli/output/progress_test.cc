@@ -33,6 +33,7 @@ TEST(Progress, AJobThatGetsACoordinatorAtOnceDoesNotWaitForOne) {
   ProgressView view;
   pb::JobRow row;
   row.set_reason("waiting for a coordinator");
+  row.set_cause(to_string(Cause::kNoCoordinator));
   view.show(row);
   row.set_coordinator("8ca2d714");
   view.show(row);
@@ -73,6 +74,7 @@ TEST(Progress, CountsDownTheWaitForASecondVote) {
   };
   EXPECT_EQ(at(0, 1), "");
   row.set_reason("too few machines can vote; waiting for another");
+  row.set_cause(to_string(Cause::kTooFewVoters));
   EXPECT_EQ(at(100, 10), "waiting up to 25 s");
   EXPECT_EQ(at(107, 1), "waiting up to 18 s");
   EXPECT_EQ(at(107, 10), "waiting up to 20 s");

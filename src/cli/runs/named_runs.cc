@@ -20,7 +20,7 @@ namespace {
 
 using NamedJobs = std::vector<pb::JobRow>;
 
-// The earliest first. An older server lists all jobs, none of which has a name.
+// The earliest first.
 Result<NamedJobs> list_selected(RunStore& store, const std::string& text) {
   MUSTER_TRY(const pb::JobList list, store.list(text));
   NamedJobs rows(list.rows().rbegin(), list.rows().rend());
@@ -231,7 +231,6 @@ Status check_is_latest_run(client::PoolClient& pool, const std::string& job, uin
 
 Result<std::vector<pb::JobRow>> find_jobs_to_change(client::PoolClient& pool,
                                                     const std::string& text) {
-  MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_MANAGED_RUNS, "rename, hide or remove runs"));
   const bool is_id = wire::looks_like_job_id(text);
   NamedJobs rows;
   if (is_id || wire::check_run_name(text)) {

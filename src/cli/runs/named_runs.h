@@ -53,7 +53,7 @@ Status check_is_latest_run(client::PoolClient& pool, const std::string& job, uin
 // carries only the name that it was last given, whatever experiments it is in.
 //
 // kNotFound: there is none. kInvalidArgument: the text is ambiguous, and the message lists the
-// candidates. kUnsupported: the server is too old.
+// candidates.
 Result<std::vector<pb::JobRow>> find_jobs_to_change(client::PoolClient& pool,
                                                     const std::string& text);
 

@@ -53,19 +53,10 @@ Result<Json> ask_math_verify(const std::vector<std::string_view>& lines,
       written = sink(std::string(lines[i]) + "\n");
     return written;
   }));
-  auto reply = process.run(
-      settings, "math", {{"stock_only", settings.stock_only}, {"memory_bytes", kMathMemoryBytes}});
-  if (!reply) {
-    std::error_code error;
-    const bool has_begun = std::filesystem::exists(process.file("progress"), error);
-    if (has_begun || (reply.error().code != Code::kFailed && reply.error().code != Code::kNotFound))
-      return reply;
-    return fail(Code::kUnsupported, "the scorer math cannot run with " + settings.program.string() +
-                                        ", which may be of an older release; " +
-                                        std::string(kInstallLmEval) + " (" + reply.error().message +
-                                        ")");
-  }
-  const Json& verdicts = get_or_null(*reply, "verdicts");
+  MUSTER_TRY(const Json reply, process.run(settings, "math",
+                                           {{"stock_only", settings.stock_only},
+                                            {"memory_bytes", kMathMemoryBytes}}));
+  const Json& verdicts = get_or_null(reply, "verdicts");
   if (verdicts.is_array() && verdicts.size() == lines.size()) return verdicts;
   return fail(Code::kFailed, "the step 'math' did not give a verdict for each formula");
 }

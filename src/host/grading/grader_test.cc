@@ -84,19 +84,26 @@ TEST_F(Grader, SaysWhyAFunctionCannotBeLoaded) {
 
 TEST_F(Grader, MathNamesWhatToInstall) {
   EXPECT_TRUE(check_has_scorer(Scorer::kNumber, {}));
-  // The child of an older release refuses the step as a wrong argument.
-  for (const Path& program : {Path(), write("older", "#!/bin/sh\nexit 2\n")}) {
-    const Status status = check_has_scorer(Scorer::kMath, {.program = program});
-    ASSERT_FALSE(status);
+  const Status status = check_has_scorer(Scorer::kMath, {});
+  ASSERT_FALSE(status);
+  EXPECT_EQ(status.error().code, Code::kUnsupported);
+  EXPECT_THAT(status.error().message, HasSubstr("./dev install"));
+}
+
+TEST_F(Grader, RefusesThePythonPackageOfAnotherRelease) {
+  for (const std::string reply : {"{}", R"({"release": 9})", R"({"release": 11})"}) {
+    const Path child = write("child", "#!/bin/sh\necho '" + reply + "' > \"$2/reply.json\"\n");
+    const Status status = check_has_scorer(Scorer::kMath, {.program = child});
+    ASSERT_FALSE(status) << reply;
     EXPECT_EQ(status.error().code, Code::kUnsupported);
-    EXPECT_THAT(status.error().message, HasSubstr("./dev install"));
+    EXPECT_THAT(status.error().message, HasSubstr("Python package"));
   }
 }
 
 TEST_F(Grader, MathAsksOnceForEachFormulaThatNeedsAlgebra) {
   const Path child = write("child", R"(#!/bin/sh
 cp "$2/formulas.jsonl" "$0.asked"
-echo '{"verdicts": [{"is_equal": true, "vote": "14/2"}]}' > "$2/reply.json"
+echo '{"release": 10, "verdicts": [{"is_equal": true, "vote": "14/2"}]}' > "$2/reply.json"
 )");
   const Sample samples[] = {{&one_, R"(\boxed{\sqrt{49}})"},
                             {&one_, R"(\boxed{8})"},

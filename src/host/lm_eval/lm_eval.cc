@@ -138,38 +138,16 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
   const std::vector<eval::TaskData*> tasks = fill_render_request(items, request);
   const size_t count = request["conversations"].size();
   MUSTER_TRY(const Json reply, run_cached_step(settings, "render", request));
-  if (request.contains("tools") && get_or_null(reply, "takes_tools") != true)
-    return fail(
-        Code::kUnsupported,
-        std::string("muster's Python package is too old for tool calls; ") + kInstallLmEval);
-  if (request.contains("has_images") && get_or_null(reply, "takes_images") != true)
-    return fail(Code::kUnsupported,
-                std::string("muster's Python package is too old for images; ") + kInstallLmEval);
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
   context_length = get_int(reply, "context_length").value_or(context_length);
   const Json& parts = get_or_null(reply, "parts");
-  for (size_t i = 0; i < tasks.size(); ++i) {
-    if (!parts.is_array() || i >= parts.size()) {  // The Python package is older.
-      append_task_note(get_string(reply, "note").value_or(""), *tasks[i]);
-      continue;
-    }
+  for (size_t i = 0; parts.is_array() && i < std::min(tasks.size(), parts.size()); ++i) {
     for (const std::string& note : strings_in_reply(parts[i], "notes"))
       append_task_note(note, *tasks[i]);
   }
   return count;
-}
-
-// The Python package can be older than this program, and ignores keys that it does not know.
-Status check_keys_applied(const Json& request, const Json& reply) {
-  const std::vector<std::string> known = strings_in_reply(reply, "keys");
-  for (const std::string key : {"task_fewshot", "metadata", "sends_messages", "subset"}) {
-    if (get_or_null(request, key).empty() || std::ranges::count(known, key) > 0) continue;
-    return fail(Code::kUnsupported,
-                "muster's Python package is too old for " + key + "; " + kInstallLmEval);
-  }
-  return {};
 }
 
 }  // namespace
@@ -212,7 +190,6 @@ Result<std::vector<eval::TaskData>> build_lm_eval_tasks(const LmEvalSettings& se
   MUSTER_TRY(const Json reply, process.run(settings, "build", request));
   MUSTER_TRY(const std::string version, get_string(reply, "version"));
   MUSTER_TRY_STATUS(check_lm_eval_version(job, version));
-  MUSTER_TRY_STATUS(check_keys_applied(request, reply));
   job.mutable_request()->mutable_lm_eval()->set_version(version);
   MUSTER_TRY(auto tasks, read_built_items(process.file("items.jsonl")));
   for (const Json& entry : get_or_null(reply, "tasks")) {

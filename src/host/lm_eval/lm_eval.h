@@ -41,7 +41,7 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
                            std::vector<eval::TaskData>& tasks);
 
 // The reply of the step `render` for a trivial conversation, with the keys special_tokens and
-// think_end (docs/internals/task-protocol.md). An older Python package omits these two.
+// think_end (docs/internals/task-protocol.md).
 Result<Json> describe_chat_template(const LmEvalSettings& settings, const pb::JobRow& job);
 
 // The `files` of wire/model/processor.h for the job's model. Empty if it cannot read images.

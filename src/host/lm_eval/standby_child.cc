@@ -52,7 +52,7 @@ std::optional<ChildProcess> wake_standby_child(const ChildOptions& options, cons
                                                const Path& folder) {
   const std::scoped_lock lock(standby_mutex);
   if (!standby_child || !standby_child->is_usable_for(options)) return std::nullopt;
-  // The program of an older release does not know the command, and sends nothing.
+  // The child sends a greeting once it waits for its step.
   const int socket = standby_child->socket.fd;
   if (char greeting = 0; ::recv(socket, &greeting, 1, MSG_DONTWAIT) != 1) return std::nullopt;
   const std::string order = step + " " + folder.string();

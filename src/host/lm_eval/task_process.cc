@@ -15,6 +15,7 @@
 #include "base/disk/spool.h"
 #include "base/printable.h"
 #include "host/lm_eval/standby_child.h"
+#include "wire/release.h"
 
 namespace muster::host {
 namespace {
@@ -156,6 +157,14 @@ Result<Json> TaskProcess::run(const LmEvalSettings& settings, const std::string&
   if (!exit) return fail(exit.error().in(subject));
   const auto text = read_file(file("reply.json"), kMaxTaskReplyBytes);
   auto reply = text.and_then([](const std::string& json) { return parse_json(json, json.size()); });
+  // Another release would silently ignore or misread parts of the request.
+  if (reply && get_or_null(*reply, "release") != wire::kRelease) {
+    return fail(Code::kUnsupported,
+                settings.program.string() +
+                    " belongs to another release of muster; install the Python package of "
+                    "muster " MUSTER_VERSION " there");
+  }
+  if (reply) reply->erase("release");
   if (reply && reply->contains("error")) return fail(task_child_error((*reply)["error"]));
   if (exit->succeeded())
     return reply ? std::move(reply) : fail(Code::kFailed, subject + ": " + reply.error().message);

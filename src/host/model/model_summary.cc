@@ -7,7 +7,6 @@
 
 #include "base/model_file.h"
 #include "base/printable.h"
-#include "compat/pins.h"
 #include "eval/model_family.h"
 #include "host/model/cache_size.h"
 #include "host/model/causal_models.h"
@@ -241,8 +240,6 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   pin.set_quantization(quantization);
   pin.set_family(family);
   pin.set_has_chat_template(has_chat_template);
-  if (uses_yarn) pin.add_features(pb::FEATURE_YARN);
-  compat::mark_for_release_2(pin);
   pin.set_has_pickle(has_pickle);
   if (tokenizer_traits && !requested.has_tokenizer())
     *pin.mutable_tokenizer_traits() = *tokenizer_traits;

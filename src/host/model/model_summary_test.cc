@@ -6,7 +6,6 @@
 
 #include <bit>
 
-#include "compat/pins.h"
 #include "eval/gguf_name.h"
 #include "host/model/parameter_count.h"
 #include "wire/task_options.h"
@@ -173,7 +172,7 @@ TEST(ModelSummary, CountsNeitherBuffersNorATiedHeadNorUnusedShards) {
   EXPECT_EQ(summary->native_obstacle, "its model type is gptj");
 }
 
-TEST(ModelSummary, AFamilyThatRelease1LacksIsMarked) {
+TEST(ModelSummary, ANativeFamilyHasNoObstacle) {
   for (const std::string family : {"llama", "gpt_neox", "qwen2"}) {
     const auto summary = summarize({{"config.json", Json{{"model_type", family}}.dump()},
                                     {"tokenizer.json", "{}"},
@@ -182,7 +181,7 @@ TEST(ModelSummary, AFamilyThatRelease1LacksIsMarked) {
     pb::ModelPin pin;
     summary->fill({}, pin);
     EXPECT_EQ(pin.family(), family);
-    EXPECT_EQ(pin.native_obstacle(), family == "qwen2" ? compat::kNotForRelease1 : "");
+    EXPECT_EQ(pin.native_obstacle(), "");
   }
 }
 

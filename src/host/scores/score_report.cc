@@ -112,7 +112,7 @@ Status read_task_scores(const Json& json, TaskScores& task) {
   MUSTER_TRY_STATUS(read_name_list(get_or_null(json, "filters"), *result.mutable_filters()));
   if (const auto definition = get_string(json, "definition"))
     result.set_definition_digest(std::string(sha256(*definition).view()));
-  // The Python package makes some of the corrections, and may be older than this program.
+  // The Python package makes some of the corrections, so its report names their edition.
   result.set_metrics_edition(static_cast<uint32_t>(
       std::clamp<int64_t>(get_int(json, "edition").value_or(0), 0, wire::kMetricsEdition)));
   result.set_num_fewshot(static_cast<int32_t>(get_int(json, "num_fewshot").value_or(0)));

@@ -139,6 +139,7 @@ Result<Pass> knock_on(Descriptor socket, const std::string& address, const pb::J
   if (answer.has_failure()) return fail(wire::to_error(answer.failure()));
   pass.certificate = answer.certificate();
   pass.server_now_ms = answer.now_ms();
+  pass.server_release = answer.release();
   return pass;
 }
 

@@ -15,9 +15,10 @@ namespace muster::identity {
 
 // What somebody gets at the door.
 struct Pass {
-  std::string certificate;    // The caller's; PEM.
-  std::string authority;      // The pool's; PEM.
-  int64_t server_now_ms = 0;  // Unix time, instead of a certificate, after a check_only request.
+  std::string certificate;      // The caller's; PEM.
+  std::string authority;        // The pool's; PEM.
+  int64_t server_now_ms = 0;    // Unix time, instead of a certificate, after a check_only request.
+  uint32_t server_release = 0;  // Likewise.
 };
 
 // How long a visit at the door takes at most, with the way there.

@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds kWatchInterval{1000};
 constexpr std::chrono::seconds kLoadProbeInterval{10};
 constexpr std::chrono::minutes kWaitForSlowCopies{1};  // After the first copy has loaded.
 constexpr size_t kMaxPausedTexts = 4096;
-constexpr uint64_t kDefaultMaxTexts = 32;  // For an engine that was not upgraded with its worker.
+constexpr uint64_t kDefaultMaxTexts = 32;  // For an engine that reports no `max_texts`.
 constexpr int kMaxCardFaults = 3, kMaxItemFaultsOnGpus = 2;
 
 // The native engine omits generation for a tokenizer that it can encode with but not decode.

@@ -299,8 +299,11 @@ Result<pb::ModelPin> HubPinner::pin_model(const pb::JobRequest& request, const H
     resolved.clear_dtype();
   }
   found.summary.fill(options, pin);
-  // The dtype is part of the job id, so a model that every release accepts stays in float32.
-  const bool is_plain = pin.native_obstacle().empty() && !pin.has_pickle() &&
+  // The dtype is part of the job id, so a model that release 1 accepted stays in float32.
+  const bool has_first_family =
+      pin.family().empty() || pin.family() == "gpt_neox" || pin.family() == "llama";
+  const bool is_plain = has_first_family && !found.summary.uses_yarn &&
+                        pin.native_obstacle().empty() && !pin.has_pickle() &&
                         !wire::has_options(options) && options.dtype().empty() &&
                         asked.name.find('/') != std::string::npos;
   if (found.counts_as_small && is_plain) pin.set_dtype("float32");

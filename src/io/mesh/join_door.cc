@@ -19,6 +19,7 @@
 #include "io/unix_time.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
+#include "wire/release.h"
 
 namespace muster::io {
 namespace {
@@ -38,6 +39,7 @@ std::string passed_check(const pb::Holder& holder) {
   pb::JoinAnswer answer;
   answer.set_now_ms(unix_ms_now());
   answer.set_role(holder.role());
+  answer.set_release(wire::kRelease);
   return answer.SerializeAsString();
 }
 

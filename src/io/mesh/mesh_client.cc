@@ -137,6 +137,11 @@ class MeshClient::Line final : public grpc::ClientBidiReactor<pb::Envelope, pb::
   // would have the key sign what somebody else thought up.
   void take(pb::Envelope envelope) {
     const bool first = !std::exchange(heard_, true);
+    // A server up to release 9 would admit this machine, although the machine is ahead of it.
+    if (first && envelope.has_challenge()) {
+      const Status fits = wire::check_release(wire::kRelease, 0, envelope.challenge().release());
+      if (!fits) envelope.mutable_refused()->set_reason(fits.error().message);
+    }
     if (envelope.has_challenge()) {
       if (first) greet(owner_.hello_to(envelope.challenge()));
       return;

@@ -20,6 +20,7 @@
 #include "muster/v1/pool.grpc.pb.h"
 #include "wire/envelope.h"
 #include "wire/records/keys.h"
+#include "wire/release.h"
 
 namespace muster::io {
 namespace {
@@ -336,6 +337,7 @@ class Inquisitive final : public pb::Mesh::Service {
                        grpc::ServerReaderWriter<pb::Envelope, pb::Envelope>* stream) override {
     pb::Envelope challenge;
     challenge.mutable_challenge()->set_nonce("first");
+    challenge.mutable_challenge()->set_release(wire::kRelease);
     stream->Write(challenge);
     stream->Read(&hello);
     stream->Write(word(to(""), "welcome"));
@@ -377,6 +379,7 @@ class Slow final : public pb::Mesh::Service {
     go_on.get_future().wait();
     pb::Envelope challenge;
     challenge.mutable_challenge()->set_nonce("nonce");
+    challenge.mutable_challenge()->set_release(wire::kRelease);
     stream->Write(challenge);
     stream->Read(&first);
     read.set_value();

@@ -5,6 +5,7 @@
 #include "wire/envelope.h"
 #include "wire/line_rules.h"
 #include "wire/records/keys.h"
+#include "wire/release.h"
 
 namespace muster::io {
 namespace {
@@ -29,6 +30,7 @@ void NodeLine::begin() {
   pb::Envelope envelope;
   envelope.mutable_challenge()->set_nonce(nonce_);
   envelope.mutable_challenge()->set_version(MUSTER_VERSION);
+  envelope.mutable_challenge()->set_release(wire::kRelease);
   send(std::move(envelope), "");
   std::lock_guard lock(mutex_);
   read_next();

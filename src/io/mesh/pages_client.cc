@@ -54,9 +54,6 @@ Result<Reply> PagesClient::call(std::chrono::seconds timeout, const Start& start
   const auto pending = start(*connection->stub, &context, &queue);
   pending->Finish(&reply, &status, &reply);
   await_call(queue, context, [this] { return stopped_.load(); });
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return fail(Code::kUnsupported, "the server is too old to store a job's requests; upgrade it");
-  }
   if (!status.ok()) {
     disconnect(*connection);
     return fail(Code::kUnavailable, "the server did not answer (" + status.error_message() + ")");

@@ -5,6 +5,7 @@
 
 #include "identity/certificate.h"
 #include "wire/pool_role.h"
+#include "wire/release.h"
 #include "wire/role_flag.h"
 
 namespace muster::io {
@@ -29,9 +30,17 @@ Result<Peer> peer_with_certificate(const std::string& pem) {
   return cache->peers[pem] = Peer{true, certificate->public_key, certificate->holder};
 }
 
+Status check_client_release(const grpc::CallbackServerContext& context) {
+  const auto agent = context.client_metadata().find("user-agent");
+  if (agent == context.client_metadata().end()) return {};
+  const auto release = wire::release_in_user_agent({agent->second.data(), agent->second.size()});
+  return release ? wire::check_release(*release, wire::kRelease - 1, wire::kRelease) : Status();
+}
+
 }  // namespace
 
 Result<Peer> Peer::of(const grpc::CallbackServerContext& context, bool secure) {
+  MUSTER_TRY_STATUS(check_client_release(context));
   if (!secure) {
     Peer anybody;
     anybody.holder.set_role(pb::POOL_ROLE_OPERATOR);

@@ -17,6 +17,7 @@ struct Peer {
   pb::Holder holder;
 
   // `secure`: a certificate is demanded here. kPermission: there is none, or it is no use.
+  // kUnsupported: the peer is a client whose release does not fit the server's.
   static Result<Peer> of(const grpc::CallbackServerContext& context, bool secure);
 
   // Whether it is a node's that says this of itself, by the rules of wire/pool_role.h. kPermission,

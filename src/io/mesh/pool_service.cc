@@ -46,6 +46,11 @@ void hang_up(Lines& lines, const std::string& name) {
 
 grpc::Status denied(const std::string& why) { return {grpc::StatusCode::PERMISSION_DENIED, why}; }
 
+grpc::Status refusal_of_peer(const Error& error) {
+  if (error.code != Code::kUnsupported) return denied(error.message);
+  return {grpc::StatusCode::FAILED_PRECONDITION, error.message};
+}
+
 pb::Envelope submit_refusal(const Error& error) {
   pb::Envelope envelope;
   *envelope.mutable_submit_reply()->mutable_failure() = wire::to_failure(error);
@@ -60,7 +65,7 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
     if (wire::route_of(ask.submit().request()).needs_lm_eval()) timeout_ += wire::kMaxResolveWait;
     self_ = self;
     name_ = lines_.add_call(std::move(self));
-    if (!peer) return end(denied(peer.error().message));
+    if (!peer) return end(refusal_of_peer(peer.error()));
     *ask.mutable_holder() = peer->holder;
     user_ = key_of(peer->holder.owner());
     if (const Status checked = wire::check_bounds(ask); !checked) {
@@ -115,13 +120,12 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     name_ = lines_.add_call(std::move(self));
     if (!peer) {
       std::lock_guard lock(mutex_);
-      return finish(denied(peer.error().message));
+      return finish(refusal_of_peer(peer.error()));
     }
     pb::Envelope ask;
     *ask.mutable_holder() = peer->holder;
     user_ = key_of(peer->holder.owner());
     *ask.mutable_watch() = request;
-    takes_changes_ = request.takes_changes();
     if (const Status checked = wire::check_bounds(ask); !checked) {
       std::lock_guard lock(mutex_);
       return finish({grpc::StatusCode::INVALID_ARGUMENT, checked.error().message});
@@ -142,10 +146,9 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     }
     auto reserved = lines_.replies.reserve(user_, update.ByteSizeLong());
     // No change may be dropped. The client watches again, and gets the whole row.
-    if (!reserved || (takes_changes_ && queue_.size() >= kMostWaiting))
+    if (!reserved || queue_.size() >= kMostWaiting)
       return finish({grpc::StatusCode::UNAVAILABLE, kBehind});
     queue_.push_back({std::move(update), *std::move(reserved)});
-    if (queue_.size() > kMostWaiting) queue_.pop_front();
     write_next();
   }
   void tick(Instant now) override {
@@ -161,14 +164,13 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     written_ = std::chrono::steady_clock::now();
     const bool over = outgoing_.has_failure() || wire::is_over(outgoing_.row().state());
     if (!ok || over) return finish(grpc::Status::OK);
-    if (takes_changes_) {  // What is repeated as a sign of life stays small.
-      outgoing_.set_is_change(true);
-      outgoing_.mutable_row()->clear_request();
-      outgoing_.mutable_row()->clear_partial();
-      outgoing_.mutable_row()->clear_unchecked();
-      outgoing_.mutable_row()->clear_appended();
-      outgoing_.clear_committed_items();
-    }
+    // What is repeated as a sign of life stays small.
+    outgoing_.set_is_change(true);
+    outgoing_.mutable_row()->clear_request();
+    outgoing_.mutable_row()->clear_partial();
+    outgoing_.mutable_row()->clear_unchecked();
+    outgoing_.mutable_row()->clear_appended();
+    outgoing_.clear_committed_items();
     reserved_.reset();
     write_next();
   }
@@ -183,7 +185,7 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
   }
 
  private:
-  static constexpr size_t kMostWaiting = 100;  // Then the oldest words are left out.
+  static constexpr size_t kMostWaiting = 100;
   static constexpr int kMaxMergedItems = 1024;
 
   struct Waiting {
@@ -218,7 +220,7 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
   std::deque<Waiting> queue_;  // kMostWaiting.
   pb::JobUpdate outgoing_;     // The last one, too, when nothing is being written.
   std::optional<Instant> written_;
-  bool takes_changes_ = false, writing_ = false, finished_ = false;
+  bool writing_ = false, finished_ = false;
   std::shared_ptr<Watching> self_;
 };
 

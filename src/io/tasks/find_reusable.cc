@@ -20,14 +20,12 @@ Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items
                                              const std::function<Digest(size_t)>& digest_of,
                                              PageServer& server, size_t from) {
   // Only a takeover finds answers of the run itself. Later, an open job would find those to earlier
-  // equal requests. An older server ignores --force.
+  // equal requests.
   const bool takes_own = from == 0, takes_others = !row.request().force();
   if (!takes_others && (!takes_own || row.assignments_size() <= 1)) return roles::ReusableAnswers();
   pb::FindAnswers asked;
   asked.set_job(row.job());
   asked.set_run(row.run());
-  asked.set_accepts_single_votes(true);
-  asked.set_accepts_open_votes(true);
   auto& digests = *asked.mutable_request_digests();
   Spool spool;
   for (size_t first = from; first < items;) {
@@ -47,7 +45,7 @@ Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items
     for (int i = 0; i < looked_up && found != reply->found().end(); ++i) {
       if (found->request_digest() != digests[i]) continue;
       const pb::ItemResult& answer = *found++;
-      if (!(roles::is_own_answer(answer) ? takes_own : takes_others)) continue;
+      if (roles::is_own_answer(answer) && !takes_own) continue;
       const auto item = static_cast<uint32_t>(first + i);
       MUSTER_TRY_STATUS(
           spool.append(roles::ReusableAnswers::encode(item, answer)).map_error(postponed_lookup));

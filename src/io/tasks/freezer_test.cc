@@ -219,7 +219,6 @@ TEST_F(FreezerTest, OnlyAJobWithPagesWaitsForTheServer) {
     EXPECT_EQ(freeze(built_in("piqa")).error().code, Code::kTryLater);
     EXPECT_EQ(freeze(upload({{"a", "b"}})).error().code, Code::kTryLater);
   }
-  server.state = fail(Code::kUnsupported, "the server is too old");
   const auto bundled = freeze(built_in("tinyMMLU"));
   ASSERT_TRUE(bundled) << bundled.error().message;
   EXPECT_EQ(bundled->manifest, "");
@@ -248,17 +247,15 @@ TEST_F(FreezerTest, ReusableAnswersAreMatchedToTheirItems) {
   EXPECT_THAT(items, testing::ElementsAre(1, 2, 4));
   command.row.mutable_request()->set_force(true);
   EXPECT_TRUE(freeze(command).value().reusable.empty());
-  for (int i = 0; i < 2; ++i) command.row.add_assignments();
-  EXPECT_TRUE(freeze(command).value().reusable.empty()) << "an older server ignores --force";
 }
 
-TEST_F(FreezerTest, JobWaitsForABusyLookupButNotForAServerWithoutReuse) {
+TEST_F(FreezerTest, JobWaitsForABusyLookupButNotForOneThatFails) {
   const roles::FreezeRequests command = upload({{"", "a"}});
   for (const Code code : {Code::kUnavailable, Code::kTryLater}) {
     server.lookup = fail(code, "busy");
     EXPECT_EQ(freeze(command).error().code, Code::kTryLater);
   }
-  server.lookup = fail(Code::kUnsupported, "too old");
+  server.lookup = fail(Code::kDataLoss, "damaged");
   EXPECT_TRUE(freeze(command));
 }
 

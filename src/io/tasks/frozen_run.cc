@@ -26,8 +26,7 @@ template <typename Reply>
 Result<Reply> retried_unless_final(Result<Reply> reply) {
   if (reply) return reply;
   const Code code = reply.error().code;
-  if (code == Code::kNotFound || code == Code::kDataLoss || code == Code::kUnsupported)
-    return reply;
+  if (code == Code::kNotFound || code == Code::kDataLoss) return reply;
   return fail(Code::kTryLater, reply.error().message);
 }
 
@@ -212,8 +211,7 @@ Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, P
     MUSTER_TRY_STATUS(check_takes_images(row.model(), task.items));
   roles::RequestsFrozen frozen{.run = command.run,
                                .tasks = std::shared_ptr<const roles::FrozenTasks>(own, &own->tasks),
-                               .manifest = has_pages ? row.manifest() : loaded->pages.manifest,
-                               .has_sections = loaded->pages.has_sections};
+                               .manifest = has_pages ? row.manifest() : loaded->pages.manifest};
   const auto digest_of = [&](size_t item) { return digests[item]; };
   MUSTER_TRY(frozen.reusable, find_reusable(row, digests.size(), digest_of, server));
   return frozen;

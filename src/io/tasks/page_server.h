@@ -8,7 +8,6 @@ namespace muster::io {
 
 // The server's Pages service (pages.proto) as a coordinator calls it. Calls block and are
 // thread-safe. A failure in a reply becomes the error. kUnavailable: the server did not answer.
-// kUnsupported: it is too old to have the service.
 class PageServer {
  public:
   virtual ~PageServer() = default;

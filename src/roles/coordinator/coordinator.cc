@@ -8,7 +8,6 @@
 #include "wire/failure.h"
 #include "wire/records/run_key.h"
 #include "wire/short_id.h"
-#include "wire/wide_job.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -163,9 +162,7 @@ void Coordinator::on_assign(Instant now, const pb::Assign& assign, Effects& effe
       "job " + short_id(row.job()) + " is assigned to this coordinator: " + row.model().name(),
       {.job = row.job()});
   const Rng rng = rng_.fork(row.job() + std::to_string(row.epoch()));
-  Job& job =
-      jobs_.try_emplace(row.job(), row, keys_, rng, now, assign.run_secret(), assign.capabilities())
-          .first->second;
+  Job& job = jobs_.try_emplace(row.job(), row, keys_, rng, now, assign.run_secret()).first->second;
   assigned_[row.job()] = assign.revision();
   if (is_wary) job.be_wary();
   job.on_pool_state(now, pool_);
@@ -205,11 +202,8 @@ void Coordinator::drop_lost_jobs(Effects& effects) {
 void Coordinator::on_pin_model(const pb::PinModel& ask, Effects& effects) {
   // The server repeats a look-up that takes long.
   if (std::ranges::any_of(pins_, [&](const auto& pin) { return pin.second == ask.call(); })) return;
-  server_takes_wide_jobs_ = ask.takes_wide_jobs();
   pins_[next_pin_] = ask.call();
-  pb::JobRequest request = ask.request();
-  request.set_model(ask.model());  // A server of release 1 sends nothing else.
-  effects.run.push_back(PinModel{next_pin_++, std::move(request)});
+  effects.run.push_back(PinModel{next_pin_++, ask.request()});
 }
 
 void Coordinator::on_pinned(const ModelPinned& pinned, Effects& effects) {
@@ -217,12 +211,7 @@ void Coordinator::on_pinned(const ModelPinned& pinned, Effects& effects) {
   if (asked.empty()) return;  // On an earlier line.
   pb::Envelope answer = envelope_to_server();
   answer.mutable_pinned()->set_call(asked.mapped());
-  if (pinned.tasks && is_wide(*pinned.tasks) && !server_takes_wide_jobs_) {
-    *answer.mutable_pinned()->mutable_failure() = to_failure(
-        {Code::kUnsupported,
-         "the server runs an older release of muster, whose jobs have at most 256 tasks and 64 "
-         "groups with names of 64 bytes; upgrade it, or select fewer tasks"});
-  } else if (pinned.model) {
+  if (pinned.model) {
     *answer.mutable_pinned()->mutable_model() = *pinned.model;
     if (pinned.tasks) *answer.mutable_pinned()->mutable_tasks() = *pinned.tasks;
   } else {

@@ -45,7 +45,6 @@ class Coordinator final : public Role {
   // The server's call for each look-up by this process's own number: another server may count its
   // calls alike, and ask for other models. As many as it has under way, which it bounds.
   std::map<uint64_t, uint64_t> pins_;
-  bool server_takes_wide_jobs_ = false;
   uint64_t next_pin_ = 1;
 };
 

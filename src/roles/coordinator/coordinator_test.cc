@@ -10,6 +10,7 @@
 #include "wire/failure.h"
 #include "wire/records/no_keys.h"
 #include "wire/records/record.h"
+#include "wire/records/record_batch.h"
 #include "wire/records/run_key.h"
 
 namespace muster::roles::coordinator {
@@ -47,7 +48,7 @@ class CoordinatorTest : public ::testing::Test {
   uint64_t pin(uint64_t call, const std::string& model) {
     pb::Envelope envelope;
     envelope.mutable_pin_model()->set_call(call);
-    envelope.mutable_pin_model()->set_model(model);
+    envelope.mutable_pin_model()->mutable_request()->set_model(model);
     const Effects effects = coordinator.step(Instant(), Received{envelope});
     return std::get<PinModel>(effects.run.at(0)).call;
   }
@@ -437,7 +438,8 @@ pb::SignedRecord answer_of(const std::string& public_key, uint32_t item = 0,
   answer.set_request_digest(std::string(eval::request_digest(question().requests).view()));
   answer.set_numeric_class("a");
   answer.add_responses()->set_loglikelihood(loglikelihood);
-  pb::SignedRecord signed_record = sign_record(record, NoKeys());
+  const std::string batch = batch_key("", machine_id(public_key));
+  pb::SignedRecord signed_record = sign_record(pack_records({record}, batch)[0].record, NoKeys());
   signed_record.set_public_key(public_key);
   return signed_record;
 }
@@ -523,9 +525,8 @@ TEST_F(FailedBeforeTheStoreAnswered, IsNotReportedBefore) {
   EXPECT_FALSE(says(failing, pb::Envelope::kFinish));
 }
 
-TEST_F(FailedRun, IsReportedInAnyCaseToAnOlderServer) {
-  EXPECT_FALSE(says(wait(Job::kNewsWait - milliseconds(1)), pb::Envelope::kFinish));
-  EXPECT_TRUE(says(wait(milliseconds(1)), pb::Envelope::kFinish));
+TEST_F(FailedRun, IsNotReportedUntilTheServerHasKeptWhatSettled) {
+  EXPECT_FALSE(says(wait(2 * Job::kNewsWait), pb::Envelope::kFinish));
 }
 
 // The only store keeps no seal: it shows one of the same epoch that it has signed itself.

@@ -48,31 +48,11 @@ bool ItemFailures::may_lack_room(const std::string& machine, const Item& item) c
 }
 
 void ItemFailures::on_appended(const Item& item, const std::string& refusal, Effects& effects) {
-  if (item.is_large()) large_.insert(item.index());
   const std::string excess = excess_of(*item.facts);
   if (refusal.empty() && excess.empty()) return;
   const std::string why = refusal.empty() ? "the request " + excess : refusal;
   effects.warn("giving up on " + items_.frozen().name_of(item) + ": " + why, {.job = key_.job()});
   settling_.give_up(item, why, effects, true);
-}
-
-void ItemFailures::exclude_older_workers(Instant now, Effects& effects) {
-  std::erase_if(large_, [this](uint32_t i) {
-    return !items_.outcome(i).is_open() && !items_.outcome(i).is_settled_segment();
-  });
-  if (large_.empty()) return;
-  for (const auto& [name, machine] : situation_.machines.lent()) {
-    if (!situation_.machines.known().at(name).lacks_large_prompts) continue;
-    for (const uint32_t i : large_) {
-      const Item& item = items_.outcome(i);
-      if (!item.is_open() || item.excludes(name)) continue;
-      items_.fail(item.index(), name, Item::kExcludedAt,
-                  "machine " + short_id(name) +
-                      " runs an older release of muster, which takes no prompt above 256 KiB");
-      settling_.recount(item);
-      on_failed_attempt(now, name, item, false, effects);
-    }
-  }
 }
 
 void ItemFailures::suspect_task(const Item& item) {
@@ -187,11 +167,7 @@ std::string ItemFailures::waiting_reason() const {
 
 std::string ItemFailures::describe(const Item& item) const {
   const std::string message = item.last_failure.empty() ? "no reason was given" : item.last_failure;
-  const bool was_tried =
-      !item.is_large() || std::ranges::any_of(item.excluded(), [this](const auto& name) {
-        return !situation_.machines.known().at(name).lacks_large_prompts;
-      });
-  return was_tried && watched_.at(item.index()).objectors.empty()
+  return watched_.at(item.index()).objectors.empty()
              ? "failed twice on each of " + short_ids(item.excluded()) + " (" + message + ")"
              : message;
 }

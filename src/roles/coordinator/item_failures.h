@@ -44,8 +44,6 @@ class ItemFailures {
                          bool is_objection, Effects& effects);
   // The item was appended. It fails at once if no pool can carry it or `refusal` is not empty.
   void on_appended(const Item& item, const std::string& refusal, Effects& effects);
-  // Keeps appended items with large prompts from machines that cannot receive them.
-  void exclude_older_workers(Instant now, Effects& effects);
   // Fails the items and tasks that have waited long enough.
   void watch(Instant now, Effects& effects);
   // Another machine may be about to come, so every wait begins again.
@@ -86,7 +84,6 @@ class ItemFailures {
   std::map<uint32_t, Watched> watched_;        // Items that exclude a machine.
   std::map<size_t, Suspect> suspects_;         // Tasks with failed attempts and without an answer.
   std::map<std::string, size_t> unconfirmed_;  // Objections to items that have not failed.
-  ItemIndices large_;                          // Appended, and possibly unanswered.
   size_t failed_tasks_ = 0;
 };
 

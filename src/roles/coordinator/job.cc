@@ -14,7 +14,6 @@
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
-#include "wire/model/capabilities.h"
 #include "wire/records/run_key.h"
 #include "wire/results/finished_task.h"
 #include "wire/route.h"
@@ -51,16 +50,12 @@ pb::JobRow row_to_run(pb::JobRow row) {
 
 }  // namespace
 
-Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret,
-         const pb::Capabilities& server)
+Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret)
     : pages_(row, life_of(rng.fork("reads"), now)),
       row_(row_to_run(std::move(row))),
       key_(key_of(row_)),
       rng_(rng),
       started_(now),
-      server_keeps_partial_(supports(server, needs_of(pb::FEATURE_PARTIAL_RESULTS))),
-      server_keeps_unchecked_(supports(server, needs_of(pb::FEATURE_UNCHECKED_SCORES))),
-      server_keeps_votes_(supports(server, needs_of(pb::FEATURE_OPEN_VOTES))),
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
       chunks_(key_, redundancy()),
@@ -118,12 +113,6 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   if (const std::string& why = items_.frozen().too_large(); !why.empty()) {
     return give_up({Code::kUnsupported, why}, effects);
   }
-  if (frozen.has_sections && !server_keeps_partial_) {
-    return give_up(
-        {Code::kUnsupported,
-         "the server runs an older release of muster, which takes no job of this size; upgrade it"},
-        effects);
-  }
   chunks_.cut(items_);
   settling_.take_items(now, 0, effects);
   if (!row_.frozen_digest().empty() && row_.frozen_digest() != items_.frozen().digest()) {
@@ -142,11 +131,6 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   commit.mutable_commit_frozen()->set_digest(items_.frozen().digest());
   commit.mutable_commit_frozen()->set_items(static_cast<int64_t>(items_.size()));
   commit.mutable_commit_frozen()->set_manifest(frozen.manifest);
-  commit.mutable_commit_frozen()->set_has_sections(frozen.has_sections);
-  if (std::any_of(items_.begin(), items_.end(), [](const Item& item) { return item.is_large(); })) {
-    commit.mutable_commit_frozen()->set_large_prompts(true);
-    add_need(pb::FEATURE_LARGE_PROMPTS, *row_.mutable_model());
-  }
   request_.say(std::move(commit));
 }
 
@@ -160,7 +144,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
   }
   switch (envelope.body_case()) {
     case pb::Envelope::kFrozenCommitted:
-      return on_frozen_committed(envelope.frozen_committed(), effects);
+      return on_frozen_committed(effects);
     case pb::Envelope::kLend:
       return supervising_.on_lend(now, envelope.lend(), effects);
     case pb::Envelope::kClassCommitted:
@@ -180,9 +164,8 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
     case pb::Envelope::kFinished:
       return on_finished();
     case pb::Envelope::kPreparing:
-      return machines_.on_preparing(
-          now, from, envelope.preparing().what(),
-          cause_of(envelope.preparing().cause(), envelope.preparing().what()));
+      return machines_.on_preparing(now, from, envelope.preparing().what(),
+                                    to_cause(envelope.preparing().cause()));
     case pb::Envelope::kReady:
       return supervising_.on_ready(now, from, envelope.ready(), effects);
     case pb::Envelope::kUnable:
@@ -203,10 +186,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
   }
 }
 
-void Job::on_pool_state(Instant now, const pb::PoolState& state) {
-  journal_.set_view(now, state);
-  intake_.on_view(state.view());
-}
+void Job::on_pool_state(Instant now, const pb::PoolState& state) { journal_.set_view(now, state); }
 
 void Job::excuse_waits(Instant now) {
   failing_.excuse();
@@ -270,7 +250,7 @@ void Job::advance(Instant now, Effects& effects) {
                       answered = items_.take_changed_answers();
     chunks_.note(finished);
     chunks_.send_due(now, items_, effects);
-    if (server_keeps_votes_ && !items_.can_grow()) {
+    if (!items_.can_grow()) {
       open_votes_.note(answered);
       open_votes_.forget(finished);
       open_votes_.send_due(now, effects);
@@ -317,7 +297,6 @@ void Job::run(Instant now, Effects& effects) {
   // A lease's answers may be among the unread records. New leases wait until those are read.
   const std::optional<Instant> behind_since = journal_.behind_since();
   if (!behind_since && !journal_.is_cut_off(now)) supervising_.expire_leases(now, effects);
-  item_failures_.exclude_older_workers(now, effects);
   settling_.watch_owners(now, effects);
   settling_.continue_texts(now, effects);
   supervising_.prepare_machines(now, effects);
@@ -336,16 +315,9 @@ void Job::run(Instant now, Effects& effects) {
 
 // ---- The records of the run.
 
-void Job::on_frozen_committed(const pb::FrozenCommitted& committed, Effects& effects) {
+void Job::on_frozen_committed(Effects& effects) {
   if (phase_ != Phase::kCommitting) return;
-  const bool has_large_prompts = request_.said()->commit_frozen().large_prompts();
   request_.on_answer();
-  if (has_large_prompts && !committed.large_prompts()) {
-    return give_up({Code::kUnsupported,
-                    "the server runs an older release of muster, which takes no prompt above 256 "
-                    "KiB; upgrade it"},
-                   effects);
-  }
   phase_ = Phase::kSealing;
   journal_.seal(life_of(rng_.fork("seal"), started_));
   if (is_taken_over())
@@ -382,8 +354,7 @@ void Job::begin_running(Instant now, Effects& effects) {
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
-  if (server_keeps_partial_ && !items_.can_grow())
-    early_scores_.begin(now, tasks_, server_keeps_unchecked_);
+  if (!items_.can_grow()) early_scores_.begin(now, tasks_);
 }
 
 void Job::reuse_next(Instant now, Effects& effects) {
@@ -441,7 +412,7 @@ void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects
   if (reason.empty()) return;
   pb::JobResult partial = std::move(*finish_.mutable_result());
   give_up({Code::kFailed, reason}, effects);
-  if (server_keeps_partial_) *finish_.mutable_result() = std::move(partial);
+  *finish_.mutable_result() = std::move(partial);
 }
 
 void Job::stop(Instant now, Effects& effects) {
@@ -483,15 +454,12 @@ void Job::end(Phase next) {
 void Job::wait_for_news(Instant now, Effects& effects) {
   if (!news_end_) news_end_ = now + kNewsWait;
   if (chunks_.is_unheard()) report(now, effects);
-  // A result states that all items are stored. An older server may ignore incomplete chunks.
-  const bool is_answer_certain = server_keeps_partial_ || !finish_.has_failure();
-  if (early_scores_.has_news() || (chunks_.has_news() && is_answer_certain)) return;
-  const bool has_more = chunks_.has_news() || (finish_.has_failure() && open_votes_.has_news()) ||
+  if (early_scores_.has_news() || chunks_.has_news()) return;
+  const bool has_more = (finish_.has_failure() && open_votes_.has_news()) ||
                         items_.progress().acknowledged() < items_.progress().settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
   phase_ = Phase::kFinishing;
-  request_.say(
-      finish_message(now, key_, std::exchange(finish_, {}), report_, server_keeps_partial_));
+  request_.say(finish_message(now, key_, std::exchange(finish_, {}), report_));
 }
 
 void Job::on_finished() {

@@ -61,13 +61,12 @@ namespace muster::roles::coordinator {
 // record is acknowledged.
 class Job {
  public:
-  // How long a job that ends early waits for storage nodes, and for an older server.
+  // How long a job that ends early waits for storage nodes.
   static constexpr Duration kNewsWait = seconds(10);
 
   // `keys` outlives the object.
   // `rng` draws which items are checks, and who votes with whom: nobody else should guess.
-  Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret,
-      const pb::Capabilities& server = {});
+  Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret);
   Job(const Job&) = delete;
 
   // What there is to do first.
@@ -117,7 +116,7 @@ class Job {
   void close(Instant now, Effects& effects);
   [[nodiscard]] bool is_complete() const;
 
-  void on_frozen_committed(const pb::FrozenCommitted& committed, Effects& effects);
+  void on_frozen_committed(Effects& effects);
   void excuse_waits(Instant now);
   void on_put_done(Instant now, const std::string& store, const pb::PutDone& done);
   void on_put_refused(Instant now, const std::string& store, const pb::PutRefused& refused);
@@ -158,7 +157,6 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
-  bool server_keeps_partial_, server_keeps_unchecked_, server_keeps_votes_;
   bool is_closing_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;
@@ -183,7 +181,7 @@ class Job {
   QuorumWaits quorum_waits_;
   Report report_;
   Supervising supervising_;
-  RecordIntake intake_{{row_, items_, journal_, grants_, machines_.trust, settling_, report_}};
+  RecordIntake intake_{{row_, items_, journal_, grants_, settling_, report_}};
   ReuseQueue reusable_{key_.job(), standings_, items_};
   WorkerRequests worker_requests_{key_, situation(), quorum_waits_, row_.model().has_shared()};
   WorkLog work_log_{started_, redundancy(), situation(), report_};

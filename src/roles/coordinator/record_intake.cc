@@ -4,19 +4,12 @@
 
 namespace muster::roles::coordinator {
 
-void RecordIntake::on_view(const pb::View& view) {
-  if (has_plain_answers_) parts_.trust.note_plain_answers(view);
-}
-
 void RecordIntake::on_feed(Instant now, const std::string& store, const pb::Feed& feed,
                            Effects& effects) {
   if (!parts_.journal.take_batch(now, store, feed)) return;
   for (const pb::SignedRecord& record : feed.records()) {
     auto taken = parts_.journal.take(now, store, record, parts_.row.assignments(), parts_.grants);
     if (!taken) continue;
-    const bool is_plain = !taken->record.record.answer().responses().empty();
-    if (is_plain && !std::exchange(has_plain_answers_, true))
-      parts_.trust.note_plain_answers(parts_.journal.view());
     const std::string author = taken->record.machine;
     const auto entries = parts_.journal.entries_of(std::move(taken->record), parts_.grants);
     if (!entries) {

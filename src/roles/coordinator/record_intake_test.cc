@@ -4,6 +4,7 @@
 
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/records/named_keys.h"
+#include "wire/records/record_batch.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -20,7 +21,7 @@ class RecordIntakeTest : public SituationStage {
     journal.begin_reading(now, items.size());
   }
 
-  // The storage node "s" feeds an unencrypted answer to item 0.
+  // The storage node "s" feeds an answer to item 0.
   void feed_answer(const std::string& request_digest, const std::string& token_lists = "") {
     pb::GrantTerms terms;
     terms.set_machine(machine_id("worker"));
@@ -45,6 +46,7 @@ class RecordIntakeTest : public SituationStage {
     feed.set_epoch(key.epoch());
     feed.set_next(1);
     feed.set_at_end(true);
+    if (encrypts) record = pack_records({record}, workers_key).at(0).record;
     *feed.add_records() = sign_record(record, NamedKeys("worker"));
     intake.on_feed(now, "s", feed, effects);
   }
@@ -53,24 +55,30 @@ class RecordIntakeTest : public SituationStage {
   pb::PoolState state;
   NamedKeys keys{"me"};
   Rng rng{1};
-  Journal journal{key, keys};
+  Journal journal{key, keys, "secret"};
+  std::string workers_key = batch_key("secret", machine_id("worker"));
+  bool encrypts = true;
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{
       key, 2, LoneVoters::kNone, {items, leases, machines, owners, standings, journal, leasing}};
   Grants grants{keys};
   Report report;
-  RecordIntake intake{{row, items, journal, grants, machines.trust, settling, report}};
+  RecordIntake intake{{row, items, journal, grants, settling, report}};
 };
 
-TEST_F(RecordIntakeTest, APlainAnswerIsAVoteThatAllLaterStorageNodesCanRead) {
-  intake.on_view(state.view());
-  EXPECT_FALSE(machines.trust.holds_plain_answers("s"));
+TEST_F(RecordIntakeTest, AnEncryptedAnswerIsAVote) {
   feed_answer(items[0].digest());
   EXPECT_TRUE(items[0].votes.has(machine_id("worker")));
-  EXPECT_TRUE(machines.trust.holds_plain_answers("s"));
-  state.mutable_view()->add_joiners()->set_machine("t");
-  intake.on_view(state.view());
-  EXPECT_TRUE(machines.trust.holds_plain_answers("t"));
+}
+
+TEST_F(RecordIntakeTest, AnAnswerThatStorageNodesCanReadIsNoVote) {
+  encrypts = false;
+  feed_answer(items[0].digest());
+  EXPECT_EQ(items[0].votes.size(), 0U);
+  pb::JobProgress progress;
+  report.add_events(now, progress);
+  ASSERT_EQ(progress.events_size(), 1);
+  EXPECT_EQ(progress.events(0).text(), "a record is ignored: its answer is not encrypted");
 }
 
 TEST_F(RecordIntakeTest, TokenListsThatNobodyAskedForAreNoVote) {

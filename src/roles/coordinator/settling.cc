@@ -41,7 +41,6 @@ bool has_right_lists(const Item& item, const pb::Answer& answer) {
 bool has_right_kind(const Item& item, const pb::Answer& answer) {
   return std::all_of(answer.responses().begin(), answer.responses().end(), [&](const auto& r) {
     if (!item.generates()) return r.text().empty() && r.token_ids().empty() && r.logprobs().empty();
-    if (r.logprobs().empty() && terms_of(answer).gives_logprobs()) return false;
     return is_valid_generation(r, item.facts->max_tokens, item.segment * kSegmentTokens);
   });
 }
@@ -427,12 +426,8 @@ void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& e
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
-  // A storage node could have copied a plain answer, unless it answered first.
-  const bool is_own_work =
-      item.is_first(vote.machine) || (!parts_.machines.trust.reads_answers(vote.machine) &&
-                                      !vote.could_copy && !is_weak_check(parts_.machines, vote));
   // Any user with access to the other run can read its answers.
-  const bool earns_trust = is_own_work && !item.had_reused_vote;
+  const bool earns_trust = !item.had_reused_vote;
   if (!earns_trust) MUSTER_PROBE("an answer that could have been copied earns no trust");
   parts_.standings.on_agreed(item.index(), vote.machine, earns_trust);
 }

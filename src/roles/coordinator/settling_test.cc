@@ -2,6 +2,7 @@
 
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/records/no_keys.h"
+#include "wire/records/record_batch.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -67,7 +68,9 @@ class SettlingTest : public SituationStage {
         pb::Record body;
         EXPECT_TRUE(body.ParseFromString(record.body()));
         if (!body.has_settled()) continue;
-        values[body.settled().item()] = body.settled().responses(0).loglikelihood();
+        const auto entries = unpack_record(body, batch_key("", machine_id(keys.public_key())));
+        for (const pb::Record& entry : entries.value())
+          values[entry.settled().item()] = entry.settled().responses(0).loglikelihood();
       }
     }
     return values;

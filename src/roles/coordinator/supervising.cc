@@ -56,11 +56,7 @@ void Supervising::on_lend(Instant now, const pb::Lend& lend, Effects& effects) {
   }
   on_gone(now, lend, effects);
   parts_.settling.look_again_at_disputes();
-  // A server of the release before tells them as they were spelt.
-  std::set<std::string> others;
-  for (const std::string& owner : lend.other_owners()) others.insert(owner_of("", owner));
-  parts_.owners.set_others(std::move(others));
-  parts_.owners.set_checker_owners({lend.checker_owners().begin(), lend.checker_owners().end()});
+  parts_.owners.set_others({lend.other_owners().begin(), lend.other_owners().end()});
   parts_.settling.watch_owners(now, effects);
 }
 

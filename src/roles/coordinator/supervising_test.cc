@@ -262,13 +262,6 @@ TEST_F(SupervisingTest, AMachineThatIsGoneMayBeBackWithItsLease) {
   EXPECT_TRUE(owners.may_come("a1"));
 }
 
-TEST_F(SupervisingTest, AnOwnerWhoMayComeIsOneHoweverTheServerSpellsHim) {
-  pb::Lend told;
-  told.add_other_owners("Lab-A");
-  supervising.on_lend(now, told, effects);
-  EXPECT_TRUE(owners.may_come("lab-a"));
-}
-
 TEST_F(SupervisingTest, WhatMachinesSayOfTheModelIsNotedOnceByWhoseWordItIs) {
   arrive({"a1", "b1", "c1", "d1"});
   says("a1", "");

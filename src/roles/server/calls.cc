@@ -27,6 +27,7 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
+#include "wire/release.h"
 #include "wire/route.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
@@ -48,23 +49,19 @@ pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {
   return call;
 }
 
-Error unfit_coordinator(const pb::JobRequest& request) {
-  if (wire::has_chat_task(request) && route_of(request).needs_lm_eval())
-    return {Code::kUnsupported,
-            "the pool's coordinator does not have lm-eval, or is too old for the chat tasks",
-            Cause::kNeedsClient};
-  if (!request.lm_eval().template_files().empty())
-    return {
-        Code::kUnsupported,
-        "the pool's coordinator does not have lm-eval, or is too old for a directory's template",
-        Cause::kNeedsClient};
-  if (route_of(request).needs_lm_eval())
-    return {Code::kUnsupported, "the pool's coordinator does not have lm-eval",
-            Cause::kNeedsClient};
-  return {Code::kUnsupported,
-          "the pool's coordinator runs an older release of muster, which cannot run this job; "
-          "upgrade it",
-          Cause::kOlderRelease};
+Error lacks_lm_eval() {
+  return {Code::kUnsupported, "the pool's coordinator does not have lm-eval", Cause::kNeedsClient};
+}
+
+// For a request whose model must be looked up.
+Error no_coordinator(const Nodes& nodes) {
+  const WaitReason wait = nodes.coordinator_wait();
+  if (wait.cause == Cause::kCoordinatorRefused)
+    return {Code::kTryLater, wait.text + " before the job can be accepted", wait.cause};
+  return {Code::kTryLater,
+          "no coordinator is connected to look the model up; start one with 'muster coordinator' "
+          "and try again",
+          Cause::kNoCoordinator};
 }
 
 // What is asked for, with what it leaves to the server.
@@ -178,8 +175,7 @@ void Calls::on_pinned(Instant now, const std::string& from, const pb::Pinned& pi
   // A look-up passes to any other coordinator when its own is lost.
   const Nodes::Node* node = pool_.nodes.find(from);
   if (node != nullptr && !supports(node->hello.capabilities(), needs_of(found->submit.request()))) {
-    return effects.send.push_back(
-        {submit_failure(found->client, unfit_coordinator(found->submit.request()))});
+    return effects.send.push_back({submit_failure(found->client, lacks_lm_eval())});
   }
   const auto pin = pin_found(found->submit.request(), pinned);
   const auto request =
@@ -235,9 +231,9 @@ void Calls::on_get_status(Instant now, const pb::Envelope& call, Effects& effect
     return effects.send.push_back({std::move(reply)});
   }
   status = pool_status(pool_, call.get_status(), start_.unix_ms(now), viewer_of_call(call));
-  status.set_version(options_.release.version);
-  status.set_release(options_.release.number);
-  *status.mutable_capabilities() = own_capabilities();
+  status.set_version(options_.version);
+  status.set_release(wire::kRelease);
+  wire::add_release_9_fields(status);
   status.set_pool(parts_.coordinators.row().pool());
   status.set_copies_wanted(options_.storage_nodes);
   status.set_runs_packed(can_run_packed_jobs(pool_));
@@ -266,17 +262,11 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
   const std::string coordinator =
       least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_of(request));
   if (coordinator.empty() && !least_busy(pool_.nodes, pool_.standings, pool_.jobs).empty()) {
-    return effects.send.push_back({submit_failure(client, unfit_coordinator(request))});
+    return effects.send.push_back({submit_failure(client, lacks_lm_eval())});
   }
   if (!needs_look_up(request)) return accept(now, call, nullptr, effects);
-  if (coordinator.empty()) {
-    const Error error{Code::kTryLater,
-                      "no coordinator is connected to look the model up; start one with "
-                      "'muster coordinator' and try again",
-                      Cause::kNoCoordinator};
-    effects.send.push_back({submit_failure(client, error)});
-    return;
-  }
+  if (coordinator.empty())
+    return effects.send.push_back({submit_failure(client, no_coordinator(pool_.nodes))});
   submissions_.look_up(now, coordinator, {client, call.submit(), call.holder()}, effects);
 }
 
@@ -328,10 +318,9 @@ void Calls::accept_as(Instant now, const pb::Envelope& call, const std::string& 
   if (latest != nullptr && (began(*latest, submit) || stands_for(pool_, *latest, submit.request())))
     return attach(call, *latest, effects);
   const pb::ModelPin pin = pin_for_tasks(submit.request());
-  // A job that any new machine could serve waits for one instead. After a restart of the server
-  // the machines may not all be back yet.
-  const bool may_refuse = !suits_every_release(needs_of(pin)) && !start_.in_grace(now);
-  if (const std::string why = may_refuse ? why_nobody_can(pool_, pin) : ""; !why.empty()) {
+  // After a restart of the server the machines may not all be back yet.
+  if (const std::string why = start_.in_grace(now) ? "" : why_nobody_can(pool_, pin);
+      !why.empty()) {
     return effects.send.push_back(
         {submit_failure(client, {Code::kUnsupported, why, Cause::kNoSuitableMachine})});
   }
@@ -421,6 +410,12 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
                      Effects& effects) {
   const std::string& client = call.from().machine();
   const std::string& id = call.watch().job();
+  if (!call.watch().takes_changes()) {
+    const Error error{
+        Code::kUnsupported,
+        "this program is too old for the pool; upgrade it to muster " + options_.version};
+    return effects.send.push_back({failed(call, error)});
+  }
   pb::Envelope update = to_client(client);
   const JobTable::Job* job = find_visible(parts_.jobs, id, viewer_of_call(call));
   if (job != nullptr && !parts_.watchers.has_room()) {
@@ -434,8 +429,7 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
     return effects.send.push_back({failed(call, full)});
   }
   const auto add_watcher = [&] {
-    parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call),
-                        call.watch().takes_changes());
+    parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call));
   };
   if (job != nullptr && job->row.run() > 0) {
     add_watcher();
@@ -486,10 +480,8 @@ void Calls::on_cancel(Instant now, const pb::Envelope& call, const FoundJobs* fo
   pb::Envelope exact = call;
   exact.mutable_cancel_job()->set_job(job->row.job());
   exact.mutable_cancel_job()->set_run(job->row.run());
-  const Nodes::Node* coordinator = pool_.nodes.find(job->row.coordinator());
   const bool can_flush =
-      coordinator != nullptr && !job->row.frozen_digest().empty() &&
-      supports(coordinator->hello.capabilities(), needs_of(pb::FEATURE_PARTIAL_RESULTS));
+      pool_.nodes.contains(job->row.coordinator()) && !job->row.frozen_digest().empty();
   if (!can_flush) return cancel(now, exact, effects);
   if (!parts_.jobs.cancellations().add(now, std::move(exact)))
     refuse(Code::kTryLater, kBeingUpdated);

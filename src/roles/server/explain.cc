@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/byte_size.h"
-#include "eval/model_size.h"
 #include "roles/server/found_jobs.h"
 #include "roles/server/hidden_jobs.h"
 #include "roles/server/lending/lending.h"
@@ -31,6 +29,7 @@ std::string explain_running(const Situation& pool, const JobTable::Job& job,
   const pb::JobRow& row = job.row;
   if (row.run() == 0) return "waits for the database: the job is accepted once it is stored";
   if (!job.cannot_write.empty()) return "waits: " + job.cannot_write;
+  if (waiting_cause(row) == Cause::kCoordinatorRefused) return row.reason();
   if (row.coordinator().empty() && !job.is_queued())
     return "waits for a coordinator: none is connected";
   if (!row.reason().empty()) {
@@ -63,6 +62,9 @@ void explain_machine(const Situation& pool, const std::string& machine,
   reply.set_what(machine);
   const Nodes::Node* node = pool.nodes.find(machine);
   std::string now = node == nullptr ? "not connected" : explain_node(pool, machine, *node, viewer);
+  if (const auto refused = pool.nodes.refused().find(machine);
+      refused != pool.nodes.refused().end())
+    now += "; refused: " + refused->second.why;
   if (const Status may = pool.standings.may_be_here(machine); !may)
     now += "; " + may.error().message;
   reply.set_now(now + pool.standings.explain_refusals(machine));
@@ -90,11 +92,6 @@ WhyIdle::WhyIdle(const Situation& pool, const wire::JobViewer& viewer) : pool_(p
   example_job_ = *std::ranges::min_element(
       pool.jobs.live(), {}, [&](const std::string& id) { return pool.jobs.at(id).is_queued(); });
   hides_job_ = find_visible(pool.jobs, example_job_, viewer) == nullptr;
-  least_bytes_ = UINT64_MAX;
-  for (const std::string& id : pool.jobs.live()) {
-    const pb::ModelPin& model = pool.jobs.at(id).row.model();
-    least_bytes_ = std::min(least_bytes_, eval::memory_for(model.parameters()));
-  }
 }
 
 std::string WhyIdle::of(const std::string& machine, const Nodes::Node& node) const {
@@ -125,26 +122,11 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
   if (const Status can = can_serve(node, pool_.jobs.at(id).row.model()); !can) {
     return "it cannot run " + job + ": it " + can.error().message;
   }
-  if (pool_.loans.has_released(id, machine) && is_too_small(node)) {
-    return "its " + format_bytes(node.hello.hardware().memory_bytes(), ByteUnits::kBinary) +
-           " of memory are not enough for " +
-           (live.size() == 1 ? "the job" : "any of the " + std::to_string(live.size()) + " jobs");
-  }
   if (pool_.loans.has_released(id, machine)) {
     return pool_.loans.is_unable(id, machine) ? "it could not load or run the model of " + job
                                               : job + " has no more work for it";
   }
-  if (pool_.view.contains(machine) && has_plain_answers(pool_, pool_.jobs.at(id).row)) {
-    return "storage nodes are lent last until all workers and coordinators are upgraded";
-  }
   return job + " needs no more machines";
-}
-
-// For every job. What a machine says of its memory is believed only once it was of no use.
-bool WhyIdle::is_too_small(const Nodes::Node& node) const {
-  if (node.hello.abilities().memory_bytes() > 0) return false;  // can_serve() has checked it.
-  const uint64_t has = node.hello.hardware().memory_bytes();
-  return has > 0 && has < least_bytes_;
 }
 
 std::string state_of(const Situation& pool, const std::string& machine, const Nodes::Node& node,
@@ -165,9 +147,11 @@ std::string state_of(const Situation& pool, const std::string& machine, const No
 std::set<std::string> machines_named(const Situation& pool, const std::string& prefix) {
   std::set<std::string> machines;
   for (std::string& machine : pool.standings.named(prefix)) machines.insert(std::move(machine));
-  for (const auto& [machine, node] : pool.nodes.all()) {
+  const auto add = [&](const std::string& machine) {
     if (!prefix.empty() && machine.starts_with(prefix)) machines.insert(machine);
-  }
+  };
+  for (const auto& [machine, node] : pool.nodes.all()) add(machine);
+  for (const auto& [machine, refused] : pool.nodes.refused()) add(machine);
   return machines;
 }
 

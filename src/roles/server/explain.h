@@ -28,12 +28,10 @@ class WhyIdle {
  private:
   [[nodiscard]] std::string without_work(const std::string& machine, const Nodes::Node& node) const;
   [[nodiscard]] std::string why_not_lent(const std::string& machine, const Nodes::Node& node) const;
-  [[nodiscard]] bool is_too_small(const Nodes::Node& node) const;
 
   const Situation& pool_;
-  std::string example_job_;   // The first that is not queued.
-  bool hides_job_ = false;    // The viewer may not see the job that the reasons refer to.
-  uint64_t least_bytes_ = 0;  // That any of the jobs that go on takes; 0: not known of all.
+  std::string example_job_;  // The first that is not queued.
+  bool hides_job_ = false;   // The viewer may not see the job that the reasons refer to.
 };
 
 // Machines whose names begin so: connected, or known from before. None begins with nothing.

@@ -86,25 +86,21 @@ TEST(Explain, APrivateJobIsNotNamedInAnyWording) {
   EXPECT_TRUE(why(pool, Reasons(pool.ids), "m").starts_with("busy"));
 }
 
-TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
+TEST(Explain, AMachineThatHasTooLittleMemoryIsToldSo) {
   PoolForTest pool;
   pb::Hello hello;
   hello.set_role_flag(pb::ROLE_FLAG_AUTO);
-  hello.mutable_hardware()->set_memory_bytes(uint64_t{1} << 30);
+  hello.mutable_abilities()->set_memory_bytes(uint64_t{1} << 30);
+  wire::add_engine(kNativeEngine, *hello.mutable_abilities());
   pool.nodes.join(PoolForTest::kStart, "m", hello);
   pool.loans.join("m", true);
   const Reasons reasons(pool.ids);
-  const auto needs = [&](const std::string& job, uint64_t parameters) {
-    pool.commit(job, [&](pb::JobRow& row) { row.mutable_model()->set_parameters(parameters); });
+  const auto needs = [&](const std::string& job, uint64_t bytes) {
+    pool.commit(job, [&](pb::JobRow& row) { row.mutable_model()->set_bytes(bytes); });
     pool.want(job, 3, {"m"});
   };
-  needs("j1", 500'000'000);
-  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 1 GiB of memory are not enough for the job");
-  needs("j2", 800'000'000);
-  EXPECT_EQ(why(pool, reasons, "m"),
-            "idle; its 1 GiB of memory are not enough for any of the 2 jobs");
-  needs("j3", 1000);
-  EXPECT_EQ(why(pool, reasons, "m"), "idle; job j1 has no more work for it");
+  needs("j1", 2'000'000'000);
+  EXPECT_TRUE(why(pool, reasons, "m").starts_with("idle; it cannot run job j1: it needs 2."));
 }
 
 TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
@@ -113,7 +109,7 @@ TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
   hello.set_role_flag(pb::ROLE_FLAG_AUTO);
   hello.mutable_hardware()->set_memory_bytes(20'000'000'000);
   hello.mutable_abilities()->set_memory_bytes(20'000'000'000);
-  hello.mutable_abilities()->add_engines("native");
+  wire::add_engine(kNativeEngine, *hello.mutable_abilities());
   pool.nodes.join(PoolForTest::kStart, "m", hello);
   pool.loans.join("m", true);
   pool.commit("j1", [](pb::JobRow& row) {
@@ -134,8 +130,7 @@ TEST(Explain, WhatAMachineIsFor) {
   EXPECT_EQ(why(pool, reasons, "coord"), "coordinator");
   EXPECT_EQ(why(pool, reasons, "only"), "idle; it never computes (--role storage)");
   pool.commit("j");
-  EXPECT_EQ(why(pool, reasons, "store"),
-            "storage; storage nodes are lent last until all workers and coordinators are upgraded");
+  EXPECT_EQ(why(pool, reasons, "store"), "storage; job j needs no more machines");
   pool.loans.lend("store", "j");
   EXPECT_EQ(why(pool, reasons, "store"), "storage, lent to j");
 }

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "base/printable.h"
-#include "compat/pins.h"
 #include "eval/generation_kwargs.h"
 #include "eval/gguf_name.h"
 #include "eval/model_name.h"
@@ -169,15 +168,10 @@ pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   pin.set_text_tokens(wire::text_tokens_of(request));
   std::set<int> features(pin.features().begin(), pin.features().end());
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) features.insert(pb::FEATURE_GENERATION);
-  if (wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) features.insert(pb::FEATURE_ROLLING);
   if (wire::needs_long_generation(request)) features.insert(pb::FEATURE_LONG_GENERATION);
-  if (wire::is_packed(pin)) features.insert(pb::FEATURE_PACKED);  // Older nodes then refuse it.
   features.insert(request.features().begin(), request.features().end());
-  features.erase(pb::FEATURE_MANIFEST_SECTIONS);  // Engines do not read pages.
-  features.erase(pb::FEATURE_NO_TARGETS);
-  features.erase(pb::FEATURE_TARGET_KINDS);
+  std::erase_if(features, [](int feature) { return !pb::Feature_IsValid(feature); });
   pin.mutable_features()->Assign(features.begin(), features.end());
-  compat::mark_for_release_2(pin);
   return pin;
 }
 
@@ -192,10 +186,6 @@ Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin) 
 }
 
 Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin) {
-  if (!std::all_of(pin.features().begin(), pin.features().end(), pb::Feature_IsValid)) {
-    return fail(Code::kUnsupported,
-                "the job needs a feature that the server lacks; upgrade the server");
-  }
   pb::ModelOptions requested = request.options();
   // The look-up finds the file of a quantization such as ":Q4_K_M".
   if (requested.gguf_file().starts_with(':') && !pin.options().gguf_file().empty())
@@ -205,8 +195,7 @@ Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin
       requested_digest(requested) == requested_digest(pin.options())) {
     return {};
   }
-  return fail(Code::kUnsupported,
-              "the model was pinned without the requested --model_args; upgrade the coordinator");
+  return fail(Code::kUnsupported, "the model was pinned without the requested --model_args");
 }
 
 Status check_request(const pb::JobRequest& request) {

@@ -30,8 +30,8 @@ bool needs_look_up(const pb::JobRequest& request);
 Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin);
 // The pin of a request after that look-up. Of a directory, only the options come from `found`.
 Result<pb::ModelPin> pin_found(const pb::JobRequest& request, const pb::Pinned& found);
-// Whether the pin has the dtype and the options of the request. A coordinator of release 1 drops
-// them, which would change the scores without a warning.
+// Whether the pin has the dtype and the options of the request. Otherwise the scores would
+// differ without a warning.
 Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin);
 
 }  // namespace muster::roles::server

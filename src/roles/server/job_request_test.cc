@@ -2,13 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include "compat/pins.h"
-
 #include <cmath>
 #include <functional>
 #include <limits>
 
 #include "wire/model/capabilities.h"
+#include "wire/model/placement.h"
 
 namespace muster::roles::server {
 namespace {
@@ -178,9 +177,8 @@ TEST(JobRequest, TasksDecideTheLookUpAndTheEngine) {
   EXPECT_FALSE(needs_look_up(request));
   request.add_tasks("piqa");
   EXPECT_TRUE(needs_look_up(request));
-  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "");
   request.add_tasks("wikitext");
-  EXPECT_NE(pin_for_tasks(request).native_obstacle(), "");
+  EXPECT_FALSE(wire::generates(pin_for_tasks(request)));
   EXPECT_TRUE(check_generation(request, request.directory_pin()));
   request.add_tasks("gsm8k");
   EXPECT_FALSE(check_generation(request, request.directory_pin()));
@@ -188,17 +186,18 @@ TEST(JobRequest, TasksDecideTheLookUpAndTheEngine) {
   // The names of an upload's tasks mean nothing.
   request.set_manifest(std::string(32, 'm'));
   EXPECT_FALSE(needs_look_up(request));
-  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "");
+  EXPECT_FALSE(wire::generates(pin_for_tasks(request)));
   request.add_kinds(pb::REQUEST_KIND_GENERATE);
-  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), compat::kNotForRelease1);
+  EXPECT_TRUE(wire::generates(pin_for_tasks(request)));
 }
 
-TEST(JobRequest, SectionsOfAManifestAreRequiredOfTheCoordinatorButNotOfEngines) {
-  pb::JobRow row;
-  row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
-  *row.mutable_model() = pin_for_tasks(row.request());
-  EXPECT_TRUE(wire::needs_of(row).features.test(pb::FEATURE_MANIFEST_SECTIONS));
-  EXPECT_FALSE(wire::needs_of(row.model()).features.test(pb::FEATURE_MANIFEST_SECTIONS));
+TEST(JobRequest, APinDropsTheRetiredFeaturesThatAClientOfRelease9Sends) {
+  pb::JobRequest request;
+  for (const int feature : {120, 15, 910}) request.mutable_features()->Add(feature);
+  request.mutable_directory_pin()->mutable_features()->Add(8);
+  const pb::ModelPin pin = pin_for_tasks(request);
+  ASSERT_EQ(pin.features_size(), 1);
+  EXPECT_EQ(pin.features(0), pb::FEATURE_TOKEN_LISTS);
 }
 
 TEST(JobRequest, OnlyAPlainGgufFileMayBePacked) {

@@ -14,6 +14,7 @@
 #include "wire/model/capabilities.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/records/run_key.h"
+#include "wire/release.h"
 #include "wire/results/job_phase.h"
 #include "wire/results/job_progress.h"
 #include "wire/role_flag.h"
@@ -109,6 +110,18 @@ void describe_node(const Situation& pool, const Nodes::Node& node, pb::Machine& 
   if (!node.hello.abilities().engines().empty()) *out.mutable_abilities() = node.hello.abilities();
 }
 
+void describe_refusal(const Situation& pool, pb::Machine& out) {
+  const auto found = pool.nodes.refused().find(out.machine());
+  if (found == pool.nodes.refused().end()) return;
+  const pb::Hello& hello = found->second.hello;
+  out.set_is_refused(true);
+  out.clear_is_lost();
+  out.set_reason("refused: " + found->second.why);
+  out.set_version(hello.version());
+  out.set_owner(hello.owner());
+  out.mutable_hardware()->set_host(hello.hardware().host());
+}
+
 pb::Machine describe(const Situation& pool, const WhyIdle& why, const std::string& machine,
                      const wire::JobViewer& viewer) {
   pb::Machine out;
@@ -119,6 +132,7 @@ pb::Machine describe(const Situation& pool, const WhyIdle& why, const std::strin
   if (node != nullptr && node->usage && viewer.sees_all) *out.mutable_usage() = *node->usage;
   pool.standings.describe(out);
   pool.sightings.describe(out);
+  if (node == nullptr) describe_refusal(pool, out);
   if (out.has_hardware() && !viewer.sees_all) out.mutable_hardware()->clear_host();
   if (node == nullptr) return out;
   out.clear_last_seen_ms();  // Of one that leaves the row has it already.
@@ -156,6 +170,7 @@ std::vector<std::string_view> machines_to_list(const Situation& pool, const pb::
     if (machine > asked.after()) machines.push_back(machine);
   };
   for (const std::string_view machine : pool.sightings.lately(now_ms)) add(machine);
+  for (const auto& [machine, refused] : pool.nodes.refused()) add(machine);
   size_t excluded = 0;
   for (const std::string& machine : pool.standings.excluded()) {
     if (++excluded > kMostExcluded) break;
@@ -290,7 +305,7 @@ pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::J
   });
   if (after != nullptr) keep_page(found, *after, rows);
   pb::JobList list;
-  list.set_is_continued(after != nullptr);
+  wire::add_release_9_fields(list);
   Room room;
   for (const pb::JobRow* row : rows) {
     pb::JobRow shown = wire::row_for(viewer, wire::abridged(*row));

@@ -14,7 +14,6 @@
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/model/capabilities.h"
-#include "wire/model/model_needs.h"
 #include "wire/records/record_batch.h"
 #include "wire/results/unchecked_scores.h"
 #include "wire/route.h"
@@ -79,6 +78,8 @@ void Runs::assign(Instant now, Effects& effects) {
     }
     const std::string coordinator = next_coordinator(now, job);
     if (coordinator.empty()) {
+      if (parts_.jobs.set_reason(id, parts_.nodes.coordinator_wait()))
+        parts_.watchers.tell_progress(job.row, effects);
       parts_.notices.note_reason(now, start_.unix_ms(now), job.row, "no coordinator is connected");
       continue;
     }
@@ -89,7 +90,7 @@ void Runs::assign(Instant now, Effects& effects) {
 // After a start the one that had it gets time to come back.
 std::string Runs::next_coordinator(Instant now, const JobTable::Job& job) const {
   const std::string& before = job.tenure.before();
-  const Needs needs = needs_of(job.row);
+  const Needs needs = needs_of(job.row.request());
   if (!start_.in_grace(now) || before.empty()) {
     return least_busy(parts_.nodes, parts_.standings, parts_.jobs, needs);
   }
@@ -118,7 +119,6 @@ void Runs::say_again(Instant now, const JobTable::Job& job, Effects& effects) {
     *envelope.mutable_assign()->mutable_row() = job.row;
     envelope.mutable_assign()->mutable_row()->clear_partial();
     envelope.mutable_assign()->mutable_row()->clear_unchecked();
-    *envelope.mutable_assign()->mutable_capabilities() = own_capabilities();
     envelope.mutable_assign()->set_run_secret(wire::run_secret(pool_secret_, run_key(job.row)));
     envelope.mutable_assign()->set_revision(parts_.nodes.next_revision());
     effects.send.push_back({std::move(envelope)});
@@ -167,7 +167,6 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_frozen_committed()->mutable_key() = commit.key();
   answer.mutable_frozen_committed()->set_digest(commit.digest());
-  answer.mutable_frozen_committed()->set_large_prompts(commit.large_prompts());
   if (job->row.frozen_digest() == commit.digest() && job->row.manifest() == commit.manifest()) {
     effects.send.push_back({std::move(answer)});
     return;
@@ -175,10 +174,6 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   pb::JobRow row = job->row;
   row.set_frozen_digest(commit.digest());
   row.set_manifest(commit.manifest());
-  if (commit.has_sections() && !wire::needs_of(row).features[pb::FEATURE_MANIFEST_SECTIONS]) {
-    row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
-  }
-  if (commit.large_prompts()) add_need(pb::FEATURE_LARGE_PROMPTS, *row.mutable_model());
   if (!wire::route_of(row.request()).takes_appends())
     row.set_total_items(std::max<int64_t>(commit.items(), 0));
   const auto items = static_cast<uint64_t>(row.total_items());
@@ -242,8 +237,11 @@ void Runs::on_commit_scores(const std::string& from, const pb::CommitScores& com
 
 void Runs::on_progress(Instant now, const std::string& from, const pb::JobProgress& reported,
                        Effects& effects) {
-  const pb::JobProgress progress = with_disk_problem(reported, items_.failure(reported.key().job()),
-                                                     parts_.nodes, parts_.view.view());
+  pb::JobProgress progress = with_disk_problem(reported, items_.failure(reported.key().job()),
+                                               parts_.nodes, parts_.view.view());
+  // The coordinator does not learn of refused machines.
+  if (std::string why = parts_.nodes.why_no_worker(); !why.empty() && !progress.reason().empty())
+    progress.set_reason(std::move(why));
   const JobTable::Job* job = parts_.jobs.current(progress.key(), from);
   if (job == nullptr) return;
   const pb::JobRow& row = job->row;
@@ -309,7 +307,7 @@ void Runs::on_silent_store(Instant now, const std::string& from, const pb::Silen
   if (store == nullptr || now - store->heard > kHeartbeatEvery + seconds(1)) return;
   if (parts_.view.has_just_come(now, silent.machine())) return;
   // Nothing excuses a false record.
-  const bool is_late = cause_of(silent.cause(), silent.what()) == Cause::kStoreIsLate;
+  const bool is_late = to_cause(silent.cause()) == Cause::kStoreIsLate;
   if (is_late && parts_.view.is_handing_over(now, silent.machine())) return;
   if (!parts_.standings.store(silent.machine()).is_out(now)) {
     note_event(now, job->row, silent.machine(), "as a storage node it " + silent.what(), effects);

@@ -79,6 +79,7 @@ Effects Server::step(Instant now, const Event& event) {
   Effects effects;
   if (!std::exchange(has_stepped_, true)) runs_.note_restart(now, options_.outage, effects);
   const bool was_in_grace = std::exchange(in_grace_, start_.in_grace(now));
+  nodes_.forget_refused(now);
   if (was_in_grace != in_grace_ || may_change_lending(event)) loans_.note_change();
   std::visit(
       overloaded{[&](const Received& received) { on_message(now, received.envelope, effects); },
@@ -353,9 +354,13 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
                  {.machine = machine});
     return send_away(now, machine, may.error(), effects);
   }
-  const Status fits = may_work_together(joined.hello, options_.release);
   const bool known_flag = flag > pb::ROLE_FLAG_UNSPECIFIED && flag <= pb::ROLE_FLAG_COORDINATOR;
   const bool coordinates = flag == pb::ROLE_FLAG_COORDINATOR;
+  const uint32_t oldest =
+      coordinates ? wire::kRelease : std::max(wire::kRelease - 1, options_.min_release);
+  // The first release sends no number.
+  const Status fits =
+      wire::check_release(std::max(joined.hello.release(), 1u), oldest, wire::kRelease);
   const bool is_certified = joined.holder.role() == pb::POOL_ROLE_COORDINATOR;
   // Whoever was here as a worker is new all the same. Asked before it is admitted.
   const bool comes_back = start_.in_grace(now) && coordinators_.knows(machine);
@@ -366,7 +371,8 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
       : is_certified ? coordinators_.admit(machine, nodes_.coordinators(), effects)
                      : coordinators_.refuse(machine, effects);
   if (!why.empty()) {
-    effects.warn("machine " + short_id(machine) + " is refused: " + why, {.machine = machine});
+    if (fits || nodes_.refuse(now, machine, joined.hello, why))
+      effects.warn("machine " + short_id(machine) + " is refused: " + why, {.machine = machine});
     return effects.send.push_back({dismissal(machine, why)});
   }
   if (nodes_.contains(machine)) on_left(now, machine, "it connected again", effects);
@@ -404,7 +410,6 @@ void Server::on_left(Instant now, const std::string& machine, const std::string&
                  {.machine = machine});
     view_.note_gone(machine, node->heard);
   }
-  copies_.on_left(machine);
   if (const std::string id = loans_.leave(now, machine); !id.empty()) {
     reasons_.note_event(jobs_.at(id).row, machine, "lost while working: " + why,
                         start_.unix_ms(now), effects);

@@ -7,10 +7,10 @@
 
 #include "base/time.h"
 #include "roles/server/limits.h"
-#include "roles/server/release_check.h"
 #include "roles/server/state/kept_runs.h"
 #include "roles/server/state/local_token.h"
 #include "wire/pb.h"
+#include "wire/release.h"
 
 namespace muster::roles::server {
 
@@ -18,7 +18,8 @@ constexpr Duration kRetain = seconds(30 * 24 * 3600);
 
 struct ServerOptions {
   uint32_t storage_nodes = 2;  // Members wanted in the storage view.
-  Release release;
+  std::string version;
+  uint32_t min_release = 0;       // Of workers. It can only raise the limit of wire/release.h.
   uint32_t quarantine_after = 3;  // Strikes; 0: never.
   int64_t started_at_ms = 0;      // Unix time.
   Duration retain = kRetain;      // For which records of a run are kept when it is over.

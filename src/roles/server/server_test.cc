@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "wire/model/capabilities.h"
 #include "wire/pool_role.h"
 #include "wire/runs/run_lists.h"
 
@@ -67,6 +68,8 @@ TEST(ServerTest, WhoIsThereAndNotKnownIsToConnectAgain) {
 NodeJoined joined(const std::string& machine, pb::RoleFlag flag = pb::ROLE_FLAG_AUTO) {
   pb::Hello hello;
   hello.set_role_flag(flag);
+  hello.set_release(kRelease);
+  wire::add_engine(kNativeEngine, *hello.mutable_abilities());
   return {machine, hello, {}};
 }
 
@@ -140,8 +143,7 @@ TEST(ServerTest, WhoWasToldToLeaveIsNotMissedAfterAStart) {
         Case{"an operator drained it", false, true, false}}) {
     Written written;
     Server first({.started_at_ms = 2000}, {}, kStart);
-    pb::Hello hello;
-    hello.set_role_flag(pb::ROLE_FLAG_AUTO);
+    const pb::Hello hello = joined("a").hello;
     written.step(first, kStart, NodeJoined{"a", hello, make_holder(pb::POOL_ROLE_WORKER, "Ada")});
     pb::Envelope beat = envelope_to_server();
     *beat.mutable_from() = address(pb::ROLE_UNSPECIFIED, "a");
@@ -236,12 +238,12 @@ TEST(ServerTest, AClockThatLeapsAheadEndsNoRetention) {
   EXPECT_EQ(kept, 1);
 }
 
-// The states that a storage node, an idle worker and a storage node of an older release are sent
-// when a job ends, in a pool with so many queued and so many kept runs.
+// The states that a storage node, an idle worker and a storage node that has lost its lists are
+// sent when a job ends, in a pool with so many queued and so many kept runs.
 std::map<std::string, pb::PoolState> states_after_an_end(int runs) {
   ServerState state;
   state.view.set_number(1);
-  for (const char* machine : {"store", "older"}) state.view.add_members()->set_machine(machine);
+  for (const char* machine : {"store", "lost"}) state.view.add_members()->set_machine(machine);
   for (int i = 0; i < runs; ++i) {
     pb::JobRow& row = state.live.emplace_back();
     row.set_job("j" + std::to_string(i));
@@ -272,12 +274,12 @@ std::map<std::string, pb::PoolState> states_after_an_end(int runs) {
         }
         pb::Envelope seen = wire::pool_state_seen(whole.revision());
         *seen.mutable_from() = address(pb::ROLE_WORKER, machine);
-        seen.mutable_pool_state_seen()->set_takes_changes(machine != "older");
+        seen.mutable_pool_state_seen()->set_takes_changes(machine != "lost");
         events.emplace_back(Received{seen});
       }
     }
   };
-  for (const char* machine : {"store", "idle", "older"}) step(joined(machine));
+  for (const char* machine : {"store", "idle", "lost"}) step(joined(machine));
   states.clear();
   pb::Envelope call = envelope_to_server();
   *call.mutable_from() = address(pb::ROLE_CLIENT, "boss");
@@ -295,9 +297,9 @@ TEST(ServerTest, WhatANodeIsSentDoesNotGrowWithTheQueueOrTheKeptRuns) {
   EXPECT_EQ(old.at("store").kept(0).job(), "j0");
   ASSERT_EQ(old.at("idle").gone_size(), 1);
   EXPECT_EQ(old.at("idle").gone(0), "j0");
-  EXPECT_EQ(old.at("older").changes_since(), 0u);
-  EXPECT_EQ(old.at("older").live_size(), 199);
-  EXPECT_EQ(old.at("older").kept_size(), 201);
+  EXPECT_EQ(old.at("lost").changes_since(), 0u);
+  EXPECT_EQ(old.at("lost").live_size(), 199);
+  EXPECT_EQ(old.at("lost").kept_size(), 201);
 }
 
 // A rack's switch ends: what its job's coordinator is told costs a look at every node.

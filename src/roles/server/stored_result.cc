@@ -30,8 +30,7 @@ bool can_correct_scores(const Situation& pool, const pb::JobRow& run) {
   if (route.scored_by != wire::ScoredBy::kPool && route.scored_by != wire::ScoredBy::kLmEval)
     return false;
   if (std::ranges::none_of(run.result().tasks(), wire::has_outdated_metrics)) return false;
-  wire::Needs needs = wire::needs_of(run);
-  needs.features.set(pb::FEATURE_TARGET_KINDS);
+  const wire::Needs needs = wire::needs_of(run.request());
   const auto can_score = [&](const std::string& machine) {
     return wire::supports(pool.nodes.find(machine)->hello.capabilities(), needs);
   };

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "roles/server/state/pool_for_test.h"
-#include "wire/release.h"
 #include "wire/results/grades.h"
 
 namespace muster::roles::server {
@@ -40,9 +39,7 @@ TEST(StoredResultTest, OutdatedMetricsAreComputedAgainOnceThePoolCan) {
   task.set_output_type("generate_until");
   task.add_metrics()->set_name("exact_match");
   pool.join("worker");
-  pool.join("older", pb::ROLE_FLAG_COORDINATOR);
   EXPECT_TRUE(is_sufficient()) << "no coordinator could score it";
-  pool.release = wire::kRelease;
   pool.join("coordinator", pb::ROLE_FLAG_COORDINATOR);
   EXPECT_FALSE(is_sufficient());
   task.set_metrics_edition(wire::kMetricsEdition);

@@ -35,8 +35,6 @@ void Submissions::ask_again(const std::string& coordinator, Effects& effects) {
 void Submissions::ask(uint64_t call, const LookUp& look_up, Effects& effects) {
   pb::Envelope ask = envelope_to(address(pb::ROLE_COORDINATOR, look_up.coordinator));
   ask.mutable_pin_model()->set_call(call);
-  ask.mutable_pin_model()->set_takes_wide_jobs(true);
-  ask.mutable_pin_model()->set_model(look_up.submission.submit.request().model());
   *ask.mutable_pin_model()->mutable_request() = look_up.submission.submit.request();
   effects.send.push_back({std::move(ask)});
 }

@@ -36,7 +36,7 @@ class SubmissionsTest : public testing::Test {
 TEST_F(SubmissionsTest, AreAnsweredByWhoWasAskedAndOnce) {
   submissions_.look_up(kStart, "coord", of("c1", "ORG/OTHER"), effects_);
   ASSERT_EQ(effects_.send.size(), 1u);
-  EXPECT_EQ(effects_.send[0].envelope.pin_model().model(), "ORG/OTHER");
+  EXPECT_EQ(effects_.send[0].envelope.pin_model().request().model(), "ORG/OTHER");
   EXPECT_EQ(said(effects_), Said{"coord:5"});
   EXPECT_FALSE(submissions_.take_pinned("another", kFirst));
   EXPECT_FALSE(submissions_.take_pinned("coord", kFirst - 1)) << "asked by a server before";

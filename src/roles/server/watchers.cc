@@ -48,13 +48,12 @@ pb::Envelope Watchers::update_for(const std::string& client, Watcher& watcher,
                                   const pb::JobRow& row, const std::optional<pb::JobRow>& change) {
   pb::Envelope envelope = to_client(client);
   pb::JobUpdate& update = *envelope.mutable_job_update();
-  if (change && watcher.takes_changes && watcher.has_row) {
+  if (change && watcher.has_row) {
     *update.mutable_row() = wire::row_for(watcher.viewer, *change);
     update.mutable_row()->clear_request();
     update.set_is_change(true);
   } else {
-    const bool is_whole = watcher.takes_changes || wire::is_over(row.state());
-    *update.mutable_row() = wire::row_for(watcher.viewer, is_whole ? row : wire::abridged(row));
+    *update.mutable_row() = wire::row_for(watcher.viewer, row);
   }
   watcher.has_row = true;
   return envelope;
@@ -100,7 +99,7 @@ void Watchers::tell_committed(const pb::JobRow& row, const pb::ItemChunk& chunk,
   if (found == by_job_.end()) return;
   const std::optional change = wire::without_tasks(row);
   for (auto& [client, watcher] : found->second.clients) {
-    if (!watcher.takes_changes || !wire::is_owner(watcher.viewer, row)) continue;
+    if (!wire::is_owner(watcher.viewer, row)) continue;
     pb::Envelope update = update_for(client, watcher, row, change);
     for (int i = 0; i < chunk.results_size(); ++i)
       update.mutable_job_update()->add_committed_items(chunk.first() + static_cast<uint32_t>(i));

@@ -21,10 +21,10 @@ class Watchers {
   // applies once to the owner and operators, and once to all others.
   static constexpr size_t kMaxOfWideJob = 32;
   [[nodiscard]] bool has_room_at(const pb::JobRow& row, const wire::JobViewer& viewer) const;
-  // `token` is the id of the client's token. `takes_changes` is as in pb::Watch.
+  // `token` is the id of the client's token.
   void add(const std::string& job, const std::string& client, const std::string& token = "",
-           const wire::JobViewer& viewer = {}, bool takes_changes = false) {
-    by_job_[job].clients.emplace(client, Watcher{token, viewer, takes_changes});
+           const wire::JobViewer& viewer = {}) {
+    by_job_[job].clients.emplace(client, Watcher{token, viewer});
   }
   // Sends the first update to a watcher that was added.
   void send_first(const pb::JobRow& row, const std::string& client, Effects& effects);
@@ -48,7 +48,7 @@ class Watchers {
   struct Watcher {
     std::string token;
     wire::JobViewer viewer;
-    bool takes_changes = false, has_row = false;
+    bool has_row = false;
   };
   struct Watched {
     std::map<std::string, Watcher> clients;

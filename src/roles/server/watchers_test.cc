@@ -56,7 +56,7 @@ TEST(Watchers, SmallChangesAddUpToTheRow) {
     EXPECT_EQ(seen.DebugString(), row.DebugString());
     return update.ByteSizeLong();
   };
-  watchers.add("j", "a", "", {}, true);
+  watchers.add("j", "a");
   watchers.send_first(row, "a", effects);
   EXPECT_GT(sent_bytes(), 3000U);
   row.set_settled_items(5);
@@ -73,18 +73,6 @@ TEST(Watchers, SmallChangesAddUpToTheRow) {
   scores.RemoveLast();
   watchers.tell(row, "", effects);
   EXPECT_GT(sent_bytes(), 3000U);
-}
-
-TEST(Watchers, AnOlderClientGetsAllTasksOnlyAtTheEnd) {
-  pb::JobRow row = running_row(300);
-  Watchers watchers;
-  Effects effects;
-  watchers.add("j", "a");
-  watchers.tell_progress(row, effects);
-  row.set_state(pb::JOB_STATE_DONE);
-  watchers.tell(row, "", effects);
-  EXPECT_EQ(effects.send[0].envelope.job_update().row().request().tasks(8), "and 292 more");
-  EXPECT_EQ(effects.send[1].envelope.job_update().row().request().tasks_size(), 300);
 }
 
 TEST(Watchers, StrangersCannotTakeAllPlacesAtAWideJob) {

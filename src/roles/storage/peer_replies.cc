@@ -18,7 +18,6 @@ std::optional<pb::Feed> PeerReplies::on_records(const RecordsRead& read) {
   std::optional<Read> done = std::exchange(reading_, std::nullopt);
   const auto* asked = done ? std::get_if<ReadRecords>(&done->command) : nullptr;
   if (asked == nullptr || !read.feed) return std::nullopt;
-  // 0 is from a reader before release 7, which takes a record of any size.
   const uint32_t max_bytes = asked->request.max_bytes();
   const bool has_room = max_bytes == 0 || read.feed->next_bytes() <= max_bytes;
   if (FeedReader::is_too_small(*read.feed) && has_room && done->record_bytes == 0) {

@@ -32,8 +32,7 @@ bool Retention::settle(const Stored& stored) {
   return true;
 }
 
-// An older server never sends the list. The message has the number 0, so it cannot replace a
-// problem that DiskHealth has reported.
+// The message has the number 0, so it cannot replace a problem that DiskHealth has reported.
 void Retention::ask_for_list(Instant now, const pb::PoolState& state, Effects& effects) {
   if (on_disk_.empty() || !state.has_lists_kept() || state.lists_kept()) return;
   if (!asking_.begin(now, effects)) return;

@@ -64,7 +64,7 @@ TEST_F(FormerStoreTest, DeletesWhatIsNoLongerKeptAndThenStopsAsking) {
   EXPECT_FALSE(asks(tell(false)));
 }
 
-TEST_F(FormerStoreTest, AnOlderServerOrAnotherPoolDeletesNothing) {
+TEST_F(FormerStoreTest, AStateWithoutTheListOrAnotherPoolDeletesNothing) {
   for (const Effects& effects :
        {tell(std::nullopt), tell(false, {}, "other"), tell(true, {}, "other")}) {
     EXPECT_FALSE(asks(effects));

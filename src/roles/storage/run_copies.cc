@@ -39,13 +39,9 @@ void RunCopies::activate() {
 
 // Many runs are small, so a run's first request is, too. Four requests keep the link busy.
 size_t RunCopies::request_bytes(const FeedReader& feed) const {
-  if (sends_whole_batches_) return kMaxPutBytes;
   const size_t shares = feed.next_bytes() == 0 ? kMaxActive : std::min<size_t>(4, active_.size());
   return std::max({window_.bytes() / shares, feed.next_bytes(), FeedReader::kProbeBytes});
 }
-
-// An older source answers a probe with the whole batch again.
-Duration RunCopies::probe_wait() const { return sends_whole_batches_ ? kSilence : kRepeatEvery; }
 
 void RunCopies::ask_due(Instant now, const std::string& source, uint64_t view, Effects& effects) {
   activate();
@@ -58,14 +54,14 @@ void RunCopies::ask_due(Instant now, const std::string& source, uint64_t view, E
     const size_t room = is_full ? 0 : window_.bytes() - std::min(in_flight, window_.bytes());
     const size_t bytes = std::min(request_bytes(copy.feed), is_new ? SIZE_MAX : own + room);
     // A record that is larger than the window would otherwise leave most of the window unused.
-    const size_t needed = sends_whole_batches_ ? bytes : std::min(bytes, window_.bytes() / 2);
+    const size_t needed = std::min(bytes, window_.bytes() / 2);
     is_full |= is_new && in_flight > 0 && in_flight + needed > window_.bytes();
     if (is_new && is_full) continue;
     pb::Subscribe* request = copy.feed.ask(now, source, copy.run.key, bytes, window_, effects);
     if (request == nullptr) continue;
     request->set_copying(true);
     request->set_view(view);
-    copy.feed.wait(now + probe_wait());
+    copy.feed.wait(now + kRepeatEvery);
     in_flight += copy.feed.in_flight() - own;
   }
 }
@@ -92,8 +88,7 @@ size_t RunCopies::take(Instant now, const pb::Feed& feed, const std::vector<Stor
     if (copy->received.insert(name).second) new_bytes += record.bytes.size();
   }
   if (new_bytes > 0) {
-    sends_whole_batches_ = feed.max_bytes() == 0;
-    for (Copy& other : active_) other.feed.wait(now + probe_wait());
+    for (Copy& other : active_) other.feed.wait(now + kRepeatEvery);
   }
   // Asked for again: a copy with holes is no copy. But what its source never had right is not to be
   // had from it.

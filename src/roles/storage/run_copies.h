@@ -67,14 +67,12 @@ class RunCopies {
   void put_live_first();
   void activate();
   [[nodiscard]] size_t request_bytes(const FeedReader& feed) const;
-  [[nodiscard]] Duration probe_wait() const;
 
   uint64_t since_;
   std::deque<Run> waiting_;
   std::vector<Copy> active_;
   std::vector<Run> done_;
   LinkWindow window_{FeedReader::kMaxBytes};
-  bool sends_whole_batches_ = false;  // The source is older than release 7.
 };
 
 }  // namespace muster::roles::storage

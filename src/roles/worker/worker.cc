@@ -195,9 +195,9 @@ void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
 // The server has not known this machine on this line: what it works for goes on unless it says no.
 void Worker::say_holding(Effects& effects) const {
   pb::Envelope say = envelope_to_server();
-  say.mutable_holding()->set_keeps_weights(true);
-  for (const auto& [id, copy] : shared_) say.mutable_holding()->add_weights(id);
-  if (job_) *say.mutable_holding()->mutable_key() = *job_;
+  pb::Holding& holding = *say.mutable_holding();
+  for (const auto& [id, copy] : shared_) holding.add_weights(id);
+  if (job_) *holding.mutable_key() = *job_;
   effects.send.push_back({std::move(say)});
 }
 
@@ -276,7 +276,6 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
     effects.note("lent to job " + short_id(state.lent().job()), {.job = state.lent().job()});
   }
   job_ = state.lent();
-  joins_progress_ = false;
 }
 
 void Worker::on_prepare(const pb::Prepare& prepare, Effects& effects) {
@@ -304,11 +303,9 @@ void Worker::answer_prepare(Effects& effects) {
     answer.mutable_ready()->set_note(note_);
     answer.mutable_ready()->set_fallback(fallback_);
     if (engines_ > 1) answer.mutable_ready()->set_engines(engines_);
-    if (capacity_.texts() > 0) *answer.mutable_ready()->mutable_capacity() = capacity_;
+    *answer.mutable_ready()->mutable_capacity() = capacity_;
     for (const auto& [id, lease] : leases_) {
-      pb::Ready& ready = *answer.mutable_ready();
-      const bool has_room = static_cast<size_t>(ready.leases_size()) < kMaxLeasesOfOlderWorker;
-      pb::HeldLease* held = has_room ? ready.add_leases() : ready.add_more_leases();
+      pb::HeldLease* held = answer.mutable_ready()->add_leases();
       *held->mutable_terms() = lease.terms;
       for (const auto& [item_id, item] : lease.items) held->add_items(item.item());
       for (uint32_t item : lease.unacknowledged) held->add_items(item);
@@ -395,7 +392,6 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
     lease.images = std::make_shared<const decltype(files)>(std::move(files));
   }
   lease.is_urgent = grant.is_urgent();
-  joins_progress_ = grant.reads_more_leases();
   leases_.emplace(id, std::move(lease));
   queued_.push_back(id);
 }
@@ -506,19 +502,15 @@ void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
 }
 
 void Worker::send_progress(Instant now, const std::vector<LeaseId>& ids, Effects& effects) const {
-  const uint32_t slow_rate = outbox_.backlog(now).value_or(Backlog()).slow_rate();
-  for (size_t i = 0; i < ids.size(); ++i) {
-    if (i > 0 && joins_progress_) {
-      *effects.send.back().envelope.mutable_progress()->add_more_leases() = to_message(ids[i]);
-      continue;
-    }
-    pb::Envelope say = to_coordinator();
-    *say.mutable_progress()->mutable_key() = *job_;
-    *say.mutable_progress()->mutable_lease() = to_message(ids[i]);
-    say.mutable_progress()->set_slow_link_bytes_per_s(slow_rate);
-    if (capacity_.texts() > 0) *say.mutable_progress()->mutable_load() = load_;
-    effects.send.push_back({std::move(say)});
-  }
+  if (ids.empty()) return;
+  pb::Envelope say = to_coordinator();
+  pb::Progress& progress = *say.mutable_progress();
+  *progress.mutable_key() = *job_;
+  *progress.mutable_lease() = to_message(ids.front());
+  for (size_t i = 1; i < ids.size(); ++i) *progress.add_more_leases() = to_message(ids[i]);
+  progress.set_slow_link_bytes_per_s(outbox_.backlog(now).value_or(Backlog()).slow_rate());
+  *progress.mutable_load() = load_;
+  effects.send.push_back({std::move(say)});
 }
 
 // A fast engine's answers queue for the storage nodes. Their leases progress while that queue does.

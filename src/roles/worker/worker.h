@@ -156,7 +156,6 @@ class Worker final : public Role {
   std::deque<LeaseId> queued_, in_engine_;
   std::map<uint64_t, LeaseId> lease_of_item_;  // Of the items in the engine.
   uint64_t next_item_id_ = 1;
-  bool joins_progress_ = false;   // As in pb::Grant.reads_more_leases, of this epoch's coordinator.
   std::set<LeaseId> progressed_;  // Since the last report.
   Instant progress_due_{}, put_due_{};
 

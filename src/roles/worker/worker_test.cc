@@ -90,7 +90,6 @@ class WorkerTest : public testing::Test {
     pb::Grant& grant = *envelope.mutable_grant();
     *grant.mutable_key() = key(4);
     *grant.mutable_lease() = to_message(LeaseId{4, lease});
-    grant.set_reads_more_leases(true);
     for (uint32_t i = 0; i < count; ++i) {
       grant.add_items()->set_item(item + i);
       grant.mutable_items()->rbegin()->add_requests()->set_kind(pb::REQUEST_KIND_GENERATE);
@@ -173,7 +172,9 @@ TEST_F(WorkerTest, FeedsEveryCardAndRenewsEachLeaseThatProgresses) {
   for (uint32_t lease = 1; lease <= 4; ++lease)
     ids.push_back(handed_over(grant(lease, lease)).at(0));
   for (const uint64_t id : {ids[0], ids[1], ids[2]}) (void)worker.step(Instant(), Scoring{id});
-  EXPECT_EQ(worker.step(Instant() + seconds(1), Scoring{ids[0]}).send.size(), 3u);
+  const Effects renewed = worker.step(Instant() + seconds(1), Scoring{ids[0]});
+  ASSERT_EQ(renewed.send.size(), 1u);
+  EXPECT_EQ(renewed.send[0].envelope.progress().more_leases_size(), 2);
 
   const Effects failed =
       worker.step(Instant(), ModelLoaded{"commit", fail(Code::kFailed, "lost", Cause::kGpuFault)});
@@ -198,8 +199,7 @@ TEST_F(WorkerTest, RunsManyLeasesOfTextsAndRenewsThemInOneMessage) {
   EXPECT_EQ(renewed.send[0].envelope.progress().more_leases_size(), 98) << "the first was renewed";
   EXPECT_EQ(renewed.send[0].envelope.progress().load().running_texts(), 100u);
   const pb::Ready ready = prepare("coordinator", 4).send.at(0).envelope.ready();
-  EXPECT_EQ(ready.leases_size(), 64) << "an older server refuses more";
-  EXPECT_EQ(ready.more_leases_size(), 36);
+  EXPECT_EQ(ready.leases_size(), 100);
 }
 
 TEST_F(WorkerTest, WithdrawsSingleTextsOfALease) {
@@ -314,7 +314,7 @@ TEST_F(WorkerTest, ReportsALinkForWhichItsAnswersKeepWaiting) {
   EXPECT_LE(rate, record.ByteSizeLong() / 5);
 }
 
-TEST_F(WorkerTest, FastAnswersShareAPutAndTheLastOneIsNotDelayed) {
+TEST_F(WorkerTest, FastAnswersShareARecordAndTheLastOneIsNotDelayed) {
   const auto records_put = [](const Effects& effects) {
     int records = 0;
     for (const Send& send : effects.send) records += send.envelope.put().records_size();
@@ -331,9 +331,9 @@ TEST_F(WorkerTest, FastAnswersShareAPutAndTheLastOneIsNotDelayed) {
   EXPECT_EQ(records_put(held), 0);
   const Instant due = Instant() + milliseconds(100);
   EXPECT_EQ(held.wake_at, due);
-  EXPECT_EQ(records_put(worker.step(due, Tick{})), 2);
+  EXPECT_EQ(records_put(worker.step(due, Tick{})), 1);
   EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[3], Scores{}})), 0);
-  EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[4], Scores{}})), 2);
+  EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[4], Scores{}})), 1);
 }
 
 TEST_F(WorkerTest, StoresEachUrgentAnswerAtOnce) {

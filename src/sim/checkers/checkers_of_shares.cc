@@ -36,12 +36,11 @@ class MachinesAreShared final : public Checker {
     std::string coordinator;
     std::set<std::string> has, released;
     std::map<std::string, Instant> promised;  // To others, of what it has.
-    size_t barred = 0;  // Of those: storage nodes that could read its answers.
     size_t wants = 0;
     size_t open_group = 0;  // Of an open job: the machines that one reply needs.
   };
   struct Side {  // A researcher.
-    size_t has = 0, promised = 0, barred = 0, lacks = 0;
+    size_t has = 0, promised = 0, lacks = 0;
     std::vector<const Share*> jobs;
   };
 
@@ -69,11 +68,6 @@ class MachinesAreShared final : public Checker {
       promised[machine] = before == share.promised.end() ? world_.now() : before->second;
     }
     share.promised = std::move(promised);
-    share.barred = 0;
-    for (const pb::Loan& loan : lend.loans()) {
-      const bool retires = share.promised.contains(loan.machine());
-      if (retires && loan.reads_answers() && is_store(loan.machine())) ++share.barred;
-    }
   }
   void note(const pb::WantWorkers& want, const std::string& coordinator) {
     Share& share = shares_[wire::run_key(want.key())];
@@ -88,7 +82,6 @@ class MachinesAreShared final : public Checker {
       Side& side = sides[world_.node("server").database.rows.at(run.job).researcher()];
       side.has += share.has.size();
       side.promised += share.promised.size();
-      side.barred += share.barred;
       side.jobs.push_back(&share);
     }
     for (auto& [researcher, side] : sides) {
@@ -121,12 +114,12 @@ class MachinesAreShared final : public Checker {
     }
     return false;
   }
-  // What one of the two researchers gives back goes to the other, unless it retires for storage:
-  // it is barred, or replaces a missing storage node. Such a machine counts for its present holder.
-  // Once it is given back, the shares must be even without it.
+  // What one of the two researchers gives back goes to the other, unless it replaces a missing
+  // storage node. Such a machine counts for its present holder. Once it is given back, the shares
+  // must be even without it.
   [[nodiscard]] bool is_unfair(const Side& rich, const Side& poor) const {
-    const size_t to_store = poor.promised > poor.barred && members().size() < 2 ? 1 : 0;
-    const size_t to_rich = poor.promised - poor.barred - to_store;
+    const size_t to_store = poor.promised > 0 && members().size() < 2 ? 1 : 0;
+    const size_t to_rich = poor.promised - to_store;
     const size_t of_rich = rich.has - rich.promised + to_rich,
                  of_poor = poor.has - to_rich + rich.promised;
     return of_rich >= of_poor + 2 && poor.lacks > rich.promised && has_for(rich, poor);

@@ -95,7 +95,10 @@ void UnaskedAnswers::answer_again() {
   std::vector<pb::SignedRecord> records;
   for (size_t n = 0; n < kRecordsAtOnce; ++n) {
     record.mutable_answer()->mutable_responses(0)->set_margin(static_cast<double>(n));
-    records.push_back(sign_answer(record, *node_.keys));
+    // Storage nodes can read every second one.
+    records.push_back(n % 2 == grant.lease().number() / 2 % 2
+                          ? wire::sign_record(record, *node_.keys)
+                          : sign_answer(record, *node_.keys));
   }
   voice_.put(pb::ROLE_WORKER, records);
 }

@@ -286,7 +286,6 @@ void Forger::ask_server_for(const pb::JobKey& key) {
   *progress.mutable_job_progress()->mutable_key() = key;
   progress.mutable_job_progress()->set_settled(1'000'000);
   *holding.mutable_holding()->mutable_key() = key;
-  holding.mutable_holding()->set_keeps_weights(true);
   for (pb::Envelope* envelope : {&want, &frozen, &numeric, &progress, &holding})
     voice_.say_to_server(std::move(*envelope));
 }

@@ -149,8 +149,7 @@ class World {
   Lines lines{*this};
   // The items of a job; by default those of the real tasks.
   std::function<Result<std::shared_ptr<const roles::FrozenTasks>>(const pb::JobRequest&)> freeze;
-  roles::server::ServerOptions server_options{.release = {"test", wire::kRelease},
-                                              .pool_secret = kPoolSecret};
+  roles::server::ServerOptions server_options{.version = "test", .pool_secret = kPoolSecret};
   Duration freezing{};              // Building a job's requests takes up to so much.
   roles::ReusableAnswers reusable;  // What every job finds from earlier ones.
   StandInPages pages;

@@ -9,6 +9,7 @@
 #include "results/results_file.h"
 #include "web/accounts_stage_for_test.h"
 #include "web/pages/pages.h"
+#include "wire/model/capabilities.h"
 
 namespace muster::web {
 namespace {
@@ -127,14 +128,15 @@ class SmallMachinesTest : public AccountsStage {
  protected:
   void SetUp() override {
     for (pb::Machine& machine : *pool_.mutable_machines()) {
-      machine.mutable_hardware()->set_memory_bytes(3'000'000'000);
+      if (machine.has_abilities()) continue;
+      machine.mutable_abilities()->set_memory_bytes(3'000'000'000);
+      wire::add_engine(kNativeEngine, *machine.mutable_abilities());
     }
     AccountsStage::SetUp();
     while (ask("GET", "/pool", "").status != 200) std::this_thread::yield();
   }
 };
 
-// Its files may have half as many bytes as the engine takes.
 TEST_P(SmallMachinesTest, AnEstimateSaysWhatTheServerWouldWaitFor) {
   add("Ada");
   const Browser ada = sign_in("Ada");
@@ -143,8 +145,8 @@ TEST_P(SmallMachinesTest, AnEstimateSaysWhatTheServerWouldWaitFor) {
   row.set_run(1);
   row.mutable_request()->set_model("org/model");
   row.mutable_model()->set_name("org/model");
-  row.mutable_model()->set_bytes(2'000'000'000);
   const auto fits = [&](uint64_t parameters) {
+    row.mutable_model()->set_bytes(4 * parameters);
     row.mutable_model()->set_parameters(parameters);
     io::write_row(writer_->session(), row);
     return ask(ada, "POST", "/estimates", {{"model", "org/model"}, {"tasks", {"tinyMMLU"}}})
@@ -158,8 +160,8 @@ class TransformersMachinesTest : public SmallMachinesTest {
  protected:
   void SetUp() override {
     for (pb::Machine& machine : *pool_.mutable_machines()) {
-      machine.mutable_abilities()->add_engines("transformers");
       machine.mutable_abilities()->set_memory_bytes(20'000'000'000);
+      wire::add_engine(kFallbackEngine, *machine.mutable_abilities());
     }
     SmallMachinesTest::SetUp();
   }

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "base/digest.h"
-#include "compat/releases.h"
 #include "eval/model_name.h"
 #include "eval/model_size.h"
 #include "eval/tasks/task.h"
@@ -117,13 +116,6 @@ std::vector<int64_t> shots_of(const pb::JobRequest& request) {
   return shots;
 }
 
-// Clears `default_fewshot` where it changes nothing, so that an older server can take the job.
-void drop_idle_default(pb::JobRequest& request) {
-  pb::JobRequest without = request;
-  without.clear_default_fewshot();
-  if (shots_of(without) == shots_of(request)) request.clear_default_fewshot();
-}
-
 // Like `muster run`, it runs the bundled tasks without examples if the examples that lm-eval's
 // default needs are unavailable. `warning` then says so.
 Result<pb::SubmitReply> submit_or_fall_back(const PoolActs& acts, pb::Submit asked,
@@ -174,7 +166,6 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
   MUSTER_ANSWER_DONE(sources.accounts.spend(kSubmits, caller.person.id));
   choose_task_source(sources, *asked.mutable_request());
   MUSTER_ANSWER_DONE(expand_tasks(*asked.mutable_request()));
-  drop_idle_default(*asked.mutable_request());
   asked.set_idempotency_key(key_of(caller, key));
   asked.set_acting_for(caller.person.name);
   std::string warning;
@@ -349,14 +340,6 @@ Json seconds_of(const PoolNow& now, const Work& work, const pb::JobRequest& requ
   return {{"low", alone}, {"high", alone * static_cast<double>(1 + now.jobs.size())}};
 }
 
-// As the server judges it: what a machine does not say it may have.
-bool has_memory_for(const pb::ModelPin& model, const pb::Machine& machine) {
-  if (!wire::can_run(compat::upgraded(machine.abilities()), model)) return false;
-  if (machine.has_abilities()) return true;
-  const uint64_t has = machine.hardware().memory_bytes();
-  return has == 0 || has >= eval::memory_for(model.parameters());
-}
-
 // The same on a command line, with words in the place of what is not said yet.
 std::string command_for(pb::JobRequest request) {
   if (request.model().empty()) request.set_model("ORG/NAME");
@@ -397,7 +380,7 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
     if (!computes || !is_here) continue;
     ++machines;
     if (machine.state == MachineState::kIdle) ++idle;
-    fits = fits || (model != nullptr && has_memory_for(*model, machine.machine));
+    fits = fits || (model != nullptr && wire::can_run(machine.machine.abilities(), *model));
   }
   Json problems = Json::array();
   for (const FieldError& error : body.errors()) {

@@ -6,7 +6,6 @@
 
 #include "web/json/job_json.h"
 #include "web/paged_runs_stage_for_test.h"
-#include "wire/model/capabilities.h"
 
 namespace muster::web {
 namespace {
@@ -76,7 +75,6 @@ TEST_P(JobFormTest, ASubmissionExpandsGroupsAndFallsBackToNoExamples) {
   EXPECT_EQ(submit_tasks("mmlu").status, 201);
   EXPECT_EQ(submitted_.back().request().tasks_size(), 57);
   EXPECT_THAT(submitted_.back().request().groups(), testing::ElementsAre("mmlu"));
-  EXPECT_FALSE(submitted_.back().request().default_fewshot()) << "it changes nothing here";
   EXPECT_FALSE(submit_tasks("tinyHellaswag").json().contains("warning"));
   EXPECT_TRUE(submitted_.back().request().default_fewshot());
   lacks_examples_ = true;
@@ -109,7 +107,6 @@ TEST_P(JobFormTest, ASetBecomesTasksAndSettingsThatTheUsersOwnOverride) {
   EXPECT_EQ(command_of(row),
             "muster run --llm_name org/model --tasks muster_aime25 --apply_chat_template "
             "--repeats 1");
-  EXPECT_TRUE(wire::needs_of(row).features[pb::FEATURE_CHAT_TASKS]);
   const Json mixed{{"model", "org/model"}, {"tasks", {"gsm8k", "muster_chat"}}};
   EXPECT_THAT(ask(ada, "POST", "/jobs", mixed).body, HasSubstr("muster_chat has settings"));
 }

@@ -108,8 +108,9 @@ std::string counted(int64_t count, const std::string& one) {
 
 void add_machines(Json& health, const PoolNow& now) {
   std::map<std::string, int64_t> versions;
-  int64_t quarantined = 0, coordinators = 0;
+  int64_t quarantined = 0, coordinators = 0, refused = 0;
   for (const auto& [id, machine] : now.machines) {
+    if (machine.machine.is_refused()) ++refused;
     const bool is_here =
         machine.state != MachineState::kAway && machine.state != MachineState::kRemoved;
     if (!is_here) continue;
@@ -134,7 +135,10 @@ void add_machines(Json& health, const PoolNow& now) {
          "no coordinator is connected; start 'muster coordinator' to run jobs",
          "/operator/machines");
   }
-  if (versions.size() > 1) {
+  if (refused > 0) {
+    need(health, "versions", counted(refused, "machine") + " refused for their version of muster",
+         "/operator/machines?state=away");
+  } else if (versions.size() > 1) {
     need(health, "versions",
          std::to_string(versions.size()) + " different versions of muster are connected",
          "/operator/health");

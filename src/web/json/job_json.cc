@@ -40,16 +40,11 @@ namespace muster::web {
 namespace {
 
 constexpr uint32_t kQuorumWaitMsUnlessAsked = 30'000;
-// Before so much is settled nobody can say how long the rest takes.
-constexpr int64_t kShareToJudgeBy = 20;
 
 bool is_over(const pb::JobRow& row) { return wire::is_over(row.state()); }
 
-// A coordinator before release 6 reports neither a rate nor a time, so the website measures them.
 Json items_per_s(const JobNow& job) {
-  if (is_over(job.row)) return nullptr;
-  const bool is_reported = job.row.activity().has_answered();
-  return is_reported ? wire::progress_of(job.row).items_per_second : job.items_per_s;
+  return is_over(job.row) ? Json() : Json(wire::progress_of(job.row).items_per_second);
 }
 
 Json seconds_or_null(const std::optional<double>& seconds) {
@@ -58,14 +53,7 @@ Json seconds_or_null(const std::optional<double>& seconds) {
 
 Json seconds_left(const JobNow& job) {
   if (job_state(job.row) != "running") return nullptr;
-  if (job.row.activity().has_answered())
-    return seconds_or_null(wire::progress_of(job.row).seconds_left);
-  const int64_t settled = job.row.settled_items(), total = job.row.total_items();
-  const bool is_known = total > 0 && job.items_per_s > 0 &&
-                        wire::route_of(job.row.request()).ends_by_itself() &&
-                        settled * kShareToJudgeBy >= total;
-  if (!is_known) return nullptr;
-  return static_cast<double>(total - settled) / job.items_per_s;
+  return seconds_or_null(wire::progress_of(job.row).seconds_left);
 }
 
 void add_activity(const pb::JobRow& row, Json& json) {

@@ -27,7 +27,7 @@ bool is_gone(const MachineNow& machine) {
 pb::Machine with_own_words(pb::Machine machine, const pb::Machine& before) {
   if (machine.role_flag() != pb::ROLE_FLAG_UNSPECIFIED) return machine;
   machine.set_role_flag(before.role_flag());
-  machine.set_version(before.version());
+  if (!machine.is_refused()) machine.set_version(before.version());
   machine.set_token(before.token());
   machine.mutable_hardware()->MergeFrom(before.hardware());  // The server knows only the host.
   if (before.has_usage()) *machine.mutable_usage() = before.usage();
@@ -164,31 +164,22 @@ void PoolHistory::note_end(const pb::JobRow& row) {
 void PoolHistory::count(const std::string& job, const pb::JobRow& row) {
   const auto [at, is_new] = counted_.try_emplace(job);
   Counted& counted = at->second;
-  if (is_new || counted.run != row.run()) counted = {row.run(), row.settled_items(), {}};
+  if (is_new || counted.run != row.run()) counted = {row.run(), row.settled_items()};
   settled_ += std::max<int64_t>(0, row.settled_items() - counted.items);
   counted.items = std::max(counted.items, row.settled_items());
-  counted.marks.push_back({now_.at_ms, counted.items});
 }
 
 void PoolHistory::note_rates() {
   const int64_t now = now_.at_ms;
   // Of those that are as old the last one stays: the rest is counted from there.
-  const auto forget = [&](std::deque<Mark>& marks, int64_t age_ms) {
-    while (marks.size() > 1 && marks[1].ms <= now - age_ms) marks.pop_front();
-  };
   marks_.push_back({now, settled_});
-  forget(marks_, PoolNow::kRatesMs);
+  while (marks_.size() > 1 && marks_[1].ms <= now - PoolNow::kRatesMs) marks_.pop_front();
   now_.items_per_s = rate(marks_, now - PoolNow::kRateMs, now);
   now_.rates.clear();
   for (int64_t from = now - PoolNow::kRatesMs; from < now; from += PoolNow::kRateEveryMs) {
     if (from >= marks_.front().ms) {
       now_.rates.push_back(rate(marks_, from, from + PoolNow::kRateEveryMs));
     }
-  }
-  for (auto& [id, job] : now_.jobs) {
-    auto& marks = counted_[id].marks;
-    forget(marks, PoolNow::kRateMs);
-    job.items_per_s = rate(marks, now - PoolNow::kRateMs, now);
   }
 }
 

@@ -58,7 +58,6 @@ class PoolHistory {
   struct Counted {
     uint32_t run = 0;
     int64_t items = 0;
-    std::deque<Mark> marks;  // Likewise, after kRateMs.
   };
   std::map<std::string, Counted> counted_;  // By job: those that go on, or are to end.
 };

@@ -190,7 +190,6 @@ TEST_F(PoolHistoryTest, WhatWasSettledBeforeIsNoSpeed) {
   add_job("j", 520);
   look(2000);
   EXPECT_THAT(history_.now().items_per_s, DoubleNear(10, 1e-9));
-  EXPECT_THAT(history_.now().jobs.at("j").items_per_s, DoubleNear(10, 1e-9));
 }
 
 TEST_F(PoolHistoryTest, ASpeedIsThatOfTheLastMinute) {
@@ -199,7 +198,6 @@ TEST_F(PoolHistoryTest, ASpeedIsThatOfTheLastMinute) {
     look(second * 1000);
   }
   EXPECT_THAT(history_.now().items_per_s, DoubleNear(2, 1e-9));
-  EXPECT_THAT(history_.now().jobs.at("j").items_per_s, DoubleNear(2, 1e-9));
   const auto& rates = history_.now().rates;
   ASSERT_EQ(rates.size(), 24);
   EXPECT_THAT(rates.back(), DoubleNear(2, 0.5));
@@ -214,7 +212,6 @@ TEST_F(PoolHistoryTest, WhatSettledWhileTheServerWasNotHeardIsOfAllThatTime) {
   add_job("j", 3020);
   look(302'000);
   EXPECT_THAT(history_.now().items_per_s, DoubleNear(10, 1e-9));
-  EXPECT_THAT(history_.now().jobs.at("j").items_per_s, DoubleNear(10, 1e-9));
   ASSERT_EQ(history_.now().rates.size(), 60);
   EXPECT_THAT(history_.now().rates, Each(DoubleNear(10, 1e-9)));
 }

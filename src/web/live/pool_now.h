@@ -33,8 +33,7 @@ struct MachineNow {
 // A run that goes on.
 struct JobNow {
   pb::JobRow row;
-  double items_per_s = 0;  // Mean of the last kRateMs.
-  int64_t machines = 0;    // Lent to it.
+  int64_t machines = 0;  // Lent to it.
 };
 
 // How a pool is, as far as one may look at it from outside.
@@ -50,13 +49,12 @@ struct PoolNow {
   uint32_t copies_wanted = 0;
   uint32_t disk_used = 0;  // Percent, of the server's; 0: not known.
   pb::Outage outage;       // As in pb::PoolStatus.
-  // Jobs for which the last look had no room, and of an earlier release machines, too. Those that
-  // were known are as before.
+  // Jobs for which the last look had no room. Those that were known are as before.
   int64_t left_out = 0;
   std::map<std::string, MachineNow> machines;  // By id.
   std::map<std::string, JobNow> jobs;          // By id.
   std::map<std::string, int64_t> runs;         // By state, as the database has them.
-  double items_per_s = 0;
+  double items_per_s = 0;                      // Mean of the last kRateMs.
   std::vector<double> rates;  // Means of kRateEveryMs, the latest last; of kRatesMs at most.
 
   // The last storage node stays in the view while it is away.

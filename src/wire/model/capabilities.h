@@ -6,31 +6,26 @@
 #include "base/engines.h"
 #include "wire/pb.h"
 
-// A job has needs, a program has capabilities, and supports() decides whether they match. No code
-// compares release numbers for that: compat/releases.h states what older releases can do.
+// A job has needs, a program has capabilities, and supports() decides whether they match.
 namespace muster::wire {
 
 struct Needs {
-  std::bitset<pb::Feature_ARRAYSIZE> features;  // Bit 0 stands for those of later releases.
-  std::string family;                           // Empty: unknown.
+  std::bitset<pb::Feature_ARRAYSIZE> features;
+  std::string family;  // Empty: unknown.
 };
 
+// FEATURE_UNSPECIFIED needs nothing.
 Needs needs_of(pb::Feature feature);
 // Of the engine that runs the model.
 Needs needs_of(const pb::ModelPin& model);
-// Of the coordinator and the server, before and after the model is pinned.
+// Of the coordinator.
 Needs needs_of(const pb::JobRequest& request);
-Needs needs_of(const pb::JobRow& job);
-
-// Makes the job need this of its engines, unless it does already.
-void add_need(pb::Feature feature, pb::ModelPin& model);
 
 // The part of `needs` that `capabilities` lacks.
 Needs unmet(const pb::Capabilities& capabilities, Needs needs);
 bool supports(const pb::Capabilities& capabilities, const Needs& needs);
-bool suits_every_release(const Needs& needs);
 
-// Of this release's nodes and server.
+// Of a node of this release that has everything installed.
 const pb::Capabilities& own_capabilities();
 
 // An engine of this release, without the machine's memory and packages.

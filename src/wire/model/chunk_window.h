@@ -13,11 +13,11 @@ namespace muster::wire {
 // With one chunk at a time, a download needs about 25 kB/s to meet its deadline of 45 s per chunk.
 //
 // Uploaded chunks can overtake each other. The server keeps up to 64 early chunks in memory until
-// their gaps are filled. Before release 4, a server ignores them. The client notices that no reply
-// has counted a chunk, and sends it again with fewer in flight.
+// their gaps are filled. If no reply has counted a chunk, the client sends it again with fewer in
+// flight.
 class ChunkWindow {
  public:
-  // Every release allows a connection 8 calls and 8 MiB of incomplete messages.
+  // The server allows a connection 8 calls and 8 MiB of incomplete messages.
   static constexpr size_t kMaxSize = 6;
 
   [[nodiscard]] size_t size() const { return size_; }
@@ -31,7 +31,7 @@ class ChunkWindow {
     if (size_ > setback_size_) setback_size_ = kMaxSize + 1;
   }
 
-  // A chunk was slow, refused or ignored. Before release 4, a server takes 4 at once, in order.
+  // A chunk was slow, refused or ignored.
   void on_setback() {
     setback_size_ = size_;
     size_ = std::max<size_t>(size_ / 2, 1);

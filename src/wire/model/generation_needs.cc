@@ -41,7 +41,7 @@ bool needs_long_generation(const pb::JobRequest& request) {
   const auto& declared = request.features();
   return std::count(declared.begin(), declared.end(), pb::FEATURE_LONG_GENERATION) > 0 ||
          !request.think_end_token().empty() ||
-         eval::asks_for_long_generation(gen_kwargs_of(request)) || defaults.has_min_p() ||
+         eval::asks_for_long_generation(gen_kwargs_of(request)) ||
          defaults.max_tokens() > eval::kSegmentTokens;
 }
 

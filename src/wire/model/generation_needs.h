@@ -12,7 +12,8 @@ namespace muster::wire {
 // job.
 pb::Generation applicable_defaults(const pb::JobRequest& request);
 
-// Whether the job's settings, requests or pinned model need FEATURE_LONG_GENERATION.
+// Whether the job's settings, requests or pinned model may give long texts
+// (FEATURE_LONG_GENERATION).
 bool needs_long_generation(const pb::JobRequest& request);
 
 // ModelPin.text_tokens of the job: a prompt and the limit of the user or the model, within the

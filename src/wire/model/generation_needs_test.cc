@@ -4,38 +4,29 @@
 
 #include <set>
 
-#include "compat/releases.h"
-#include "wire/model/capabilities.h"
 #include "wire/pages/item_requests.h"
 
 namespace muster::wire {
 namespace {
 
-bool suits_release_2(const std::string& kwargs, const eval::Generation& model = {},
-                     const char* task = "gsm8k") {
+bool is_long(const std::string& kwargs, const eval::Generation& model = {},
+             const char* task = "gsm8k") {
   pb::JobRequest request;
   request.add_tasks(task);
   request.set_gen_kwargs(kwargs);
   *request.mutable_directory_pin()->mutable_generation() = to_message(model);
-  return supports(compat::capabilities_of_release(2), needs_of(request));
+  return needs_long_generation(request);
 }
 
-TEST(GenerationNeeds, OnlyNewSettingsExcludeOlderNodes) {
-  EXPECT_TRUE(suits_release_2(R"({"max_gen_toks":4096,"min_p":0,"suppress_tokens":[]})"));
-  for (const char* kwargs :
-       {R"({"max_new_tokens":4097})", R"({"min_p":0.1})", R"({"presence_penalty":1})",
-        R"({"frequency_penalty":-1})", R"({"suppress_tokens":[1]})"}) {
-    EXPECT_FALSE(suits_release_2(kwargs)) << kwargs;
-    EXPECT_TRUE(suits_release_2(kwargs, {}, "arc_easy")) << kwargs;
-  }
+TEST(GenerationNeeds, ATextOfSeveralSegmentsIsLong) {
+  EXPECT_FALSE(is_long(R"({"max_gen_toks":4096,"min_p":0.1})"));
+  EXPECT_TRUE(is_long(R"({"max_new_tokens":4097})"));
+  EXPECT_FALSE(is_long(R"({"max_new_tokens":4097})", {}, "arc_easy"));
 }
 
 TEST(GenerationNeeds, AModelsDefaultsCountWhereTheyApply) {
-  EXPECT_FALSE(suits_release_2("", {.max_tokens = 8192}));
-  EXPECT_TRUE(suits_release_2(R"({"max_gen_toks":9})", {.max_tokens = 8192}));
-  EXPECT_TRUE(suits_release_2("", {.min_p = 0.1}));
-  EXPECT_FALSE(suits_release_2(R"({"do_sample":true})", {.min_p = 0.1}));
-  EXPECT_TRUE(suits_release_2(R"({"do_sample":true,"min_p":0})", {.min_p = 0.1}));
+  EXPECT_TRUE(is_long("", {.max_tokens = 8192}));
+  EXPECT_FALSE(is_long(R"({"max_gen_toks":9})", {.max_tokens = 8192}));
 }
 
 TEST(GenerationNeeds, NewSettingsChangeTheDigestUnlessTheyAreNeutral) {

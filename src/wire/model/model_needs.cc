@@ -34,12 +34,8 @@ Status refuse_needs(const pb::Engine& engine, const Needs& needs, const pb::Mode
     return by_name;
   }();
   const auto same = current.find(engine.name());
-  const bool can_add_engines = same != current.end() && !engine.capabilities().features().empty();
-  const std::string why = can_add_engines ? describe_need(unmet(same->second, needs), model) : "";
-  if (why.empty() && unmet(engine.capabilities(), needs).features[pb::FEATURE_LARGE_PROMPTS]) {
-    return fail(Code::kUnsupported,
-                "runs an older release of muster, which takes no prompt above 256 KiB; upgrade it");
-  }
+  const std::string why =
+      same != current.end() ? describe_need(unmet(same->second, needs), model) : "";
   if (why.empty()) return fail(Code::kUnsupported, "runs an older release of muster; upgrade it");
   return fail(Code::kUnsupported, std::string("needs the ") + kFallbackEngine.name +
                                       " engine, because " + why + "; " +

@@ -55,8 +55,7 @@ const google::protobuf::RepeatedPtrField<pb::Engine>& offers_for(const pb::Abili
                                                                  const pb::ModelPin& model);
 
 // Whether an engine, or any engine of a worker, can run the model. The error (kUnsupported) is a
-// phrase about the worker, such as "needs 16.1 GB of memory and has 8.0 GB". The abilities of an
-// older worker must have passed compat::upgraded().
+// phrase about the worker, such as "needs 16.1 GB of memory and has 8.0 GB".
 Status can_run(const pb::Engine& engine, const pb::ModelPin& model);
 Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model);
 

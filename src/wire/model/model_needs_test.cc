@@ -20,8 +20,6 @@ pb::ModelPin pin_of(uint64_t parameters, const std::string& dtype) {
   return pin;
 }
 
-bool needs_release_2(const pb::ModelPin& pin) { return !suits_every_release(needs_of(pin)); }
-
 TEST(ModelNeeds, TheDefaultDtypeIsFloat32UpToABillionParameters) {
   EXPECT_EQ(resolve_dtype("", kMaxFloat32Parameters, "bfloat16"), "float32");
   EXPECT_EQ(resolve_dtype("", kMaxFloat32Parameters + 1, "float16"), "float16");
@@ -29,35 +27,19 @@ TEST(ModelNeeds, TheDefaultDtypeIsFloat32UpToABillionParameters) {
   EXPECT_EQ(resolve_dtype("float16", 1, "float32"), "float16");
 }
 
-TEST(ModelNeeds, OnlyWhatRelease1AcceptedMayReachIt) {
-  EXPECT_FALSE(needs_release_2(pin_of(kMaxFloat32Parameters, "float32")));
-  EXPECT_TRUE(needs_release_2(pin_of(kMaxFloat32Parameters + 1, "float32")));
-  EXPECT_TRUE(needs_release_2(pin_of(1, "float16")));
-  pb::ModelPin pin = pin_of(1, "float32");
-  pin.set_name("gpt2");
-  EXPECT_TRUE(needs_release_2(pin));
-  pin.set_path("/models/gpt2");
-  EXPECT_FALSE(needs_release_2(pin)) << "a directory has always had a one-word name";
-  pin.mutable_shared();
-  EXPECT_TRUE(needs_release_2(pin));
-}
-
-TEST(ModelNeeds, TokenListsNeedAnEngineAndAServerThatHaveThem) {
+TEST(ModelNeeds, TokenListsNeedAnEngineThatHasThem) {
   pb::ModelPin pin = pin_of(1, "float32");
   pin.add_features(pb::FEATURE_TOKEN_LISTS);
   for (const EngineSpec& engine : kEngines) {
     EXPECT_EQ(supports(offer_of(engine).capabilities(), needs_of(pin)), !engine.is_for_generation)
         << engine.name;
   }
-  pb::JobRequest request;
-  request.add_features(pb::FEATURE_TOKEN_LISTS);
-  EXPECT_TRUE(needs_of(request).features[pb::FEATURE_TOKEN_LISTS]);
 }
 
-TEST(ModelNeeds, AnObstacleOfRelease1DoesNotStopTheNativeEngine) {
+TEST(ModelNeeds, TheMarkerAndRetiredFeaturesOfAStoredPinDoNotStopTheNativeEngine) {
   pb::ModelPin pin = pin_of(1, "float32");
   pin.set_native_obstacle(compat::kNotForRelease1);
-  EXPECT_TRUE(needs_release_2(pin));
+  for (const int retired : {2, 8, 13}) pin.mutable_features()->Add(retired);
   EXPECT_TRUE(can_run(offer_of(kNativeEngine), pin));
 }
 
@@ -173,22 +155,6 @@ TEST(ModelNeeds, QuantizedWeightsNeedTheirPackageAndTheirPackedSize) {
   EXPECT_EQ(weight_memory(pin, offer_of(*find_engine("vllm"))), 44 * kGigabyte);
 }
 
-TEST(ModelNeeds, AnOlderWorkerGetsOnlyWhatItCanApply) {
-  pb::Abilities older;
-  older.add_engines("native");
-  pb::Abilities current;
-  add_engine(kNativeEngine, current);
-  pb::ModelPin pin = pin_of(1, "float32");
-  pin.mutable_options()->mutable_tokenizer();
-  EXPECT_TRUE(needs_release_2(pin));
-  EXPECT_FALSE(can_run(compat::upgraded(older), pin));
-  older.add_engines("transformers");
-  EXPECT_TRUE(can_run(compat::upgraded(older), pin));
-  pin.mutable_generation()->add_suppressed_tokens(3);
-  EXPECT_FALSE(can_run(compat::upgraded(older), pin));
-  EXPECT_TRUE(can_run(current, pin));
-}
-
 TEST(ModelNeeds, AnEngineOfALaterReleaseIsMatchedByWhatItReports) {
   pb::Abilities worker;
   add_engine(kNativeEngine, worker);
@@ -201,10 +167,8 @@ TEST(ModelNeeds, AnEngineOfALaterReleaseIsMatchedByWhatItReports) {
   pb::ModelPin pin = pin_of(1, "float32");
   pin.add_features(pb::FEATURE_GENERATION);
   EXPECT_EQ(placements(worker, pin).front().engine, "later");
-  pin.add_features(pb::FEATURE_ROLLING);
+  pin.add_features(pb::FEATURE_TOKEN_LISTS);
   EXPECT_EQ(placements(worker, pin).front().engine, "native");
-  pin.mutable_features()->Add(1000);
-  EXPECT_FALSE(can_run(worker, pin)) << "an unknown need is never met";
 }
 
 pb::ModelPin gguf_pin(uint64_t bytes, const std::string& dtype = kPackedDtype) {

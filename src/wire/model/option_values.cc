@@ -99,8 +99,7 @@ pb::Feature feature_of(const ModelOption& option) {
   std::string name = std::string("FEATURE_") + option.field;
   for (char& letter : name) letter = static_cast<char>(std::toupper(letter));
   pb::Feature feature = pb::FEATURE_UNSPECIFIED;
-  MUSTER_CHECK(pb::Feature_Parse(name, &feature));
-  return feature;
+  return pb::Feature_Parse(name, &feature) ? feature : pb::FEATURE_UNSPECIFIED;
 }
 
 bool has_options(const pb::ModelOptions& options) { return !option_values(options).empty(); }

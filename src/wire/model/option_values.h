@@ -30,6 +30,7 @@ std::vector<OptionValue> typed_option_values(const pb::ModelOptions& options);
 // `value` has the option's type. A source takes its name.
 void set_option(const ModelOption& option, const Json& value, pb::ModelOptions& options);
 
+// FEATURE_UNSPECIFIED if every engine applies the option.
 pb::Feature feature_of(const ModelOption& option);
 
 // Whether the options set anything besides the dtype.

@@ -1,5 +1,4 @@
 #include "wire/model/text_cuts.h"
-#include "wire/failure.h"
 
 #include <gtest/gtest.h>
 
@@ -19,7 +18,6 @@ TEST(CutWatch, NoticesOnceThatAFifthOfTheTextsReachTheLimit) {
   EXPECT_TRUE(watch.see(cut));
   EXPECT_FALSE(watch.see(cut));
   EXPECT_TRUE(watch.notice().starts_with("warning: 10 of the first 50 texts"));
-  EXPECT_EQ(cause_of("", watch.notice()), Cause::kTokenLimit) << "as an older release sends it";
 }
 
 }  // namespace

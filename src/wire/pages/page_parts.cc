@@ -88,7 +88,6 @@ Result<PackedJob> PageWriter::finish(const pb::Manifest& manifest) {
   MUSTER_TRY(const pb::PageRef root, add(manifest.SerializeAsString(), 0));
   MUSTER_TRY(PackedJob job, finish());
   job.manifest = root.digest();
-  job.has_sections = !manifest.sections().empty();
   return job;
 }
 

@@ -33,7 +33,6 @@ struct PackedPage {
 struct PackedJob {
   std::string manifest;  // The digest of the last page, which is the manifest.
   std::vector<PackedPage> pages;
-  bool has_sections = false;  // Its readers need FEATURE_MANIFEST_SECTIONS.
   SharedBytes bytes;
 };
 

@@ -224,7 +224,6 @@ eval::TaskData sampled_task(uint32_t samples, size_t prompt_bytes) {
 TEST(Pages, AJobWithinTheLimitsOfRelease3StoresEverySample) {
   eval::TaskData task = sampled_task(4, 10);
   const PackedJob job = pack_pages({task}).value();
-  EXPECT_FALSE(job.has_sections);
   ASSERT_EQ(task.items.edit().size(), 12U);
   EXPECT_EQ(pack_pages({task})->manifest, job.manifest);
 }

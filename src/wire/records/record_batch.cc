@@ -53,10 +53,6 @@ std::string batch_key(std::string_view run_secret, const std::string& author) {
 
 std::vector<PackedRecord> pack_records(std::vector<pb::Record> entries, std::string_view key) {
   std::vector<PackedRecord> packed;
-  if (key.empty()) {
-    for (pb::Record& entry : entries) packed.push_back({std::move(entry), 1});
-    return packed;
-  }
   for (auto entry = entries.begin(); entry != entries.end();) {
     PackedRecord next{visible_part(*entry)};
     pb::Batch batch;
@@ -75,6 +71,7 @@ std::vector<PackedRecord> pack_records(std::vector<pb::Record> entries, std::str
 Result<std::vector<pb::Record>> unpack_record(pb::Record record, std::string_view key) {
   std::vector<pb::Record> entries;
   if (record.batch().empty()) {
+    if (record.has_answer()) return fail(Code::kPermission, "its answer is not encrypted");
     entries.push_back(std::move(record));
     return entries;
   }

@@ -17,8 +17,7 @@ namespace muster::wire {
 //   run secret    also to the run's coordinators
 //   batch key     also to one author, so a batch that another machine signs does not decrypt
 //
-// Each is derived from the one above. An empty secret gives an empty one, which means plain
-// records.
+// Each is derived from the one above.
 std::string run_secret(std::string_view pool_secret, const RunKey& run);
 std::string batch_key(std::string_view run_secret, const std::string& author);
 
@@ -26,13 +25,14 @@ struct PackedRecord {
   pb::Record record;
   size_t entries = 0;  // How many of the given ones it holds.
 };
-// Packs the entries in order into few records; without a key, each stays a record of its own. They
+// Packs the entries in order into few records. They
 // must be answers under one grant, or settled items of one epoch. The result is deterministic.
 std::vector<PackedRecord> pack_records(std::vector<pb::Record> entries, std::string_view key);
 
 // The entries of a batch, or the record itself if it is plain. The caller must check that each
 // answer was requested. kDataLoss: the key is wrong or the batch is malformed. kInvalidArgument: an
-// entry has a field over its bound.
+// entry has a field over its bound. kPermission: an answer is plain, so
+// storage nodes could have copied it.
 Result<std::vector<pb::Record>> unpack_record(pb::Record record, std::string_view key);
 
 }  // namespace muster::wire

@@ -75,12 +75,11 @@ TEST(RecordBatch, EachRecordStaysWithinItsBound) {
   }
 }
 
-TEST(RecordBatch, WithoutASecretRecordsAreThoseOfEarlierReleases) {
-  const auto packed = pack_records(answers(2), batch_key(run_secret("", {"job", 1}), "author"));
-  ASSERT_EQ(packed.size(), 2u);
-  EXPECT_EQ(packed[1].record.SerializeAsString(), answers(2)[1].SerializeAsString());
-  EXPECT_EQ(unpack_record(packed[1].record, kKey)->at(0).SerializeAsString(),
-            answers(2)[1].SerializeAsString());
+TEST(RecordBatch, OnlyASettledItemMayBePlain) {
+  pb::Record record = answers(1)[0];
+  EXPECT_EQ(unpack_record(record, kKey).error().code, Code::kPermission);
+  record.mutable_settled()->set_item(3);
+  EXPECT_EQ(unpack_record(record, kKey).value().at(0).settled().item(), 3U);
 }
 
 }  // namespace

@@ -24,7 +24,6 @@ std::string cipher_key(std::string_view key) {
 }  // namespace
 
 std::string derive_secret(std::string_view secret, std::initializer_list<std::string_view> fields) {
-  if (secret.empty()) return "";
   Hasher hasher;
   hasher.add_field(secret);
   for (const std::string_view field : fields) hasher.add_field(field);
@@ -41,7 +40,7 @@ std::string encrypt_box(std::string_view plain, std::string_view key) {
 }
 
 std::optional<std::string> decrypt_box(std::string_view box, std::string_view key) {
-  if (!key.empty() && box.size() >= kCipherOverheadBytes) {
+  if (box.size() >= kCipherOverheadBytes) {
     std::string plain(box.size() - kCipherOverheadBytes, '\0');
     const int failed = crypto_secretbox_open_easy(
         reinterpret_cast<unsigned char*>(plain.data()), cipher_input(box) + kNonceBytes,

@@ -21,7 +21,6 @@ struct Progress {
   std::optional<double> seconds_to_first_score;
 };
 
-// A coordinator before release 6 reports only `total` and `settled`.
 inline Progress progress_of(const pb::JobRow& row) {
   constexpr double kMaxValue = 1e9, kMuchLonger = 2;
   const auto plausible = [](bool is_known, double value) {

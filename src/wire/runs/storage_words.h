@@ -30,7 +30,7 @@ inline std::string loss_words(const pb::RecordLoss& loss) {
   return words;
 }
 
-// `copy` is empty before the joiner's first report, and for a joiner before release 7.
+// `copy` is empty before the joiner's first report.
 inline std::string copy_words(const pb::Member& joiner, const pb::CopyProgress& copy) {
   std::string words = "storage node " + short_id(joiner.machine()) + " is copying records";
   if (copy.runs() == 0) return words;

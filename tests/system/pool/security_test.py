@@ -329,8 +329,8 @@ class TokensOfAnOperator(PoolTest):
             self.assertEqual((made.returncode, made.stderr), (0, ""))
             self.assertEqual(re.sub(r"muster_\S{80}", "TOKEN", made.stdout),
                              "docker run -d --restart=unless-stopped -e MUSTER_TOKEN=TOKEN "
-                             "$(docker run --rm --gpus=all muster-worker:0.9.0 --version > /dev/null 2>&1 && echo --gpus=all) "
-                             "muster-worker:0.9.0 worker --status_port 8787 "
+                             "$(docker run --rm --gpus=all muster-worker:0.10.0 --version > /dev/null 2>&1 && echo --gpus=all) "
+                             "muster-worker:0.10.0 worker --status_port 8787 "
                              f"--ip pool.example --port {self.port}\n")
         master = self.muster("token", "create", "--role", "coordinator", "--print_docker_command", "--address", "there:7").stdout
         self.assertRegex(master, r" muster:0\.9\.0 coordinator --ip there --port 7\n$")
@@ -338,7 +338,7 @@ class TokensOfAnOperator(PoolTest):
 
     def test_the_printed_docker_command_asks_for_gpus_where_there_are_some(self):
         line = self.muster("token", "create", "--print_docker_command").stdout
-        for probe, asks in (("echo no such driver >&2; exit 125", False), ("echo muster 0.9.0", True)):
+        for probe, asks in (("echo no such driver >&2; exit 125", False), ("echo muster 0.10.0", True)):
             with self.subTest(probe=probe), tempfile.TemporaryDirectory() as programs:
                 with open(os.open(os.path.join(programs, "docker"), os.O_WRONLY | os.O_CREAT, 0o755), "w") as program:
                     program.write(f'#!/bin/sh\ncase "$*" in *--gpus=all*--version) {probe} ;; *) echo "$@" ;; esac\n')

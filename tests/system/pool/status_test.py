@@ -173,7 +173,7 @@ class Metrics(StatusTest):
         done = self.muster("run", *self.JOB)
         self.assertEqual(done.returncode, 0, done.stderr)
         said = self.metrics_with(server, {
-                'muster_build_info{version="0.9.0"}': 1, 'muster_machines{role="storage",state="storage"}': 1,
+                'muster_build_info{version="0.10.0"}': 1, 'muster_machines{role="storage",state="storage"}': 1,
                 'muster_machines{role="compute",state="idle"}': 2, 'muster_machines{role="compute",state="lent"}': 0,
                 'muster_machines{role="coordinator",state="coordinator"}': 1, 'muster_jobs{state="assigned"}': 0,
                 'muster_jobs{state="waiting"}': 0, 'muster_jobs_ended_total{state="done"}': 1,

@@ -93,7 +93,7 @@ class StoredAnswers {
 
   // A single vote stands in for a revoked answer only if it is newer, since it may have been
   // outvoted.
-  Answer find(const std::string& digest, bool accepts_single_vote) {
+  Answer find(const std::string& digest, bool accepts_single_vote = true) {
     const Answer confirmed = read(digest, AnswerKind::kConfirmed);
     if (confirmed.is_usable() || !accepts_single_vote) return confirmed;
     const Answer single = read(digest, AnswerKind::kSingleVote);
@@ -145,11 +145,10 @@ class StoredAnswers {
 // The run's own open votes include those that it has taken from other runs, so they come before a
 // single vote. Another run's come last.
 std::optional<pb::ItemResult> best_answer(const StoredAnswers::Answer& settled, OpenAnswers& open,
-                                          const std::string& digest, bool accepts_open_votes) {
+                                          const std::string& digest) {
   if (!settled.is_usable() || answer_kind(*settled.item) != AnswerKind::kConfirmed) {
     pb::ItemResult found = open.find(digest, /*of_other_runs=*/!settled.is_usable());
-    if (!accepts_open_votes) roles::to_unfinished_answer(found);
-    if (!found.open_votes().empty() || !found.first_votes().empty()) return found;
+    if (!found.open_votes().empty()) return found;
   }
   if (!settled.is_usable()) return std::nullopt;
   return roles::reusable_part(*settled.item, settled.is_own);
@@ -244,10 +243,10 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
       const std::vector<std::string> next(
           digests.begin() + i, digests.begin() + std::min(digests.size(), i + kAnswersPerQuery));
       answers.locate(next);
-      if (asked.accepts_single_votes()) open.locate(next);
+      open.locate(next);
     }
-    const auto settled = answers.find(digests[i], asked.accepts_single_votes());
-    if (auto best = best_answer(settled, open, digests[i], asked.accepts_open_votes())) {
+    const auto settled = answers.find(digests[i]);
+    if (auto best = best_answer(settled, open, digests[i])) {
       pb::ItemResult& found = *best;
       bytes += found.ByteSizeLong();
       if (bytes > kMostAnswerReplyBytes && !reply.found().empty()) return reply;

@@ -43,18 +43,6 @@ pb::OpenVotes open_votes(int question, const std::vector<double>& answers) {
   return part;
 }
 
-// As a coordinator of release 8 sends it, with two agreeing votes.
-pb::ItemResult unfinished_answer(int question) {
-  pb::ItemResult result;
-  result.set_request_digest(digest_of_question(question));
-  result.add_first_votes()->mutable_segment()->set_loglikelihood(-1);
-  for (const char* machine : {"m0", "m1"}) {
-    result.add_first_votes()->set_machine(machine);
-    result.add_votes()->set_machine(machine);
-  }
-  return result;
-}
-
 class AnswerRowsTest : public MigratedDatabaseTest {
  protected:
   void SetUp() override {
@@ -98,11 +86,8 @@ class AnswerRowsTest : public MigratedDatabaseTest {
     connection_->session() << "SELECT COUNT(*) FROM " + table, soci::into(count);
     return count;
   }
-  pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3, bool single_votes = true,
-                            bool open_votes = true) {
+  pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3) {
     pb::FindAnswers asked;
-    asked.set_accepts_single_votes(single_votes);
-    asked.set_accepts_open_votes(open_votes);
     for (int i = 0; i < questions; ++i) asked.add_request_digests(digest_of_question(i));
     return *find_answers(connection_->session(), row, asked);
   }
@@ -131,11 +116,10 @@ TEST_P(AnswerRowsTest, ARunReusesItsOwnAnswersAfterEachTakeoverAndKeepsTheirVote
   soci::session& sql = connection_->session();
   const pb::JobRow row = run_of("a1", "first");
   const auto stored = [&] { return read_chunk(sql, {"a1", 1, "task", 0}); };
-  // The first item comes back as reused, and the second has a reused first vote.
+  // The first item comes back as reused.
   const auto take_over = [&](pb::ItemChunk chunk) {
     chunk.mutable_results(0)->clear_votes();
     chunk.mutable_results(0)->mutable_reused_from()->set_votes(2);
-    chunk.mutable_results(1)->mutable_votes(0)->set_reused(true);
     write_items(sql, {"a1", 1, ++now_ms_, std::move(chunk), wire::reuse_scope(row)});
   };
   settle(row, {2, 1});
@@ -165,7 +149,6 @@ TEST_P(AnswerRowsTest, AFirstVoteServesItsRunAndAfterThatOnlyItsResearcher) {
   begin(row, pb::JOB_STATE_CANCELLED);
   ASSERT_EQ(find(later).found_size(), 2);
   EXPECT_FALSE(roles::is_own_answer(find(later).found(0)));
-  EXPECT_EQ(find(later, 3, false).found_size(), 0);
   EXPECT_EQ(find(run_of("c3", "second")).found_size(), 0);
   later.mutable_request()->set_force(true);
   EXPECT_EQ(find(later).found_size(), 0);
@@ -203,7 +186,6 @@ TEST_P(AnswerRowsTest, ADisputeServesLaterRunsUnlessItHasFailedItsOwn) {
     save_votes(row, {open_votes(0, {-1, -9})});
     EXPECT_EQ(find(row).found(0).open_votes(0).votes(1).responses(0).loglikelihood(), -9);
     EXPECT_EQ(find(later).found_size(), state == pb::JOB_STATE_FAILED ? 1 : 2);
-    EXPECT_EQ(find(row, 1, true, /*open_votes=*/false).found_size(), 0) << "release 8 has none";
   }
   run_sql("UPDATE run_voters SET revoked = 1 WHERE machine = 'm0'");
   ASSERT_EQ(find(row).found_size(), 1);
@@ -230,20 +212,6 @@ TEST_P(AnswerRowsTest, AFurtherVoteKeepsTheStoredText) {
   EXPECT_EQ(roles::responses_of(found.votes(1), found).at(0).text(), "a text");
 }
 
-TEST_P(AnswerRowsTest, ACoordinatorOfRelease8GetsItsUnfinishedAnswerBack) {
-  const pb::JobRow row = run_of("a1", "first");
-  roles::SaveItems save{row.job(), row.run(), now_ms_, {}, wire::reuse_scope(row)};
-  save.chunk.set_task("task");
-  save.chunk.set_items(1);
-  *save.chunk.add_results() = unfinished_answer(0);
-  write_items(connection_->session(), save);
-  EXPECT_EQ(rows_of("item_blobs"), 0);
-  pb::ItemResult found = find(row, 1, true, /*open_votes=*/false).found(0);
-  found.clear_at_ms();
-  EXPECT_EQ(found.DebugString(), unfinished_answer(0).DebugString());
-  EXPECT_TRUE(find(row).found(0).open_votes(0).votes(1).has_shared_numbers());
-}
-
 TEST_P(AnswerRowsTest, ARunWithForceFindsOnlyItsOwnAnswers) {
   settle(run_of("a1", "first"), {2, 2, 2});
   pb::JobRow forced = run_of("a1", "first");
@@ -258,11 +226,10 @@ TEST_P(AnswerRowsTest, ARunWithForceFindsOnlyItsOwnAnswers) {
             0);
 }
 
-TEST_P(AnswerRowsTest, ASingleVoteServesOnlyItsResearcherThroughACurrentCoordinator) {
+TEST_P(AnswerRowsTest, ASingleVoteServesOnlyItsResearcher) {
   settle(run_of("a1", "first"), {1, 0});
   pb::JobRow later = run_of("b2", "first");
   EXPECT_EQ(find(later).found_size(), 1);
-  EXPECT_EQ(find(later, 3, false).found_size(), 0);
   EXPECT_EQ(find(run_of("b2", "second")).found_size(), 0);
 
   later.mutable_request()->set_is_private(true);

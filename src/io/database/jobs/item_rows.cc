@@ -9,7 +9,6 @@
 #include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/schema.h"
 #include "roles/kept_items.h"
-#include "roles/open_votes.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::io {
@@ -45,31 +44,13 @@ void write_marks(soci::session& sql, const roles::SaveItems& save) {
   }
 }
 
-template <typename Is>
-std::vector<std::string> digests_of(const pb::ItemChunk& chunk, const Is& is_wanted) {
+std::vector<std::string> settled_digests(const pb::ItemChunk& chunk) {
   std::vector<std::string> digests;
   for (const pb::ItemResult& item : chunk.results()) {
-    if (is_wanted(item) && !item.request_digest().empty()) digests.push_back(item.request_digest());
+    if (wire::is_settled(item.marks()) && !item.request_digest().empty())
+      digests.push_back(item.request_digest());
   }
   return digests;
-}
-
-// A coordinator of release 8 reports every vote from the database as reused, also the run's own.
-void restore_own_votes(soci::session& sql, roles::SaveItems& save) {
-  const auto digests = digests_of(save.chunk, [](const pb::ItemResult& item) {
-    return std::ranges::any_of(item.votes(), &pb::ItemVote::reused);
-  });
-  if (digests.empty()) return;
-  auto stored = read_open_votes(sql, save.reuse.model, digests);
-  for (pb::ItemResult& item : *save.chunk.mutable_results()) {
-    for (const pb::OpenVotes& part : stored[item.request_digest()][{save.job, save.run}]) {
-      for (const pb::StoredVote& own : part.votes()) {
-        for (pb::ItemVote& vote : *item.mutable_votes()) {
-          if (!own.reused() && vote.machine() == own.machine()) vote.set_reused(false);
-        }
-      }
-    }
-  }
 }
 
 }  // namespace
@@ -82,14 +63,7 @@ void write_votes(soci::session& sql, const roles::SaveVotes& save) {
 
 void write_items(soci::session& sql, const roles::SaveItems& said) {
   roles::SaveItems save = said;
-  restore_own_votes(sql, save);
-  write_votes(sql, {save.job, save.run, roles::take_unfinished_answers(save.chunk), save.reuse});
-  const auto has_result = [](const pb::ItemResult& item) { return item.marks() != 0; };
-  if (std::ranges::any_of(said.chunk.results(), roles::is_unfinished_answer) &&
-      std::ranges::none_of(save.chunk.results(), has_result))
-    return;
-  const auto settled =
-      digests_of(save.chunk, [](const auto& item) { return wire::is_settled(item.marks()); });
+  const auto settled = settled_digests(save.chunk);
   if (!settled.empty()) erase_open_votes(sql, save.reuse.model, {save.job, save.run}, settled);
 
   const pb::ItemChunk before =

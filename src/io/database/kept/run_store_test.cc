@@ -235,7 +235,6 @@ TEST_F(RunStoreTest, AnswersComeFromBothDatabasesButNotFromAnotherSetup) {
     pb::FindAnswers asked;
     asked.set_job("c3");
     asked.set_run(1);
-    asked.set_accepts_single_votes(true);
     for (int i = 0; i < 4; ++i) asked.add_request_digests(question_digest(i));
     const pb::FindAnswersReply reply = pages.find(asked).value();
     EXPECT_EQ(reply.looked_up(), 4u);

@@ -15,8 +15,7 @@
 namespace muster::io {
 
 // A row has the votes on an open item, or on one segment, as pb::OpenVotes. Their texts are in a
-// second row (`kind`), so a further vote does not write them again. The server converts the votes
-// in both directions for a coordinator of release 8.
+// second row (`kind`), so a further vote does not write them again.
 
 // Each part replaces the stored votes of its item or segment. Its texts stay if it has none.
 void write_open_votes(soci::session& sql, const std::string& model, const wire::RunKey& run,

@@ -31,7 +31,7 @@ void add_engine_load(const Situation& s, Instant now, pb::Activity& activity) {
     const MachineSpeeds::Lent& lent = s.machines.speeds.of(name);
     const size_t held = s.leases.texts_of(name);
     const bool is_scoring = held == 0 && !s.leases.of(name).empty();
-    if (!s.machines.find(name)->ready || !lent.reports_capacity() || is_scoring) continue;
+    if (!s.machines.find(name)->ready || is_scoring) continue;
     running += std::min<size_t>({lent.running_texts, held, batch.capacity});
     capacity += batch.capacity;
   }

@@ -37,8 +37,7 @@ bool holds_for_task(std::span<const Item> own, const Predicate& holds, size_t& f
 
 }  // namespace
 
-void EarlyScores::begin(Instant now, std::shared_ptr<const FrozenTasks> tasks,
-                        bool sends_unchecked) {
+void EarlyScores::begin(Instant now, std::shared_ptr<const FrozenTasks> tasks) {
   tasks_ = std::move(tasks);
   const bool by_lm_eval = wire::route_of(row_).scored_by == wire::ScoredBy::kLmEval;
   // After a cancellation, such a client scores the tasks that are listed as finished.
@@ -47,7 +46,7 @@ void EarlyScores::begin(Instant now, std::shared_ptr<const FrozenTasks> tasks,
     const bool has_metrics = by_lm_eval || !(*tasks_)[i].scoring.metrics.empty();
     if (has_metrics || by_client) finished_.waiting[i] = 0;
     // A client's scorer may execute the answers, and never gets unchecked ones.
-    if (has_metrics && !by_client && sends_unchecked) unchecked_.waiting[i] = 0;
+    if (has_metrics && !by_client) unchecked_.waiting[i] = 0;
   }
   // Starting lm-eval takes about this long, which a short job should not spend twice.
   due_ = now + (by_lm_eval ? seconds(10) : kMinPause);

@@ -29,7 +29,7 @@ class EarlyScores {
   EarlyScores(const pb::JobRow& row, ItemChunks& chunks) : row_(row), chunks_(chunks) {}
 
   // Without this call, nothing is ever scored.
-  void begin(Instant now, std::shared_ptr<const FrozenTasks> tasks, bool sends_unchecked);
+  void begin(Instant now, std::shared_ptr<const FrozenTasks> tasks);
   // `seconds_left` is the job's, if it is known. A job that is about to end gets no unchecked
   // score.
   void evaluate_due(Instant now, const Situation& situation, std::optional<double> seconds_left,

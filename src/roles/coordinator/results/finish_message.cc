@@ -9,19 +9,17 @@
 
 namespace muster::roles::coordinator {
 
-pb::Envelope finish_message(Instant now, const pb::JobKey& key, pb::Finish finish, Report& report,
-                            bool server_keeps_partial) {
+pb::Envelope finish_message(Instant now, const pb::JobKey& key, pb::Finish finish, Report& report) {
   pb::JobProgress last;
   report.add_events(now, last);
   *finish.mutable_key() = key;
   *finish.mutable_events() = last.events();
-  // Otherwise it would be dropped and repeated for ever. An older server takes no fragments.
+  // Otherwise it would be dropped and repeated for ever.
   constexpr size_t kAddressBytes = 256;
-  const size_t max_bytes = server_keeps_partial ? kMaxMessageBytes : kMaxEnvelopeBytes;
-  if (finish.ByteSizeLong() + kAddressBytes > max_bytes) {
+  if (finish.ByteSizeLong() + kAddressBytes > kMaxMessageBytes) {
     finish.clear_result();
     *finish.mutable_failure() = to_failure(
-        {Code::kUnsupported, "the result exceeds the " + std::to_string(max_bytes >> 20) +
+        {Code::kUnsupported, "the result exceeds the " + std::to_string(kMaxMessageBytes >> 20) +
                                  " MiB that the server takes; run fewer tasks at once"});
   }
   pb::Envelope envelope = envelope_to_server();

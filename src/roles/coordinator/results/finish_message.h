@@ -7,7 +7,6 @@ namespace muster::roles::coordinator {
 
 // The message that ends the run `key`, with the recent events of `report`. A result that is too
 // large for the server is replaced by a failure.
-pb::Envelope finish_message(Instant now, const pb::JobKey& key, pb::Finish finish, Report& report,
-                            bool server_keeps_partial);
+pb::Envelope finish_message(Instant now, const pb::JobKey& key, pb::Finish finish, Report& report);
 
 }  // namespace muster::roles::coordinator

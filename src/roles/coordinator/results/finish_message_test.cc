@@ -8,15 +8,16 @@
 namespace muster::roles::coordinator {
 namespace {
 
-TEST(FinishMessage, AResultThatAnOlderServerWouldDropBecomesAFailure) {
-  pb::Finish finish;
-  finish.mutable_result()->add_numeric_classes(std::string(kMaxEnvelopeBytes, 'x'));
+TEST(FinishMessage, AResultThatTheServerWouldDropBecomesAFailure) {
   Report report;
   report.note_event({}, "a1", "crashed");
-  for (const bool is_current : {true, false}) {
-    const pb::Envelope sent = finish_message({}, {}, finish, report, is_current);
-    EXPECT_EQ(sent.finish().has_result(), is_current);
-    EXPECT_EQ(sent.finish().has_failure(), !is_current);
+  for (const bool fits : {true, false}) {
+    pb::Finish finish;
+    finish.mutable_result()->add_numeric_classes(
+        std::string(fits ? kMaxEnvelopeBytes : kMaxMessageBytes, 'x'));
+    const pb::Envelope sent = finish_message({}, {}, finish, report);
+    EXPECT_EQ(sent.finish().has_result(), fits);
+    EXPECT_EQ(sent.finish().has_failure(), !fits);
     EXPECT_EQ(sent.finish().events_size(), 1);
   }
 }

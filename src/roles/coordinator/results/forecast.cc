@@ -109,7 +109,7 @@ Forecaster::Work Forecaster::measure(const Situation& s, const std::string& mach
   if (const auto texts = leased_texts(s.items, s.leases, machine);
       !texts.empty() && known.answers > 0) {
     const auto held = static_cast<double>(texts.size());
-    begun.items = (lent.reports_capacity() ? std::min<double>(lent.running_texts, held) : held) / 2;
+    begun.items = std::min<double>(lent.running_texts, held) / 2;
     for (const Item* text : texts) begun.cost += static_cast<double>(text->bytes);
     begun.cost *= begun.items / held;
   }

@@ -23,7 +23,7 @@ namespace muster::roles::coordinator {
 // A chunk that still has open items is sent every kBegunEvery with what is new in it. A job's
 // progress thus outlasts its storage nodes, and people see what has settled. kMostBegun such chunks
 // are in flight. The result does not wait for them. One that is not answered is sent less often,
-// because the database may be slow, or the server may be older than release 4.
+// because the database may be slow.
 //
 // Where chunks are cut depends on the requests alone, so that what a successor says takes the place
 // of what this coordinator said. A chunk has kMostItems items, and fewer where all that their votes

@@ -71,7 +71,7 @@ void add_token_lists(std::span<const Item> items, const std::string& dtype, pb::
       out);
 }
 
-// The value may come from an older worker, which does not report a cut.
+// Votes are not compared by their cuts, so the machine that gave the value may have omitted one.
 uint32_t prompt_cut_to(const Item& item) {
   if (!item.is_settled()) return 0;
   const auto reported = [](const Vote& vote) {
@@ -256,9 +256,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   add_tolerance(own, task.scoring, added);
   add_note(note_on_ties(added, row.model().dtype()), added);
   add_token_lists(own, row.model().dtype(), added);
-  const bool generates =
-      task.scoring.output == eval::Output::kGenerate || std::ranges::any_of(own, &Item::generates);
-  wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);
+  wire::add_notes(notes, added);
   added.set_provisional(std::ranges::any_of(own, &Item::provisional));
   return added;
 }

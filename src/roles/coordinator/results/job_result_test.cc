@@ -55,10 +55,8 @@ class JobResultTest : public testing::Test {
     value.responses = answer(right);
     items.settle(index, value, votes);
   }
-  pb::JobResult result(const std::string& note = "", const std::string& checks = "") {
-    return job_result(row, items, 12.5,
-                      {wire::make_note(pb::Note::MODEL, note),
-                       wire::make_note(pb::Note::COPYABLE_CHECK, checks)});
+  pb::JobResult result(const std::string& note = "") {
+    return job_result(row, items, 12.5, {wire::make_note(pb::Note::MODEL, note)});
   }
 
   pb::JobRow row;
@@ -92,17 +90,11 @@ TEST_F(JobResultTest, EachTaskHasWhatIsOddAboutTheModel) {
   EXPECT_EQ(out.tasks(1).note(), "note 2; an odd head");
 }
 
-TEST_F(JobResultTest, OnlyTasksThatGenerateHaveTheNoteAboutCheckedGenerations) {
+TEST_F(JobResultTest, TheLegendAndAGroupHaveTheirOwnNotes) {
   freeze({1, 1});
   settle(0, true);
   settle(1, true);
-  (*tasks)[1].scoring.output = eval::Output::kGenerate;
-  const std::string note = "an odd head; any; wording";
-  pb::JobResult out = result("an odd head", "any; wording");
-  EXPECT_EQ(out.note(), note);
-  EXPECT_EQ(out.tasks(0).note(), "note 1; an odd head");
-  EXPECT_EQ(out.tasks(1).note(), "note 2; " + note);
-  EXPECT_EQ(result("", "any; wording").tasks(0).note(), "note 1");
+  pb::JobResult out = result("an odd head");
   EXPECT_EQ(std::ranges::count(wire::result_table(out).legend, std::string("task 1: note 1")), 1);
 
   pb::GroupResult& group = *out.add_groups();

@@ -1,13 +1,10 @@
 #include "roles/coordinator/results/model_note.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
 
 #include "base/printable.h"
-#include "roles/coordinator/state/judging.h"
-#include "roles/coordinator/state/voters.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -50,35 +47,6 @@ std::string note_on_fallbacks(const Situation& s) {
   return count < 2 ? first : first + "; 'muster why' lists " + std::to_string(count - 1) + " more";
 }
 
-// Counts the generated texts that needed a vote for which `is_doubtful` holds.
-std::string note_on_checkers(const Items& items, const char* checker,
-                             const std::function<bool(const Vote&)>& is_doubtful) {
-  const auto count = std::count_if(items.begin(), items.end(), [&](const Item& item) {
-    if (!item.generates() || item.votes_at_settling < 2) return false;
-    if (std::ranges::none_of(item.votes.all(), is_doubtful)) return false;
-    size_t doubtful = 0, others = 0;
-    for (const Vote& vote : item.votes.all()) {
-      if (judgement_of(item, vote).agrees) ++(is_doubtful(vote) ? doubtful : others);
-    }
-    return doubtful > 0 && others < item.votes_at_settling;
-  });
-  if (count == 0) return "";
-  return std::to_string(count) + (count == 1 ? " generated text was" : " generated texts were") +
-         " checked by " + checker + ", because no other machine was available";
-}
-
-std::string note_on_readers(const Situation& s) {
-  return note_on_checkers(
-      s.items, "a storage node or a machine of its owner, which can read the first answer",
-      [](const Vote& vote) { return vote.could_copy; });
-}
-
-std::string note_on_weak_checks(const Situation& s) {
-  return note_on_checkers(
-      s.items, "an untrusted machine older than muster 0.3, whose check cannot be verified",
-      [&](const Vote& vote) { return is_weak_check(s.machines, vote); });
-}
-
 std::string note_on_trust(const Situation& s) {
   const bool has_none = s.lone_voters == LoneVoters::kTrusted && s.machines.any_was_ready() &&
                         s.machines.trust.listed().empty();
@@ -91,8 +59,6 @@ std::string note_on_trust(const Situation& s) {
 
 wire::Notes job_notes(const Situation& s) {
   wire::Notes notes = {wire::make_note(pb::Note::MODEL, note_of_machines(s)),
-                       wire::make_note(pb::Note::COPYABLE_CHECK, note_on_readers(s)),
-                       wire::make_note(pb::Note::COPYABLE_CHECK, note_on_weak_checks(s)),
                        wire::make_note(pb::Note::MODEL, note_on_fallbacks(s)),
                        wire::make_note(pb::Note::OTHER, note_on_trust(s))};
   std::erase_if(notes, [](const pb::Note& note) { return note.text().empty(); });

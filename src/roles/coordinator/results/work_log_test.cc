@@ -60,6 +60,9 @@ class TimeLeftTest : public SituationStage,
     std::vector<Second> history;
     uint64_t tokens = 0;
     for (fill_batch(); !batch_.empty(); fill_batch()) {
+      pb::EngineLoad load;
+      load.set_running_texts(static_cast<uint32_t>(batch_.size()));
+      machines.speeds.note_load("a1", load);
       history.push_back({log_.activity(now, {}), tokens});
       now += seconds(1);
       tokens += batch_.size() * kTokensPerSecond;

@@ -23,18 +23,6 @@ uint32_t block_end(const Items& items, const Item& item) {
   return end;
 }
 
-// The lent machines that must not take the place of a better checker that could be lent.
-size_t weak_checkers(const Situation& s) {
-  if (s.owners.checker_owners().empty()) return 0;
-  const auto count = std::ranges::count_if(s.machines.lent(), [&](const auto& entry) {
-    return s.machines.trust.is_weak_checker(entry.first);
-  });
-  const auto generates = [&](uint32_t i) { return s.items[i].generates(); };
-  return count > 0 && std::ranges::any_of(s.items.demand().wanting(), generates)
-             ? static_cast<size_t>(count)
-             : 0;
-}
-
 // Whether another machine is checking a segment that this one would continue.
 bool awaits_check(const Situation& s, const std::string& machine) {
   return std::ranges::any_of(s.items.demand().wanting(), [&](uint32_t i) {
@@ -50,7 +38,6 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
   if (is_answered_alone(s, item)) return 0;
   if (item.needs_lot()) return item.chosen == machine ? at_it.size() + 1 : 0;
   if (item.generates() && item.votes.size() == 0) return s.may_be_reference(machine) ? 1 : 0;
-  if (has_better_checker(s, machine, item)) return 0;
   const bool keep = item.votes.lacks_candidate() && !s.may_be_reference(machine) &&
                     std::none_of(at_it.begin(), at_it.end(),
                                  [&](const std::string& other) { return s.is_reference(other); });
@@ -171,7 +158,7 @@ bool is_useful(const Situation& s, const std::string& machine) {
 }
 
 size_t machines_wanted(const Situation& s, Instant now) {
-  size_t wanted = s.items.demand().votes_wanted() + s.machines.loading_long(now) + weak_checkers(s);
+  size_t wanted = s.items.demand().votes_wanted() + s.machines.loading_long(now);
   // An open job would keep a machine that it borrowed for the copy of a young lease.
   for (const auto& [id, lease] : s.leases.all()) {
     const bool is_young = s.items.can_grow() && now - lease.granted < Lease::kExclusiveFor;

@@ -5,6 +5,7 @@
 #include "roles/coordinator/state/drafts.h"
 #include "roles/grants.h"
 #include "wire/envelope.h"
+#include "wire/release.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -25,13 +26,13 @@ void add_drafts(const Item& item, pb::ItemRequests& requests, pb::GrantTerms& te
 }  // namespace
 
 pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lease,
-                      const std::string& owner, const Items& items, const Keys& keys,
-                      bool reads_answers, bool gives_logprobs) {
+                      const std::string& owner, const Items& items, const Keys& keys) {
   pb::Envelope envelope = envelope_to(address(pb::ROLE_WORKER, lease.machine));
   pb::Grant& grant = *envelope.mutable_grant();
   *grant.mutable_key() = key;
   *grant.mutable_lease() = to_message(id);
   grant.set_is_urgent(items.can_grow());
+  wire::add_release_9_fields(grant);
   pb::GrantTerms terms;
   terms.set_lease(id.number);
   terms.set_machine(lease.machine);
@@ -41,10 +42,7 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
   for (uint32_t i : lease.items) {
     pb::ItemRequests& requests = *grant.add_items();
     requests = items[i].requests(&images);
-    if (!items[i].generates()) continue;
-    terms.set_reads_answers(reads_answers);
-    terms.set_gives_logprobs(gives_logprobs);
-    add_drafts(items[i], requests, terms);
+    if (items[i].generates()) add_drafts(items[i], requests, terms);
   }
   // A worker fails the items of an image that is missing, and the next grant reads it again.
   for (const auto& [digest, image] : images) grant.add_images(image.read().value_or(""));

@@ -13,8 +13,7 @@ namespace muster::roles::coordinator {
 // What a machine is sent when it gets a lease: the terms, signed, and the requests with their
 // drafts. The flags are as in pb::Loan.
 pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lease,
-                      const std::string& owner, const Items& items, const Keys& keys,
-                      bool reads_answers = false, bool gives_logprobs = false);
+                      const std::string& owner, const Items& items, const Keys& keys);
 
 // "items 0..24" for a console: a range where it is one. Otherwise "items 9,..,6" has the first and
 // the last of the list.

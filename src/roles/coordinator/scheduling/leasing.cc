@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/probe.h"
-#include "compat/releases.h"
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/fixed_leases.h"
 #include "roles/coordinator/scheduling/grant.h"
@@ -192,18 +191,10 @@ bool Leasing::is_waiting(const LeaseId& id) const {
 // A worker also holds the leases whose answers it is still storing, so a quarter of its places
 // stays free.
 bool Leasing::takes_lease(Instant now, const std::string& name) const {
-  const MachineSpeeds::Lent& machine = machines_.speeds.of(name);
   const std::set<LeaseId>& held = leases_.of(name);
   if (leases_.texts_of(name) == 0) return needs_lease(now, name);
   if (held.size() < engines_to_fill(machines_, name)) return true;
-  if (!machines_.is_reliable(name)) return false;
-  if (machine.reports_capacity()) return held.size() < kMaxLeasesOfWorker * 3 / 4;
-  const auto takes_a_turn = [this](const LeaseId& id) {
-    return !compat::starts_at_once_in_release_3(leases_.find(id)->max_tokens);
-  };
-  return machines_.trust.gives_logprobs(name) && held.size() < kMaxLeasesOfOlderWorker * 3 / 4 &&
-         static_cast<size_t>(std::ranges::count_if(held, takes_a_turn)) <
-             compat::kLeasesInEngineOfRelease3 * machine.engines;
+  return machines_.is_reliable(name) && held.size() < kMaxLeasesOfWorker * 3 / 4;
 }
 
 // This process holds a large grant until it has arrived, and only one for each machine. A slow
@@ -281,12 +272,8 @@ void Leasing::grant(Lease granted, Effects& effects) {
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
   const std::string& owner = *machines_.owner(lease.machine);
-  const bool reads_answers = machines_.trust.reads_answers(lease.machine);
-  pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_, reads_answers,
-                                   machines_.trust.gives_logprobs(lease.machine));
+  pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_);
   envelope.mutable_grant()->set_batch_key(batch_key(run_secret_, lease.machine));
-  if (machines_.speeds.of(lease.machine).reports_capacity())
-    envelope.mutable_grant()->set_reads_more_leases(true);
   effects.send.push_back({std::move(envelope)});
   effects.wake_by(lease.deadline);
 }
@@ -307,9 +294,7 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
     const bool held_still =
         std::find(held.items().begin(), held.items().end(), item) != held.items().end();
     if (!may_go_on(name, item) || !held_still || items_[item].votes.has(name)) continue;
-    // An older coordinator may have mixed texts with other items.
-    if (lease.items.empty() || lease.generates() == items_[item].generates())
-      lease.add(items_[item]);
+    lease.add(items_[item]);
   }
   std::set<LeaseId> others;
   for (const LeaseId& other : leases_.of(name)) {
@@ -390,8 +375,7 @@ void Leasing::stop_needless(const Item& item, Effects& effects) {
     if (!is_in_vain(lease, item.index())) continue;
     const auto in_vain = [&](uint32_t i) { return is_in_vain(lease, i); };
     const auto is_answered = [&](uint32_t i) { return items_[i].votes.has(lease.machine); };
-    const MachineSpeeds::Lent* machine = machines_.speeds.find(lease.machine);
-    if (lease.generates() && machine != nullptr && machine->reports_capacity()) {
+    if (lease.generates()) {
       recall(id, {item.index()}, effects);
       continue;
     }
@@ -424,12 +408,8 @@ void Leasing::recall(const LeaseId& id, const std::vector<uint32_t>& items, Effe
 }
 
 void Leasing::recall_item(const Item& item, Effects& effects) {
-  for (const LeaseId& id : std::set(leases_.with(item.index()))) {
-    const Lease& lease = *leases_.find(id);
-    const MachineSpeeds::Lent* machine = machines_.speeds.find(lease.machine);
-    const bool takes_single_items = machine != nullptr && machine->reports_capacity();
-    recall(id, takes_single_items ? std::vector{item.index()} : std::vector(lease.items), effects);
-  }
+  for (const LeaseId& id : std::set(leases_.with(item.index())))
+    recall(id, {item.index()}, effects);
 }
 
 void Leasing::recall_from_others(const Lease& lease, Effects& effects) {

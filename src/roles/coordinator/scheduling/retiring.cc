@@ -32,7 +32,7 @@ std::map<LeaseId, std::vector<uint32_t>> texts_to_take_back(const Situation& s, 
   std::optional<TextBatches> batches;
   for (const std::string& machine : s.machines.supply.retiring()) {
     const MachineSpeeds::Lent* lent = s.machines.speeds.find(machine);
-    if (lent == nullptr || !lent->reports_capacity() || s.leases.texts_of(machine) == 0) continue;
+    if (lent == nullptr || s.leases.texts_of(machine) == 0) continue;
     if (!batches) batches = plan_batches(s, now);
     TextBatch& batch = batches->at(machine);
     const size_t running = std::max<size_t>(batch.capacity, lent->running_texts);

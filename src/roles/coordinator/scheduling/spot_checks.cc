@@ -12,7 +12,6 @@ std::optional<Lease> spot_check_for(const Situation& s, const std::string& machi
     if (next == due.end()) next = due.begin();
     const Item& item = s.items[*next];
     if (!s.holders(item).empty() || !may_vote(s, machine, item)) continue;
-    if (has_better_checker(s, machine, item)) continue;
     Lease lease{.machine = machine, .granted = now, .deadline = now + Lease::kWithoutProgress};
     lease.add(item);
     lease.latest = s.machines.speeds.latest_end(now, machine, lease.bytes);

@@ -44,7 +44,6 @@ std::optional<Lease> Stragglers::copy_for(const std::string& machine) {
     if (kMinSpeedup * pace_.seconds_for(machine, draft.cost() + item.bytes) > awaited.seconds)
       break;
     if (!may_vote(s, machine, item) || item.failures.contains(machine)) continue;
-    if (has_better_checker(s, machine, item)) continue;
     if (!draft.add(item)) break;
     awaited.is_copied = true;
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "compat/releases.h"
 #include "wire/bounds.h"
 #include "wire/generation_limits.h"
 
@@ -61,10 +60,8 @@ size_t count_leased(const Situation& s, TextBatches& batches) {
 // Texts may share more of the cache or end sooner than the estimate assumes, so an engine's
 // capacity is at least what it is running. Its queue then lets the batch grow.
 size_t engine_capacity(const MachineSpeeds::Lent& lent, size_t cache_tokens_per_text) {
-  if (!lent.reports_capacity()) {
-    const double speed = lent.bytes_per_second > 0 ? lent.bytes_per_second : lent.assumed_speed;
-    return compat::texts_of_older_engine(speed / kGeneratedTokenCost);
-  }
+  constexpr size_t kAssumedTexts = 4;  // Of a machine that is still loading the model.
+  if (lent.max_texts == 0) return kAssumedTexts;
   if (lent.cache_tokens == 0) return lent.max_texts;
   const uint64_t fitting = lent.cache_tokens / cache_tokens_per_text;
   const uint64_t running = (lent.running_texts + lent.engines - 1) / lent.engines;

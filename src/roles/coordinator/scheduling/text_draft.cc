@@ -45,7 +45,6 @@ bool TextDraft::add(const Item& item, size_t limit) {
   batch_.unconfirmed_bytes += bytes + new_image_bytes;
   drafts_ += item.votes.size();
   last_ = &item;
-  // A worker of an older release gives a whole lease to one engine.
   const size_t engine_share = (limit + batch_.engines - 1) / batch_.engines;
   is_closed_ |= lease_.items.size() == kMostLeaseItems ||
                 (lease_.items.size() >= engine_share && !item.has_next_sample);

@@ -23,14 +23,9 @@ class TextLeasingTest : public SituationStage {
     settling.begin(now, effects);
   }
 
-  // Without `texts`, a worker of release 3.
   void join(const std::string& machine, uint32_t texts, uint32_t engines = 1,
             uint64_t cache_tokens = 0) {
     ready({machine});
-    pb::Lend lend;
-    lend.add_loans()->set_machine(machine);
-    lend.mutable_loans(0)->set_gives_logprobs(true);
-    (void)machines.arrive(now, lend, effects);
     pb::TextCapacity capacity;
     capacity.set_texts(texts);
     capacity.set_cache_tokens(cache_tokens);
@@ -183,15 +178,9 @@ TEST_F(TextLeasingTest, TheCacheLimitsABatchUntilTheEngineRunsMore) {
   EXPECT_EQ(activity.max_texts(), 24U);
 }
 
-TEST_F(TextLeasingTest, AWorkerOfRelease3GetsNoLeaseThatItWouldLeaveWaiting) {
+TEST_F(TextLeasingTest, AWorkerThatReportsNoCapacityRunsOneText) {
   join("a1", 0);
-  join("b1", 64);
-  measure("a1", 1 << 20);
-  grant();
-  reply_to_oldest("b1", 1);
-  grant();
-  EXPECT_EQ(leases.of("a1").size(), 2U);
-  EXPECT_TRUE(held("a1", true).empty());
+  EXPECT_EQ(plan_batches(situation(), now).at("a1").capacity, 1U);
 }
 
 TEST_F(TextLeasingTest, AfterAFailureOneTextIsTriedAndThenHalfTheBatch) {

@@ -13,7 +13,7 @@ TextStragglers::TextStragglers(const Situation& s, TextBatches& batches, Instant
     if (s.leases.of(name).empty()) idle_.insert(idle_.end(), name);
     const MachineSpeeds::Lent& lent = s.machines.speeds.of(name);
     const size_t running = std::max<size_t>(batch.capacity, lent.running_texts);
-    if (lent.reports_capacity() && batch.texts > running) running_.emplace(name, running);
+    if (batch.texts > running) running_.emplace(name, running);
   }
 }
 
@@ -89,8 +89,7 @@ bool TextStragglers::may_copy(const std::string& machine, const Item& item,
   if (item.needed == 0 || item.votes.disputed() || item.failures.contains(machine)) return false;
   const size_t missing = item.votes.size() == 0 || is_answered_alone(s, item) ? 1 : item.needed;
   const size_t holders = s.holders(item).size();
-  return holders < missing + late_holders && holders <= 2 * missing && may_vote(s, machine, item) &&
-         !is_too_weak_to_check(s, machine, item);
+  return holders < missing + late_holders && holders <= 2 * missing && may_vote(s, machine, item);
 }
 
 // The latest leases come first, because their texts are the furthest from their end. A share leaves

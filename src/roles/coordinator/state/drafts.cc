@@ -45,7 +45,6 @@ void describe_generation(const Item& item, const pb::GrantTerms& terms, Vote& vo
     if (granted.item() != item.index()) continue;
     vote.drafts.assign(granted.hashes().begin(), granted.hashes().end());
   }
-  vote.could_copy = terms.reads_answers() && (vote.took_draft() || has_text(item, vote.text));
 }
 
 bool missed_a_draft(const Item& item, const Vote& vote) {

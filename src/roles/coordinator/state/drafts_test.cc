@@ -26,6 +26,9 @@ pb::Response generated(const TokenIds& ids, double sum = -3, bool is_greedy = tr
   response.set_text("text");
   response.set_loglikelihood(sum);
   response.set_is_greedy(is_greedy);
+  response.set_ending(pb::ENDING_END_TOKEN);
+  const auto count = std::min<size_t>(ids.size(), TextCheck::kComparedTokens);
+  response.mutable_logprobs()->Resize(static_cast<int>(count), -1);
   return response;
 }
 
@@ -86,13 +89,6 @@ class DraftsTest : public SituationStage {
     now += time;
     for (const LeaseId& id : leases.of(machine)) leases.renew(id, now + Lease::kWithoutProgress);
   }
-  void ready_reader(const std::string& machine) {
-    ready({machine});
-    pb::Lend lend;
-    lend.add_loans()->set_machine(machine);
-    lend.mutable_loans(0)->set_reads_answers(true);
-    (void)machines.arrive(now, lend, effects);
-  }
   [[nodiscard]] MachineNames charged() const {
     EXPECT_TRUE(items[0].is_settled());
     MachineNames names;
@@ -101,15 +97,6 @@ class DraftsTest : public SituationStage {
     }
     EXPECT_EQ(standings.has_open_charges(), !names.empty());
     return names;
-  }
-
-  // A machine of this release.
-  void ready_current(const std::string& machine, const std::string& its_class = "A") {
-    ready({machine}, its_class);
-    pb::Lend lend;
-    lend.add_loans()->set_machine(machine);
-    lend.mutable_loans(0)->set_gives_logprobs(true);
-    (void)machines.arrive(now, lend, effects);
   }
 
   double tolerance = 0;
@@ -137,10 +124,6 @@ TEST_F(DraftsTest, OneReferenceMachineGeneratesAndAnotherChecks) {
   EXPECT_EQ(drafts_for("x1"), (Drafts{{1, 2}}));
   reply("x1", generated({1, 2}, -3.0001, false));
   EXPECT_EQ(charged(), MachineNames{});
-  // These answers have no single log-probabilities.
-  EXPECT_EQ(wire::join_notes(job_notes(situation())),
-            "1 generated text was checked by an untrusted machine older than muster 0.3, whose "
-            "check cannot be verified, because no other machine was available");
 }
 
 TEST_F(DraftsTest, AWrongFirstTextIsCharged) {
@@ -219,33 +202,15 @@ TEST_F(DraftsTest, AMalformedGenerationDoesNotCount) {
   EXPECT_EQ(items[0].votes.size(), 0u);
 }
 
-TEST_F(DraftsTest, AMachineThatReadsAnswersLeavesTheCheckToAnother) {
-  ask_and_reply("a1", generated({1}));
-  ready_reader("s1");
-  ready({"b1"});
-  EXPECT_TRUE(has_better_checker(situation(), "s1", items[0]));
-  for (int i = 0; i < 10; ++i) EXPECT_EQ(draw_voter(situation(), items[0], rng), "b1");
-  EXPECT_EQ(grant(), MachineNames{"b1"});
-}
-
 TEST_F(DraftsTest, AMachineThatStallsIsNotWaitedForAgain) {
   ask_and_reply("a1", generated({1}));
   ask("b1");
-  ready_reader("s1");
+  ready({"s1"});
   work_for("b1", Lease::kExclusiveFor);
   ASSERT_EQ(grant(), MachineNames{"s1"});
   EXPECT_TRUE(machines.has_claim("b1"));
   reply("s1", generated({1}));
   EXPECT_FALSE(machines.has_claim("b1"));
-}
-
-TEST_F(DraftsTest, TheResultSaysWhenOnlySuchAMachineCouldCheck) {
-  ask_and_reply("a1", generated({1}));
-  ready_reader("s1");
-  ASSERT_EQ(grant(), MachineNames{"s1"});
-  reply("s1", generated({1}));
-  EXPECT_THAT(wire::join_notes(job_notes(situation())),
-              testing::StartsWith("1 generated text was checked by a storage node"));
 }
 
 TEST_F(DraftsTest, ALongItemKeepsItsLeaseWhileItReportsProgress) {
@@ -292,8 +257,9 @@ pb::Response repair(const TokenIds& ids) {
 
 pb::Response with_logprobs(uint32_t tokens, float value, bool continues = false) {
   pb::Response response = generated(TokenIds(tokens, 7));
-  response.mutable_logprobs()->Resize(static_cast<int>(std::min(tokens, 256u)), value);
-  continues ? response.set_continues(true) : response.set_ending(pb::ENDING_END_TOKEN);
+  std::ranges::fill(*response.mutable_logprobs(), value);
+  response.set_continues(continues);
+  if (continues) response.clear_ending();
   return response;
 }
 
@@ -328,11 +294,13 @@ TEST_F(DraftsTest, AfterTheLastRepairAThirdMachineDecidesWithoutACharge) {
 TEST_F(DraftsTest, TheRightSumDoesNotExcuseGuessedOrMissingLogprobs) {
   tolerance = 0.43;
   ask_and_reply("a1", with_logprobs(100, -0.9F));
-  ready_current("b1", "B");
+  ready({"b1"}, "B");
   ASSERT_EQ(grant(), MachineNames{"b1"});
-  EXPECT_FALSE(reply("b1", generated(TokenIds(100, 7))));
+  pb::Response echo = with_logprobs(100, -0.9F);
+  echo.clear_logprobs();
+  EXPECT_FALSE(reply("b1", echo));
   EXPECT_TRUE(reply("b1", with_logprobs(100, -0.5F)));
-  ready_current("c1", "B");
+  ready({"c1"}, "B");
   ASSERT_EQ(grant(), MachineNames{"c1"});
   reply("c1", with_logprobs(100, -0.93F));
   EXPECT_EQ(charged(), MachineNames{"b1"});
@@ -383,8 +351,11 @@ class LengthyTextsTest : public DraftsTest {
 };
 
 TEST_F(LengthyTextsTest, ABatchIsRefilledAndChecksDoNotWaitForIt) {
+  pb::TextCapacity capacity;
+  capacity.set_texts(20);
   for (const char* machine : {"a1", "b1"}) {
-    ready_current(machine);
+    ready({machine});
+    machines.speeds.note_capacity(machine, capacity);
     measure(machine, 40 * kGeneratedTokenCost);
   }
   ASSERT_EQ(grant(), (MachineNames{"a1", "b1"}));
@@ -400,7 +371,7 @@ TEST_F(LengthyTextsTest, ABatchIsRefilledAndChecksDoNotWaitForIt) {
 }
 
 TEST_F(LengthyTextsTest, AnOwnerCountsWhileItsBatchYieldsVotes) {
-  ready_current("a1");
+  ready({"a1"});
   measure("a1", 40 * kGeneratedTokenCost);
   ASSERT_EQ(grant(), MachineNames{"a1"});
   const auto counts_after = [&](Duration time) {

@@ -91,14 +91,11 @@ pb::OpenVotes part_of_settled(const pb::ItemResult& result, const Item& item) {
 
 pb::OpenVotes part_of(const pb::ItemResult& result, const Item& item) {
   if (!result.responses().empty()) return part_of_settled(result, item);
-  const auto among = [&](const auto& parts) {
-    const auto found = std::find_if(parts.begin(), parts.end(), [&](const pb::OpenVotes& part) {
-      return part.segment() == item.segment && part.segment_digest() == item.digest();
-    });
-    return found == parts.end() ? pb::OpenVotes() : *found;
-  };
-  return is_unfinished_answer(result) ? among(from_unfinished_answer(result))
-                                      : among(result.open_votes());
+  const auto& parts = result.open_votes();
+  const auto found = std::find_if(parts.begin(), parts.end(), [&](const pb::OpenVotes& part) {
+    return part.segment() == item.segment && part.segment_digest() == item.digest();
+  });
+  return found == parts.end() ? pb::OpenVotes() : *found;
 }
 
 Vote restored_vote(const pb::StoredVote& stored, std::vector<pb::Response> responses,
@@ -117,7 +114,6 @@ Vote restored_vote(const pb::StoredVote& stored, std::vector<pb::Response> respo
   vote.choices = choices_of(item.for_scoring(), responses);
   if (item.generates()) vote.text = tokens_hash(responses.front());
   vote.drafts.assign(stored.drafts().begin(), stored.drafts().end());
-  vote.could_copy = stored.could_copy();
   vote.responses = std::move(responses);
   return vote;
 }
@@ -163,7 +159,6 @@ pb::OpenVotes stored_votes(const Item& item) {
     stored.mutable_drafts()->Add(vote->drafts.begin(), vote->drafts.end());
     stored.set_late(vote->is_late);
     stored.set_reused(vote->is_reused);
-    stored.set_could_copy(vote->could_copy);
     stored.set_has_shared_numbers(vote->has_shared_numbers);
     set_responses(vote->responses.whole(), stored, part);
   }
@@ -183,6 +178,8 @@ std::vector<Vote> FirstVotes::find(const Item& item, size_t job_items) const {
   for (const pb::StoredVote& stored : part.votes()) {
     std::vector<pb::Response> responses = responses_of(stored, part);
     if (std::ssize(responses) != item.request_count()) continue;
+    // Nothing shows that the machine has computed such a text, which only an old database has.
+    if (item.generates() && responses.front().logprobs().empty()) continue;
     Vote vote = restored_vote(stored, std::move(responses), item);
     vote.is_reused |= !is_own_answer(result);
     // It would settle nothing, and only keep its machine from voting in this run.

@@ -60,10 +60,6 @@ struct Item {
   [[nodiscard]] std::vector<const Item*> parts() const {
     return segments.empty() ? std::vector{this} : segments;
   }
-  // Nobody had answered before this machine, or nobody has yet.
-  [[nodiscard]] bool is_first(const std::string& machine) const {
-    return first == machine || (first.empty() && votes.size() == 0);
-  }
   [[nodiscard]] size_t text_bytes() const { return facts->text_bytes; }  // Of its requests.
   [[nodiscard]] bool is_large() const {
     return text_bytes() + facts->image_bytes > wire::kMaxOrdinaryItemBytes;
@@ -101,7 +97,6 @@ struct Item {
   std::map<std::string, int> failures;  // By machine.
   std::string last_failure;             // What the engine said, or why the item has failed.
   Vote value;                           // Once settled; of no machine. Its tolerance is the item's.
-  std::string first;                    // Who answered when nobody else had.
   size_t votes_at_settling = 0;         // 0: open.
   size_t needed = 0;                    // Agreeing votes it still wants, open leases not counted.
   bool is_check = false;                // A lone answer to it gets a spot check.

@@ -89,7 +89,6 @@ ItemVotes::Added Items::add_vote(uint32_t index, Vote vote) {
   Item& item = at(index);
   const std::string numeric_class = vote.numeric_class;
   const bool is_reused = vote.is_reused;
-  if (item.is_first(vote.machine)) item.first = vote.machine;
   text_store_.store(vote.responses);
   const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
   if (added != ItemVotes::Added::kNew) return added;
@@ -124,7 +123,6 @@ void Items::withdraw_votes(uint32_t index) {
   Item& item = at(index);
   while (item.votes.size() > 0)
     item.votes.withdraw(std::string(item.votes.all().front().machine), rules_of(item));
-  item.first.clear();
   changed_answers_.insert(place_of(index));
   on_changed(item);
 }

@@ -179,13 +179,5 @@ TEST_F(ItemsTest, VotesOfOneOwnerCountOnceOrEach) {
   EXPECT_EQ(items[0].needed, 1u);
 }
 
-TEST_F(ItemsTest, RememberWhoWasFirst) {
-  EXPECT_TRUE(items[0].is_first("a"));
-  add(0, vote("a", -3));
-  add(0, vote("b", -3));
-  EXPECT_TRUE(items[0].is_first("a"));
-  EXPECT_FALSE(items[0].is_first("b"));
-}
-
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -8,8 +8,8 @@
 namespace muster::roles::coordinator {
 namespace {
 
-// Workers of release 1 measure nothing. Against them alone, a vote is excused within its own
-// measurement, up to this bound for float32, which is all that they compute in.
+// An engine need not measure its tolerance. Against such votes alone, a vote is excused within its
+// own measurement, up to this bound for float32.
 constexpr double kMaxUnconfirmedTolerance = 1e-2;
 
 // Whether a vote for other tokens than the settled ones cannot be explained by a near tie.

@@ -73,7 +73,6 @@ void LongTexts::advance(Item& item, uint32_t job_items) {
   if (ahead.empty()) return;
   MUSTER_CHECK(ahead.mapped().request_digest == item.request_digest);
   item.votes = std::move(ahead.mapped().votes);
-  item.first = std::move(ahead.mapped().first);
   item.had_reused_vote = ahead.mapped().had_reused_vote;
   item.continued_text = ahead.mapped().continued_text;
   item.waits_to_settle = ahead.mapped().waits_to_settle;

@@ -32,7 +32,7 @@ void MachineSpeeds::forget_speed(const std::string& name) {
 
 void MachineSpeeds::note_capacity(const std::string& name, const pb::TextCapacity& capacity) {
   Lent& machine = lent_.at(name);
-  machine.max_texts = std::min<uint32_t>(capacity.texts(), kMaxEngineTexts);
+  machine.max_texts = std::clamp<uint32_t>(capacity.texts(), 1, kMaxEngineTexts);
   machine.cache_tokens = capacity.cache_tokens();
 }
 
@@ -80,7 +80,6 @@ void MachineSpeeds::note_text(const std::string& name, const AnsweredText& text)
   Lent& machine = found->second;
   known_.at(name).batch_limit.on_answer();
   machine.has_generated |= !text.was_check;
-  if (!text.was_check && !machine.reports_capacity()) generated_tokens_ += text.tokens;
   if (text.time <= Duration() || (text.was_check && machine.meter.has_generated())) return;
   if (!text.was_check) machine.meter.add_text(text.tokens, text.time);
   const double batch = std::max(1.0, static_cast<double>(text.batch) / machine.engines);

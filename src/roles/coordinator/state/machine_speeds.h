@@ -20,14 +20,12 @@ class MachineSpeeds {
     double bytes_per_second = 0;  // Of one engine, measured; 0: not yet.
     double assumed_speed = 0;     // As in pb::Loan, until an attempt fails.
     uint32_t engines = 1;         // As in pb::Ready. Each computes a lease of its own.
-    uint32_t max_texts = 0;       // This and the next are as in pb::TextCapacity.
+    uint32_t max_texts = 0;       // This and the next are as in pb::TextCapacity; 0: not ready.
     uint64_t cache_tokens = 0;
     uint32_t running_texts = 0;  // This and the next are as in pb::EngineLoad.
     std::optional<uint64_t> generated_tokens;
     TextMeter meter;
     bool has_generated = false;  // It has finished a text. Being overtaken also sets `meter`.
-
-    [[nodiscard]] bool reports_capacity() const { return max_texts > 0; }
   };
   // Lent to the job now or before.
   struct Known {

@@ -12,16 +12,9 @@ void MachineTrust::set_researcher(const std::string& researcher) {
   researcher_ = owner_of("", researcher);
 }
 
-void MachineTrust::note_plain_answers(const pb::View& view) {
-  for (const pb::Member& member : view.members()) plain_stores_.insert(member.machine());
-  for (const pb::Member& joiner : view.joiners()) plain_stores_.insert(joiner.machine());
-}
-
 void MachineTrust::note_loan(const pb::Loan& loan, const std::string& owner) {
   Known& known = known_[loan.machine()];
   known.is_vouched_for = loan.trusted();
-  known.reads_answers |= loan.reads_answers();
-  known.gives_logprobs = loan.gives_logprobs();
   known.is_own = owner == researcher_;
 }
 
@@ -35,21 +28,6 @@ std::vector<std::string> MachineTrust::set_listed(std::set<std::string> machines
 bool MachineTrust::is_vouched_for(const std::string& name) const {
   const auto found = known_.find(name);
   return found != known_.end() && found->second.is_vouched_for;
-}
-
-bool MachineTrust::gives_logprobs(const std::string& name) const {
-  const auto found = known_.find(name);
-  return found != known_.end() && found->second.gives_logprobs;
-}
-
-bool MachineTrust::reads_answers(const std::string& name) const {
-  const auto found = known_.find(name);
-  return (found != known_.end() && found->second.reads_answers) || holds_plain_answers(name);
-}
-
-bool MachineTrust::is_weak_checker(const std::string& name) const {
-  const auto found = known_.find(name);
-  return found != known_.end() && !found->second.gives_logprobs && !found->second.is_vouched_for;
 }
 
 bool MachineTrust::is_trusted_or_own(const std::string& name) const {

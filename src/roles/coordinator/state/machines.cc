@@ -30,7 +30,6 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     if (known.owner.empty() || trust.is_vouched_for(name) != loan.trusted())
       known.owner = owner_of(name, loan.owner());
     trust.note_loan(loan, known.owner);
-    known.lacks_large_prompts = loan.lacks_large_prompts();
     known.is_outclassed = loan.has_abler_peer();
     if (!is_new) continue;
     speeds.arrive(name, known.failed_leases == 0 ? loan.assumed_speed() : 0);

@@ -48,14 +48,13 @@ class Machines {
   // Lent to the job now or before.
   struct Known {
     std::string owner;
-    std::string numeric_class;         // Since it was ready first.
-    std::string note;                  // What it says of the model; empty: nothing.
-    std::string fallback;              // The latest pb::Ready.fallback that was not empty.
-    bool is_outclassed = false;        // See has_abler_peer().
-    bool lacks_large_prompts = false;  // As in pb::Loan.
-    int fruitless = 0;                 // Leases that came to nothing, since an answer.
-    std::set<uint32_t> failed_items;   // Since its last answer.
-    uint32_t failed_leases = 0;        // In the whole job.
+    std::string numeric_class;        // Since it was ready first.
+    std::string note;                 // What it says of the model; empty: nothing.
+    std::string fallback;             // The latest pb::Ready.fallback that was not empty.
+    bool is_outclassed = false;       // See has_abler_peer().
+    int fruitless = 0;                // Leases that came to nothing, since an answer.
+    std::set<uint32_t> failed_items;  // Since its last answer.
+    uint32_t failed_leases = 0;       // In the whole job.
   };
 
   explicit Machines(uint64_t epoch, uint64_t model_bytes = 0, size_t votes = 2)

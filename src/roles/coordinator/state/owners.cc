@@ -19,25 +19,10 @@ bool Owners::look(Instant now, const Machines& machines, const Leases& leases,
   const bool known = !machines.supply.may_return(now);
   const bool are_the_same =
       known == are_known_ && std::equal(owners.begin(), owners.end(), able_.begin(), able_.end());
-  const bool has_stopped = stop_awaiting_checkers(now, machines, wants_votes && leases.empty());
-  if (std::exchange(has_looked_, true) && are_the_same) return has_stopped;
+  if (std::exchange(has_looked_, true) && are_the_same) return false;
   able_ = {owners.begin(), owners.end()};
   are_known_ = known;
   return true;
-}
-
-// Returns whether the wait ends with this call.
-bool Owners::stop_awaiting_checkers(Instant now, const Machines& machines, bool is_stalled) {
-  const auto could_check = [&](const auto& entry) {
-    return entry.second.ready && machines.trust.is_weak_checker(entry.first);
-  };
-  if (!awaits_checkers_ || !is_stalled || std::ranges::none_of(machines.lent(), could_check)) {
-    stalled_since_.reset();
-    return false;
-  }
-  if (!stalled_since_) stalled_since_ = now;
-  awaits_checkers_ = now - *stalled_since_ < kPatience;
-  return !awaits_checkers_;
 }
 
 // Those that have been away for too long, or whose votes do not count any more.

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -36,7 +35,6 @@ class Owners {
   // As in pb::Lend.
   void set_queued_workers(bool has_some) { has_queued_workers_ = has_some; }
   void set_lone_worker(bool is_alone) { is_lone_worker_ = is_alone; }
-  void set_checker_owners(std::set<std::string> owners) { checker_owners_ = std::move(owners); }
   // A machine of his is lent to the job; one is not any more, though it could serve.
   void on_arrival(Instant now, const std::string& owner);
   void on_left(Instant now, const std::string& machine, const std::string& owner) {
@@ -68,15 +66,10 @@ class Owners {
   [[nodiscard]] Duration wait_for_others(Duration quorum_wait) const {
     return is_lone_worker_ ? milliseconds(100) : quorum_wait;
   }
-  [[nodiscard]] const std::set<std::string>& checker_owners() const { return checker_owners_; }
-  // Whether weak checkers also leave texts to machines that are not lent or not ready. That ends
-  // for the rest of the assignment once a weak checker has seen the job stand still for kPatience.
-  [[nodiscard]] bool awaits_checkers() const { return awaits_checkers_; }
   // The owners of the suitable machines that are not lent to this job.
   [[nodiscard]] const auto& others() const { return others_; }
 
  private:
-  bool stop_awaiting_checkers(Instant now, const Machines& machines, bool is_stalled);
   void forget_lost(Instant now, const Standings& standings, Effects& effects);
   [[nodiscard]] std::vector<std::string_view> able_now(Instant now, const Machines& machines,
                                                        const Leases& leases,
@@ -92,9 +85,6 @@ class Owners {
   std::set<std::string> able_;
   std::map<std::string, std::map<std::string, Instant>> may_return_;  // By machine: until when.
   Instant last_vote_{};
-  std::set<std::string> checker_owners_;
-  std::optional<Instant> stalled_since_;
-  bool awaits_checkers_ = true;
 };
 
 }  // namespace muster::roles::coordinator

@@ -74,7 +74,12 @@ class SituationStage : public testing::Test {
   }
   void ready(const std::vector<std::string>& names, const std::string& its_class = "A") {
     arrive(names);
-    for (const std::string& name : names) machines.on_ready(name, its_class);
+    pb::TextCapacity capacity;
+    capacity.set_texts(32);
+    for (const std::string& name : names) {
+      machines.on_ready(name, its_class);
+      machines.speeds.note_capacity(name, capacity);
+    }
   }
   void give_back(const std::string& name, Code code = Code::kNotFound) {
     machines.give_back(now, name, {code, "no model"}, effects);

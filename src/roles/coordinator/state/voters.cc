@@ -44,13 +44,6 @@ size_t turn_of(const Situation& s, const std::string& machine, const Item& item)
   return two_agree ? asked_of(s, *s.machines.owner(machine), item) : 1;
 }
 
-bool has_text_to_check(const Item& item) { return item.generates() && item.votes.size() > 0; }
-
-// It cannot read the earlier answers, and nothing suggests that waiting for it is in vain.
-bool is_preferred_checker(const Situation& s, const std::string& machine) {
-  return !s.machines.trust.reads_answers(machine) && s.machines.is_reliable(machine);
-}
-
 // With --redundancy auto, a segment that another follows gets all its votes at once.
 bool may_stand_alone(const Situation& s, const Item& item) {
   if (s.lone_voters == LoneVoters::kNone || item.needs_all_votes()) return false;
@@ -89,42 +82,8 @@ bool brings_an_owner(const Situation& s, const std::string& machine, const Item&
   });
 }
 
-bool is_too_weak_to_check(const Situation& s, const std::string& machine, const Item& item) {
-  if (!has_text_to_check(item) || !s.machines.trust.is_weak_checker(machine)) return false;
-  // A weak check by another owner is worth more than an owner's check of their own text.
-  const auto is_new = [&](const std::string& owner) {
-    return !s.items.rules().distinct_owners || !item.votes.has_owner(owner);
-  };
-  const bool awaits = s.owners.awaits_checkers();
-  if (awaits && std::ranges::any_of(s.owners.checker_owners(), is_new)) return true;
-  return std::ranges::any_of(s.machines.lent(), [&](const auto& entry) {
-    const std::string& other = entry.first;
-    if (s.machines.trust.is_weak_checker(other) || !s.machines.is_reliable(other)) return false;
-    if (item.votes.has(other) || !is_new(*s.machines.owner(other))) return false;
-    return s.holders(item).contains(other) ||
-           ((awaits || s.machines.may_work(other)) && may_vote(s, other, item));
-  });
-}
-
-bool is_weak_check(const Machines& machines, const Vote& vote) {
-  if (!vote.took_draft() || !vote.responses.front().logprobs().empty()) return false;
-  return !machines.trust.is_vouched_for(vote.machine);
-}
-
-bool has_better_checker(const Situation& s, const std::string& machine, const Item& item) {
-  if (is_too_weak_to_check(s, machine, item)) return true;
-  const bool could_copy = item.generates() ? s.machines.trust.reads_answers(machine)
-                                           : s.machines.trust.holds_plain_answers(machine);
-  if (item.votes.size() == 0 || !could_copy) return false;
-  const auto& lent = s.machines.lent();
-  return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
-    return is_preferred_checker(s, entry.first) && may_be_drawn(s, entry.first, item);
-  });
-}
-
 bool may_be_drawn(const Situation& s, const std::string& machine, const Item& item) {
-  return s.machines.may_work(machine) && may_vote(s, machine, item) &&
-         !is_too_weak_to_check(s, machine, item);
+  return s.machines.may_work(machine) && may_vote(s, machine, item);
 }
 
 std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
@@ -132,8 +91,7 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
   size_t first = SIZE_MAX;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!may_be_drawn(s, name, item)) continue;
-    const bool comes_second =
-        has_text_to_check(item) ? !is_preferred_checker(s, name) : !s.machines.is_reliable(name);
+    const bool comes_second = !s.machines.is_reliable(name);
     // Otherwise a false repair would replace an honest voter, perhaps by an accomplice.
     const bool checks_repair = item.repaired.contains(name) && s.machines.is_reliable(name);
     const size_t turn = checks_repair ? 0 : 1 + 2 * turn_of(s, name, item) + (comes_second ? 1 : 0);

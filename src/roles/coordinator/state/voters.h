@@ -18,17 +18,6 @@ bool may_vote(const Situation& situation, const std::string& machine, const Item
 // No machine of its owner has answered the item, or is asked to.
 bool brings_an_owner(const Situation& situation, const std::string& machine, const Item& item);
 
-// Whether the machine is a weak checker (see Machines) and must leave the item's text to a machine
-// that is not. It then gets no lease for the item, and only requested answers count.
-bool is_too_weak_to_check(const Situation& situation, const std::string& machine, const Item& item);
-
-// Whether the vote is for a draft, and nothing shows that its untrusted machine ran the model.
-bool is_weak_check(const Machines& machines, const Vote& vote);
-
-// Whether the machine should leave the check of an answer to another that is ready for it. A
-// machine that can read the earlier answers in storage could copy them instead of checking.
-bool has_better_checker(const Situation& situation, const std::string& machine, const Item& item);
-
 // It may be drawn as the next to vote: it may vote, and work, now or when it is free.
 bool may_be_drawn(const Situation& situation, const std::string& machine, const Item& item);
 

@@ -17,7 +17,7 @@ bool has_same_tokens(const pb::Response& a, const pb::Response& b) {
   return a.tokens() == b.tokens() && a.text() == b.text() && !first_different_token(a, b);
 }
 
-// An older worker reports neither an ending nor single log-probabilities.
+// A value that was stored before release 3 has neither an ending nor single log-probabilities.
 bool has_same_ending(const pb::Response& a, const pb::Response& b) {
   const bool is_older = a.logprobs().empty() || b.logprobs().empty();
   return (is_older || a.ending() == b.ending()) && a.continues() == b.continues() &&

@@ -31,7 +31,6 @@ struct Vote {
   // The members below describe a generation. Texts are named by tokens_hash() (drafts.h).
   uint64_t text = 0;
   std::vector<uint64_t> drafts;  // That its machine was given, in order.
-  bool could_copy = false;  // Its machine could read an earlier answer with this text in storage.
 
   [[nodiscard]] bool took_draft() const;
   // It had that text as a draft and passed over it. An engine stops at the draft that it accepts.

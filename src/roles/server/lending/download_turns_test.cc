@@ -35,7 +35,7 @@ struct SharingPool : PoolForTest {
     pin.mutable_shared()->mutable_files(0)->set_bytes(kChunks * wire::kSharedChunkBytes);
     return pin;
   }
-  void connect(const std::string& machine, const std::string& owner, bool keeps_weights = true,
+  void connect(const std::string& machine, const std::string& owner,
                const std::vector<std::string>& weights = {}) {
     pb::Hello hello;
     hello.set_role_flag(pb::ROLE_FLAG_COMPUTE);
@@ -44,11 +44,9 @@ struct SharingPool : PoolForTest {
     hello.mutable_abilities()->add_engines("native");
     pb::Engine& engine = *hello.mutable_abilities()->add_offers();
     engine.set_name("native");
-    engine.mutable_capabilities()->add_features(pb::FEATURE_SHARED_WEIGHTS);
     nodes.join(now, machine, hello);
     loans.join(machine, false);
     pb::Holding holding;
-    holding.set_keeps_weights(keeps_weights);
     for (const std::string& files : weights) holding.add_weights(files);
     lender.on_holding(now, machine, holding, effects);
   }
@@ -236,7 +234,6 @@ TEST(DownloadTurnsTest, OnlyAJobThatAMachineMayServeLetsItKeepTheWeights) {
   SharingPool pool;
   pool.connect("named", "eve");
   pool.connect("unnamed", "fay");
-  pool.connect("older", "eve", /*keeps_weights=*/false);
   pb::ModelPin restricted = SharingPool::pin_of("{}");
   restricted.mutable_shared()->add_owners("eve");
   pool.submit("j");
@@ -244,21 +241,20 @@ TEST(DownloadTurnsTest, OnlyAJobThatAMachineMayServeLetsItKeepTheWeights) {
   pool.ask("j", 1000);
   pool.download(seconds(1));
   pool.download(seconds(1));
-  ASSERT_THAT(pool.loans.lent("j"), SizeIs(3));
+  ASSERT_THAT(pool.loans.lent("j"), SizeIs(2));
   pool.end("j");
   EXPECT_THAT(pool.copies.needed_on("named"), SizeIs(1));
   EXPECT_THAT(pool.copies.needed_on("unnamed"), IsEmpty());
   pool.ask("k", 0);
-  EXPECT_THAT(pool.loans.lent("k"), ElementsAre("named", "older"));
-  EXPECT_THAT(pool.copies.downloads(), ElementsAre(testing::Key("older")));
+  EXPECT_THAT(pool.loans.lent("k"), ElementsAre("named"));
+  EXPECT_THAT(pool.copies.downloads(), IsEmpty());
 }
 
 TEST(DownloadTurnsTest, AClaimToHaveTheWeightsKeepsThemButSkipsNoTurn) {
   SharingPool pool;
   pool.submit("j");
   const std::string files = wire::shared_files_id(SharingPool::pin_of("{}"));
-  for (const char* machine : {"a", "b", "c"})
-    pool.connect(machine, machine, true, {files, "of no job"});
+  for (const char* machine : {"a", "b", "c"}) pool.connect(machine, machine, {files, "of no job"});
   EXPECT_THAT(pool.copies.needed_on("a"), ElementsAre(files));
   pool.ask("j", 0);
   EXPECT_THAT(pool.loans.lent("j"), SizeIs(2));

@@ -22,7 +22,7 @@ class FairShareTest : public testing::Test {
     for (const char machine : machines) pool_.loans.lend(std::string(1, machine), job);
   }
   void lend_next() {
-    for (const auto& [machine, job] : next_loans(pool_.situation(), true)) {
+    for (const auto& [machine, job] : next_loans(pool_.situation())) {
       pool_.loans.lend(machine, job);
     }
   }
@@ -145,26 +145,6 @@ TEST_F(FairShareTest, ItsCoordinatorIsTold) {
   ASSERT_EQ(said.retiring_size(), 1);
   EXPECT_EQ(said.retiring(0), "f");
   EXPECT_EQ(lend_message(pool_.situation(), pool_.jobs.at("k1").row).retiring_size(), 0);
-}
-
-// The workers are of a release that does not encrypt its answers.
-TEST(FairShare, AStorageNodeThatCouldReadAnswersRetiresToNobody) {
-  PoolForTest pool({"a"});
-  for (const std::string job : {"j", "k"}) {
-    pool.commit(job, [&](pb::JobRow& row) { row.set_researcher(job); });
-    pool.want(job, 9);
-  }
-  for (const std::string machine : {"a", "b", "c", "d"}) {
-    pool.join(machine);
-    pool.loans.lend(machine, machine < "c" ? "j" : "k");
-  }
-  const pb::Lend lend = lend_message(pool.situation(), pool.jobs.at("j").row);
-  ASSERT_EQ(lend.retiring_size(), 1);
-  EXPECT_EQ(lend.retiring(0), "a");
-  EXPECT_TRUE(recalls(pool.situation()).empty()) << "2 against 2";
-  (void)pool.loans.take_back("a");
-  EXPECT_TRUE(next_loans(pool.situation(), true).empty());
-  EXPECT_TRUE(recalls(pool.situation()).empty()) << "1 against 2";
 }
 
 }  // namespace

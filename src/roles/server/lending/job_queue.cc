@@ -79,7 +79,7 @@ class AdmittedJobs {
 
   [[nodiscard]] bool lacks_fit_coordinator(const pb::JobRow& job) const {
     return job.coordinator().empty() && !pool_.nodes.coordinators().empty() &&
-           least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_of(job)).empty();
+           least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_of(job.request())).empty();
   }
 
   const Situation& pool_;

@@ -121,7 +121,7 @@ void Lender::change_loans(Instant now, Effects& effects) {
                 [this](const auto& entry) { return !jobs_.live().contains(entry.first); });
   const bool has_other_turns = copies_.take_changed();
   bool has_new_recalls = plan_open_jobs(now);
-  const std::vector<NextLoan> loans = next_loans(pool_, !start_.in_grace(now), rng_);
+  const std::vector<NextLoan> loans = next_loans(pool_, rng_);
   for (const auto& [machine, job] : loans) {
     loans_.lend(machine, job);
     loans_.begin_turn(now, jobs_.at(job).row);

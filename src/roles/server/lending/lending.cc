@@ -21,7 +21,6 @@
 #include "wire/model/placement.h"
 #include "wire/owner.h"
 #include "wire/records/run_key.h"
-#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -58,30 +57,6 @@ std::vector<Free> free_machines(const Situation& pool) {
   return free;
 }
 
-// Whether the job generates text that a storage node would check better than an older worker.
-bool has_checking_store(const Situation& pool, const pb::JobRow& job) {
-  const auto& stores = pool.view.view().members();
-  const auto can_check = [&](const pb::Member& store) {
-    const Nodes::Node* node = pool.nodes.find(store.machine());
-    return node != nullptr && is_full_checker(pool, store.machine(), *node) &&
-           may_take(pool, job, store.machine(), *node);
-  };
-  return wire::generates(job.model()) && std::any_of(stores.begin(), stores.end(), can_check);
-}
-
-// Whether fewer machines than the job wants votes could compute for it and do not store. In a large
-// pool the first few tell.
-bool needs_stores(const Situation& pool, const pb::JobRow& job) {
-  const bool counts_any = !has_checking_store(pool, job);
-  size_t others = 0;
-  for (const auto& [machine, node] : pool.nodes.all()) {
-    if (others >= job.request().redundancy()) return false;
-    const bool is_other = !pool.view.contains(machine) && may_take(pool, job, machine, node);
-    others += is_other && (counts_any || is_full_checker(pool, machine, node)) ? 1 : 0;
-  }
-  return others < job.request().redundancy();
-}
-
 // A job that wants more than it has.
 struct Wish {
   std::string job;
@@ -89,7 +64,6 @@ struct Wish {
   int64_t accepted_at_ms = 0;
   std::string researcher{};         // Its key_of().
   size_t* of_researcher = nullptr;  // How many all his jobs have.
-  bool takes_stores = false;
   size_t next = 0;  // Of the free machines: those before it are taken, or of no use to the job.
 };
 
@@ -106,8 +80,8 @@ std::vector<Wish> all_wishes(const Situation& pool, bool of_idle_jobs) {
 }
 
 bool is_for(const Situation& pool, DownloadTurns& turns, const Wish& wish, const Free& one) {
-  return !one.is_taken && (!one.stores || wish.takes_stores) &&
-         !pool.loans.has_released(wish.job, one.machine) && turns.admits(wish.job, one.machine) &&
+  return !one.is_taken && !pool.loans.has_released(wish.job, one.machine) &&
+         turns.admits(wish.job, one.machine) &&
          can_serve(*pool.nodes.find(one.machine), pool.jobs.at(wish.job).row.model());
 }
 
@@ -226,18 +200,6 @@ double assumed_speed(const pb::Hello& hello, const pb::ModelPin& model) {
   return kBytesPerToken * flops / (2 * static_cast<double>(model.parameters()));
 }
 
-// The owners of the storage nodes that are connected.
-std::set<std::string> storage_owners(const Situation& pool) {
-  std::set<std::string> owners;
-  for (const auto* stores : {&pool.view.view().members(), &pool.view.view().joiners()}) {
-    for (const pb::Member& store : *stores) {
-      const Nodes::Node* node = pool.nodes.find(store.machine());
-      if (node != nullptr) owners.insert(voting_owner(pool, store.machine(), *node));
-    }
-  }
-  return owners;
-}
-
 // A machine that was gone and removed before the run began has no vote in it, and a lookup returns
 // none of its earlier ones. Such machines accumulate, so they are left out.
 void add_distrusted(const Situation& pool, const pb::JobRow& job, pb::Lend& lend) {
@@ -258,8 +220,7 @@ void add_distrusted(const Situation& pool, const pb::JobRow& job, pb::Lend& lend
   }
 }
 
-std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes, bool with_stores,
-                                const Rng& rng) {
+std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes, const Rng& rng) {
   if (wishes.empty()) return {};
   auto free = free_machines(pool);
   if (free.empty()) return {};
@@ -268,8 +229,6 @@ std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes,
     const pb::JobRow& row = pool.jobs.at(wish.job).row;
     wish.researcher = key_of(row.researcher());
     wish.of_researcher = &have[wish.researcher];
-    wish.takes_stores = free.back().stores &&
-                        (with_stores ? takes_stores(pool, row) : !has_plain_answers(pool, row));
   }
   std::vector<NextLoan> loans;
   std::map<const size_t*, JobChooser> choosers;  // By Wish::of_researcher.
@@ -332,37 +291,19 @@ std::map<std::string, JobRows> jobs_by_researcher(const Situation& pool) {
   return all;
 }
 
-bool has_plain_answers(const Situation& pool, const pb::JobRow& job) {
-  return std::any_of(pool.nodes.all().begin(), pool.nodes.all().end(), [&](const auto& entry) {
-    const auto& [machine, node] = entry;
-    return !supports(node.hello.capabilities(), needs_of(pb::FEATURE_ENCRYPTED_ANSWERS)) &&
-           (machine == job.coordinator() ||
-            (may_compute(pool, machine, node) && can_serve(node, job.model())));
-  });
-}
-
-bool takes_stores(const Situation& pool, const pb::JobRow& job) {
-  return !has_plain_answers(pool, job) || needs_stores(pool, job);
-}
-
 // Asked at nearly every event, of a pool that has mostly nothing to lend, or nobody who wants it:
 // who is lent already is not looked at.
-std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores, const Rng& rng) {
+std::vector<NextLoan> next_loans(const Situation& pool, const Rng& rng) {
   if (pool.loans.idle().empty()) return {};
-  auto loans = loans_for(pool, all_wishes(pool, /*of_idle_jobs=*/false), with_stores, rng);
+  auto loans = loans_for(pool, all_wishes(pool, /*of_idle_jobs=*/false), rng);
   if (!loans.empty()) return loans;
-  return loans_for(pool, all_wishes(pool, /*of_idle_jobs=*/true), with_stores, rng);
+  return loans_for(pool, all_wishes(pool, /*of_idle_jobs=*/true), rng);
 }
 
 pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   pb::Lend lend;
   *lend.mutable_key() = key_of(job);
   const auto& lent = pool.loans.lent(job.job());
-  const std::set<std::string> storing =
-      has_plain_answers(pool, job) ? storage_owners(pool) : std::set<std::string>();
-  std::optional<pb::ModelPin> with_large_prompts;
-  if (wire::route_of(job.request()).takes_appends())
-    wire::add_need(pb::FEATURE_LARGE_PROMPTS, with_large_prompts.emplace(job.model()));
   for (const std::string& machine : lent) {
     auto* loan = lend.add_loans();
     loan->set_machine(machine);
@@ -370,23 +311,18 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     loan->set_owner(voting_owner(pool, machine, node));
     loan->set_trusted(is_trusted(pool, machine, node));
     loan->set_assumed_speed(assumed_speed(node.hello, job.model()));
-    loan->set_reads_answers(storing.contains(loan->owner()));
-    loan->set_gives_logprobs(gives_logprobs(node));
-    loan->set_lacks_large_prompts(with_large_prompts && !can_serve(node, *with_large_prompts));
     loan->set_agreed(pool.standings.agreed(machine));
   }
   add_distrusted(pool, job, lend);
   uint32_t elsewhere = 0;
-  std::set<std::string> owners, others, checkers;
+  std::set<std::string> owners, others;
   int best = 0;
   DownloadTurns turns(pool);
-  const bool has_stores = takes_stores(pool, job);
   for (const auto& [machine, node] : pool.nodes.all()) {
     const std::string& working_for = pool.loans.job_of(machine);
     const bool works_elsewhere = !working_for.empty() && working_for != job.job();
     const std::string owner = voting_owner(pool, machine, node);
-    const bool is_of_use =
-        may_take(pool, job, machine, node) && (has_stores || !pool.view.contains(machine));
+    const bool is_of_use = may_take(pool, job, machine, node);
     const bool awaits_turn = working_for.empty() && is_of_use && !turns.admits(job.job(), machine);
     if (awaits_turn) lend.set_awaits_download(true);
     elsewhere += (works_elsewhere && is_of_use) || awaits_turn ? 1 : 0;
@@ -395,16 +331,11 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
       owners.insert(owner);
       best = std::max(best, family_count(node.hello.abilities()));
     }
-    if (lent.contains(machine) || !is_of_use) continue;
-    others.insert(owner);
-    if (std::ssize(checkers) < kMostOwners && is_full_checker(pool, machine, node))
-      checkers.insert(owner);
+    if (is_of_use && !lent.contains(machine)) others.insert(owner);
   }
-  lend.mutable_checker_owners()->Add(checkers.begin(), checkers.end());
   for (const std::string& owner : others) {
     if (lend.other_owners_size() < kMostOwners) lend.add_other_owners(owner);
   }
-  lend.set_compares_engines(true);
   for (pb::Loan& loan : *lend.mutable_loans()) {
     loan.set_has_abler_peer(!is_packed(job.model()) &&
                             family_count(pool.nodes.find(loan.machine())->hello.abilities()) <
@@ -417,10 +348,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   std::set<std::string> retiring = pool.loans.recalled(job.job());
   if (lent.contains(pool.view.retiring())) retiring.insert(pool.view.retiring());
   for (const std::string& machine : lent) {
-    // An older worker may have joined since a storage node was lent.
-    const bool could_copy =
-        !storing.empty() && pool.view.contains(machine) && !needs_stores(pool, job);
-    if (could_copy || takes_no_work(pool.nodes, pool.standings, machine)) retiring.insert(machine);
+    if (takes_no_work(pool.nodes, pool.standings, machine)) retiring.insert(machine);
   }
   for (const std::string& machine : retiring) lend.add_retiring(machine);
   return lend;

@@ -32,14 +32,6 @@ namespace muster::roles::server {
 using JobRows = std::vector<const pb::JobRow*>;
 [[nodiscard]] std::map<std::string, JobRows> jobs_by_researcher(const Situation& pool);
 
-// Whether storage nodes could read answers of the job. A coordinator or worker of release 1 or 2
-// does not encrypt them.
-[[nodiscard]] bool has_plain_answers(const Situation& pool, const pb::JobRow& job);
-
-// Whether a storage node may be lent to the job: it cannot read the answers, or too few other
-// machines can compute.
-[[nodiscard]] bool takes_stores(const Situation& pool, const pb::JobRow& job);
-
 struct NextLoan {
   std::string machine, job;
 };
@@ -47,12 +39,10 @@ struct NextLoan {
 // claim_of(), and of these to the one that has the fewest, while any wants more; of those it has
 // use for and that can run its model, in the order they joined. Among one researcher's jobs, a
 // machine first fills a place in a VotingGroup, preferably the one planned for it. Storage nodes
-// come last. If they could read the job's answers, they are lent only `with_stores`, and only while
-// fewer other machines can compute than the job wants votes. Who is to retire, or is leaving, is
-// lent no more. An idle open job gets only machines that no other job wants. A job with shared
-// weights gets those that DownloadTurns admits, in its order.
-[[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores,
-                                               const Rng& rng = Rng(0));
+// come last. Who is to retire, or is leaving, is lent no more. An idle open job gets only machines
+// that no other job wants. A job with shared weights gets those that DownloadTurns admits, in its
+// order.
+[[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, const Rng& rng = Rng(0));
 
 // What the job's coordinator is told: the machines it has, and what it may expect of the others.
 // Without a revision.

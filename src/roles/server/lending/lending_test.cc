@@ -13,9 +13,9 @@ namespace {
 constexpr Instant kStart = PoolForTest::kStart;
 
 // "a:j b:k", what is lent next.
-std::string next(const PoolForTest& pool, bool with_stores = true) {
+std::string next(const PoolForTest& pool) {
   std::string out;
-  for (const auto& [machine, job] : next_loans(pool.situation(), with_stores)) {
+  for (const auto& [machine, job] : next_loans(pool.situation())) {
     out.append(out.empty() ? "" : " ").append(machine).append(":").append(job);
   }
   return out;
@@ -63,25 +63,12 @@ TEST(NextLoans, AreOfMachinesThatMayCompute) {
   EXPECT_EQ(next(pool), "e:j") << "d has not said yet what it works for";
 }
 
-TEST(NextLoans, AreOfStoresOnlyForTheVotesWhileAnswersArePlain) {
+TEST(NextLoans, AreOfStoresLast) {
   PoolForTest pool({"s", "t"});
-  for (const char* machine : {"s", "t", "a"}) pool.join(machine);
+  for (const char* machine : {"s", "t", "a", "b"}) pool.join(machine);
   pool.commit("j");
   pool.want("j", 9);
-  EXPECT_EQ(next(pool), "a:j s:j t:j");
-  EXPECT_EQ(next(pool, false), "a:j");
-  pool.join("b");
-  EXPECT_EQ(next(pool), "a:j b:j") << "two can vote without them";
-  pool.loans.lend("a", "j");
-  EXPECT_EQ(next(pool), "b:j") << "whether they are free or not";
-}
-
-TEST(NextLoans, OfStoresAreForAsManyVotesAsTheJobWants) {
-  PoolForTest pool({"s"});
-  for (const char* machine : {"s", "a"}) pool.join(machine);
-  pool.commit("j", [](pb::JobRow& row) { row.mutable_request()->set_redundancy(1); });
-  pool.want("j", 9);
-  EXPECT_EQ(next(pool), "a:j");
+  EXPECT_EQ(next(pool), "a:j b:j s:j t:j");
 }
 
 TEST(NextLoans, AreNotOfWhoIsToRetire) {
@@ -163,37 +150,6 @@ TEST(NextLoans, AreNotOfWhoIsLeaving) {
   EXPECT_EQ(lend.loans_size(), 1);
 }
 
-TEST(LendMessage, MarksStorageNodesAndTheMachinesOfTheirOwners) {
-  PoolForTest pool({"s", "t"});
-  pool.commit("j");
-  for (const auto& [machine, owner] :
-       {std::pair{"a", "lab"}, {"b", "other"}, {"c", ""}, {"s", "lab"}, {"t", ""}}) {
-    pool.join(machine, pb::ROLE_FLAG_AUTO, owner);
-    pool.loans.lend(machine, "j");
-  }
-  const pb::Lend lend = message(pool, "j");
-  std::string marked;
-  for (const pb::Loan& loan : lend.loans()) marked += loan.reads_answers() ? loan.machine() : "";
-  EXPECT_EQ(marked, "ast");
-}
-
-TEST(NextLoans, IncludeStoresUntilAWorkerJoinsThatDoesNotEncrypt) {
-  PoolForTest pool({"s", "t"});
-  pool.release = 3;
-  for (const char* machine : {"s", "t", "a", "b"}) pool.join(machine);
-  pool.commit("j");
-  pool.want("j", 9);
-  EXPECT_EQ(next(pool, false), "a:j b:j s:j t:j");
-  pool.loans.lend("s", "j");
-  EXPECT_FALSE(message(pool, "j").loans(0).reads_answers());
-  EXPECT_EQ(message(pool, "j").retiring_size(), 0);
-  pool.release = 2;
-  pool.join("old");
-  EXPECT_EQ(next(pool), "a:j b:j old:j");
-  EXPECT_TRUE(message(pool, "j").loans(0).reads_answers());
-  EXPECT_EQ(message(pool, "j").retiring_size(), 1);
-}
-
 TEST(NextLoans, FollowThePlanUnlessAnotherResearcherIsDue) {
   PoolForTest pool;
   for (const char* job : {"first", "x", "y", "z"}) {
@@ -234,13 +190,7 @@ TEST(NextLoans, ReplaceAMemberThatLoadsTooSlowly) {
 
 TEST(NextLoans, CompleteAGroupThatGeneratesBeforeTheyFollowAPlan) {
   PoolForTest pool;
-  pool.release = 3;
-  for (const char* machine : {"a", "b"}) {
-    pool.join(machine);
-    pb::Abilities abilities;
-    add_engine(kNativeEngine, abilities);
-    pool.nodes.set_abilities(machine, abilities);
-  }
+  for (const char* machine : {"a", "b"}) pool.join(machine);
   for (const char* job : {"j", "k"}) {
     pool.commit(job,
                 [](pb::JobRow& row) { row.mutable_model()->add_features(pb::FEATURE_GENERATION); });
@@ -249,32 +199,6 @@ TEST(NextLoans, CompleteAGroupThatGeneratesBeforeTheyFollowAPlan) {
   pool.loans.plan("a", "k");
   pool.loans.plan("b", "j");
   EXPECT_EQ(next(pool), "a:k b:k");
-}
-
-TEST(NextLoans, IncludeACurrentStoreToCheckTheTextsOfOlderWorkers) {
-  PoolForTest pool({"s"});
-  for (const std::string machine : {"a", "b", "s"}) {
-    pb::Hello hello;
-    hello.set_role_flag(pb::ROLE_FLAG_AUTO);
-    hello.set_store_id("s");
-    hello.set_release(2);
-    hello.mutable_abilities()->add_engines("native");
-    if (machine == "s") *hello.mutable_capabilities() = wire::own_capabilities();
-    pool.nodes.join(kStart, machine, hello);
-    pool.loans.join(machine, true);
-  }
-  pool.commit("j", [](pb::JobRow& row) {
-    row.mutable_model()->add_features(pb::FEATURE_GENERATION);
-    row.set_total_items(4);
-    row.mutable_activity()->set_items_done(2);
-  });
-  pool.want("j", 9);
-  EXPECT_EQ(next(pool), "a:j b:j s:j");
-  EXPECT_EQ(message(pool, "j").checker_owners_size(), 1);
-  const Situation situation = pool.situation();
-  const VotingGroup group(situation, pool.jobs.at("j").row);
-  EXPECT_FALSE(group.has_place_for("a"));
-  EXPECT_TRUE(group.has_place_for("s"));
 }
 
 }  // namespace

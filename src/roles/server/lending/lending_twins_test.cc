@@ -19,26 +19,22 @@ using Names = std::set<std::string>;
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
 // What the job would get next; empty: nothing.
-std::string pick(const Situation& pool, const pb::JobRow& job, bool with_stores,
-                 const Names& taken) {
+std::string pick(const Situation& pool, const pb::JobRow& job, const Names& taken) {
   std::tuple<bool, uint64_t, std::string> best{true, UINT64_MAX, ""};
-  size_t others = 0;
   for (const auto& [machine, node] : pool.nodes.all()) {
     const bool is_of_use = may_compute(pool, machine, node) && pool.loans.is_known(machine) &&
                            !is_leaving(pool.nodes, pool.standings, machine) &&
                            !pool.loans.has_released(job.job(), machine);
     if (!is_of_use) continue;
     const bool stores = pool.view.contains(machine);
-    others += stores ? 0 : 1;
     if (!pool.loans.job_of(machine).empty() || taken.contains(machine)) continue;
     best = std::min(best, std::tuple{stores, node.order, machine});
   }
-  const bool may_store = with_stores && others < job.request().redundancy();
-  return std::get<0>(best) && !may_store ? "" : std::get<2>(best);
+  return std::get<2>(best);
 }
 
 // Which of a researcher's jobs gets a machine is partly random, so the twin follows `chosen` there.
-Pairs slow_loans(const Situation& pool, bool with_stores, const Pairs& chosen) {
+Pairs slow_loans(const Situation& pool, const Pairs& chosen) {
   Pairs loans;
   Names taken;
   auto have = lent_by_researcher(pool);
@@ -49,7 +45,7 @@ Pairs slow_loans(const Situation& pool, bool with_stores, const Pairs& chosen) {
       const pb::JobRow& row = pool.jobs.at(id).row;
       const size_t lent = pool.loans.lent(id).size() + more[id];
       if (row.coordinator().empty() || pool.loans.wants(id) <= lent) continue;
-      const std::string machine = pick(pool, row, with_stores, taken);
+      const std::string machine = pick(pool, row, taken);
       if (machine.empty()) continue;
       best = std::min(best, std::tuple{have[row.researcher()], lent, id, machine});
     }
@@ -159,12 +155,11 @@ TEST(LendingTwins, ChooseTheSameMachinesInTheSameOrder) {
       const auto recalled = recalls(pool.situation());
       ASSERT_EQ(recalled, slow_recalls(pool.situation()));
       for (const auto& [job, machines] : recalled) (void)pool.loans.recall(job, machines);
-      const bool with_stores = rng.below(4) > 0;
       Pairs loans;
-      for (const auto& [machine, job] : next_loans(pool.situation(), with_stores)) {
+      for (const auto& [machine, job] : next_loans(pool.situation())) {
         loans.emplace_back(machine, job);
       }
-      ASSERT_EQ(loans, slow_loans(pool.situation(), with_stores, loans));
+      ASSERT_EQ(loans, slow_loans(pool.situation(), loans));
       for (const auto& [machine, job] : loans) pool.loans.lend(machine, job);
       pool.loans.check();
       for (const auto& [machine, node] : pool.nodes.all()) {

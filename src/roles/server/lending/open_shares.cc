@@ -92,12 +92,8 @@ class PeerDivision {
   // The machines of one owner are one voter, unless there is no other owner.
   void find_voters(const MachineSet& all, OpenPeer& peer) {
     MachineSet owners;
-    // A job must not wait for a voter that it is never lent, and keep the others' machines
-    // meanwhile.
-    const bool has_stores = takes_stores(pool_, *peer.row);
     for (const std::string& machine : all) {
-      if (!suits_job(pool_, *peer.row, machine) || (!has_stores && pool_.view.contains(machine)))
-        continue;
+      if (!suits_job(pool_, *peer.row, machine)) continue;
       owners.insert(peer.voters[machine] =
                         voting_owner(pool_, machine, *pool_.nodes.find(machine)));
     }

@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "base/name_key.h"
-#include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/state/leaving.h"
 #include "wire/model/model_needs.h"
@@ -58,9 +57,6 @@ std::string why_nobody_can(const Situation& pool, const pb::ModelPin& model) {
 bool can_run_packed_jobs(const Situation& pool) {
   pb::ModelPin smallest;
   smallest.set_dtype(kPackedDtype);
-  if (!pool.nodes.coordinators().empty() &&
-      least_busy(pool.nodes, pool.standings, pool.jobs, needs_of(smallest)).empty())
-    return false;
   for (const auto& [machine, node] : pool.nodes.all()) {
     if (!node.hello.abilities().packed_offers().empty() && may_compute(pool, machine, node) &&
         can_serve(node, smallest) && !takes_no_work(pool.nodes, pool.standings, machine))

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "compat/pins.h"
 #include "roles/server/job_request.h"
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/lending.h"
@@ -24,16 +23,14 @@ class SuitabilityTest : public testing::Test {
     model.set_dtype("float32");
     model.set_parameters(kBillion / 10);
   }
-  // Without engines it is a worker of release 1.
-  void join(const std::string& machine, const std::vector<std::string>& engines = {},
+  void join(const std::string& machine, const std::vector<std::string>& engines,
             uint64_t gigabytes = 8, const std::string& owner = "") {
     pb::Hello hello;
     hello.set_role_flag(pb::ROLE_FLAG_COMPUTE);
     hello.set_owner("claimed");
-    for (const std::string& engine : engines) {
-      hello.mutable_abilities()->add_engines(engine);
-      hello.mutable_abilities()->set_memory_bytes(gigabytes * kBillion);
-    }
+    hello.mutable_abilities()->set_memory_bytes(gigabytes * kBillion);
+    for (const std::string& engine : engines)
+      add_engine(*find_engine(engine), *hello.mutable_abilities());
     pb::Holder holder;
     holder.set_role(pb::POOL_ROLE_WORKER);
     holder.set_owner(owner);
@@ -44,12 +41,10 @@ class SuitabilityTest : public testing::Test {
     pool.commit("job", [&](pb::JobRow& row) { *row.mutable_model() = model; });
     pool.want("job", 10);
     std::vector<std::string> machines;
-    for (const NextLoan& loan : next_loans(pool.situation(), true))
-      machines.push_back(loan.machine);
+    for (const NextLoan& loan : next_loans(pool.situation())) machines.push_back(loan.machine);
     return machines;
   }
   void join_one_of_each() {
-    join("old");
     join("native", {"native"}, 64, "Ada");
     join("small", {"native", "transformers"}, 4);
     join("large", {"native", "transformers"}, 16, "ben");
@@ -59,9 +54,9 @@ class SuitabilityTest : public testing::Test {
   pb::ModelPin model;
 };
 
-TEST_F(SuitabilityTest, AJobOfRelease1GoesToEveryMachine) {
+TEST_F(SuitabilityTest, ASmallJobGoesToEveryMachine) {
   join_one_of_each();
-  EXPECT_THAT(lent(), ElementsAre("old", "native", "small", "large"));
+  EXPECT_THAT(lent(), ElementsAre("native", "small", "large"));
 }
 
 TEST_F(SuitabilityTest, AnotherArchitectureNeedsTheTransformersEngine) {
@@ -83,7 +78,7 @@ TEST_F(SuitabilityTest, AFamilyGoesOnlyToEnginesThatListIt) {
 
 TEST_F(SuitabilityTest, AnOptionNeedsTheTransformersEngine) {
   join_one_of_each();
-  model.mutable_options()->set_add_bos_token(false);
+  model.mutable_options()->set_prefix_token_id(1);
   EXPECT_THAT(lent(), ElementsAre("small", "large"));
 }
 
@@ -95,12 +90,6 @@ TEST_F(SuitabilityTest, ALargeModelNeedsMemoryForTheEngineThatRunsIt) {
   EXPECT_THAT(lent(), ElementsAre("native", "large"));
 }
 
-TEST_F(SuitabilityTest, WhatOnlyTheNewNativeEngineRunsAvoidsRelease1) {
-  join_one_of_each();
-  model.set_native_obstacle(compat::kNotForRelease1);
-  EXPECT_THAT(lent(), ElementsAre("native", "small", "large"));
-}
-
 // The coordinator does not fail a job on such a machine's refusal of the model.
 TEST_F(SuitabilityTest, ALoanSaysWhetherAnotherMachineReadsMoreModels) {
   const auto outclassed = [&] {
@@ -108,16 +97,14 @@ TEST_F(SuitabilityTest, ALoanSaysWhetherAnotherMachineReadsMoreModels) {
     const pb::Lend lend = lend_message(pool.situation(), pool.jobs.at("job").row);
     std::vector<std::string> machines;
     for (const pb::Loan& loan : lend.loans()) {
-      if (lend.compares_engines() && loan.has_abler_peer()) machines.push_back(loan.machine());
+      if (loan.has_abler_peer()) machines.push_back(loan.machine());
     }
     return machines;
   };
-  join("old");
-  EXPECT_THAT(outclassed(), ElementsAre());
   join("native", {"native"});
-  EXPECT_THAT(outclassed(), ElementsAre("old"));
+  EXPECT_THAT(outclassed(), ElementsAre());
   join("both", {"native", "transformers"});
-  EXPECT_THAT(outclassed(), ElementsAre("native", "old"));
+  EXPECT_THAT(outclassed(), ElementsAre("native"));
 }
 
 TEST_F(SuitabilityTest, SharedWeightsGoToTheOwnersInTheCertificates) {
@@ -132,8 +119,6 @@ TEST_F(SuitabilityTest, SaysWhyNobodyCanWithBothNumbers) {
   model.set_bytes(140 * kBillion);
   model.set_dtype("bfloat16");
   EXPECT_EQ(why_nobody_can(pool.situation(), model), "") << "no machine is connected";
-  join("old");
-  EXPECT_THAT(why_nobody_can(pool.situation(), model), HasSubstr("older release"));
   join("small", {"native", "transformers"}, 4);
   join("large", {"native", "transformers"}, 16);
   EXPECT_THAT(why_nobody_can(pool.situation(), model),
@@ -145,18 +130,18 @@ TEST_F(SuitabilityTest, SaysWhyNobodyCanWithBothNumbers) {
   EXPECT_EQ(why_nobody_can(pool.situation(), model), "");
 }
 
-TEST_F(SuitabilityTest, AnOldCoordinatorGetsOnlyJobsOfItsRelease) {
-  const auto add = [&](const std::string& machine, uint32_t release) {
+TEST_F(SuitabilityTest, ACoordinatorNeedsLmEvalForItsJobsAndOneWithTheBundleComesFirst) {
+  const auto add = [&](const std::string& machine, pb::Feature feature) {
     pb::Hello hello;
     hello.set_role_flag(pb::ROLE_FLAG_COORDINATOR);
-    hello.set_release(release);
+    hello.mutable_capabilities()->add_features(feature);
     pool.nodes.join(PoolForTest::kStart, machine, hello);
   };
-  add("a-old", 1);
-  EXPECT_EQ(least_busy(pool.nodes, pool.standings, pool.jobs), "a-old");
-  EXPECT_EQ(least_busy(pool.nodes, pool.standings, pool.jobs, needs_of(pb::FEATURE_PAGES)), "");
-  add("b-new", 2);
-  EXPECT_EQ(least_busy(pool.nodes, pool.standings, pool.jobs), "b-new");
+  add("a", pb::FEATURE_LM_EVAL);
+  EXPECT_EQ(least_busy(pool.nodes, pool.standings, pool.jobs), "a");
+  add("b", pb::FEATURE_BUNDLED_ROWS);
+  EXPECT_EQ(least_busy(pool.nodes, pool.standings, pool.jobs), "b");
+  EXPECT_EQ(least_busy(pool.nodes, pool.standings, pool.jobs, needs_of(pb::FEATURE_LM_EVAL)), "a");
 }
 
 TEST_F(SuitabilityTest, APinWithoutTheRequestedOptionsIsRefused) {
@@ -217,7 +202,7 @@ TEST_F(SuitabilityTest, AJobOfRelease1KeepsItsId) {
   EXPECT_EQ(*job_id(request, model), "805da0d336081911");
 }
 
-TEST_F(SuitabilityTest, APackedJobNeedsTheLlamaEngineAndANewCoordinator) {
+TEST_F(SuitabilityTest, APackedJobNeedsTheLlamaEngine) {
   join_one_of_each();
   model.set_dtype(kPackedDtype);
   model.mutable_options()->set_gguf_file("m.gguf");
@@ -228,12 +213,6 @@ TEST_F(SuitabilityTest, APackedJobNeedsTheLlamaEngineAndANewCoordinator) {
   pool.nodes.set_abilities("small", abilities);
   EXPECT_TRUE(can_run_packed_jobs(pool.situation()));
   EXPECT_THAT(lent(), ElementsAre("small"));
-  pool.release = 2;
-  pool.join("coord", pb::ROLE_FLAG_COORDINATOR);
-  EXPECT_FALSE(can_run_packed_jobs(pool.situation()));
-  pool.release = 5;
-  pool.join("new", pb::ROLE_FLAG_COORDINATOR);
-  EXPECT_TRUE(can_run_packed_jobs(pool.situation()));
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "roles/server/state/situation.h"
-#include "wire/model/capabilities.h"
 #include "wire/owner.h"
 
 namespace muster::roles::server {
@@ -25,16 +24,6 @@ namespace muster::roles::server {
 [[nodiscard]] inline bool is_trusted(const Situation& pool, const std::string& machine,
                                      const Nodes::Node& node) {
   return is_trusted(pool, machine, node.holder);
-}
-
-[[nodiscard]] inline bool gives_logprobs(const Nodes::Node& node) {
-  return wire::supports(node.hello.capabilities(), wire::needs_of(pb::FEATURE_LONG_GENERATION));
-}
-
-// Whether its check of a generated text can be verified, or does not have to be.
-[[nodiscard]] inline bool is_full_checker(const Situation& pool, const std::string& machine,
-                                          const Nodes::Node& node) {
-  return gives_logprobs(node) || is_trusted(pool, machine, node);
 }
 
 // The owner under which its votes count. A trusted machine is its own owner, so that any other

@@ -68,18 +68,7 @@ bool VotingGroup::has_place_for(const std::string& machine) const {
 
 bool VotingGroup::fits(const std::string& machine) const {
   if (other_owners_ >= places_ && owners_.contains(owner_of_machine(machine))) return false;
-  const Nodes::Node& node = *pool_->nodes.find(machine);
-  // The coordinator gives a weak checker no drafts while it expects a better one.
-  const auto checks_better = [this](const auto& entry) {
-    return is_full_checker(*pool_, entry.first, entry.second) &&
-           !owners_.contains(owner_of_machine(entry.first)) &&
-           may_take(*pool_, *job_, entry.first, entry.second);
-  };
-  const bool only_checks = generates(job_->model()) && voters_needed(*job_) < votes_per_item(*job_);
-  if (only_checks && !is_full_checker(*pool_, machine, node) &&
-      std::ranges::any_of(pool_->nodes.all(), checks_better))
-    return false;
-  return may_take(*pool_, *job_, machine, node);
+  return may_take(*pool_, *job_, machine, *pool_->nodes.find(machine));
 }
 
 bool VotingGroup::add(const std::string& machine) {

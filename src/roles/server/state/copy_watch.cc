@@ -30,13 +30,6 @@ void CopyWatch::on_sent(Instant now, const std::string& member, uint64_t bytes, 
   sent_until_ = moved_by_bytes(sent_until_, now, before, bytes, transfers);
 }
 
-Instant CopyWatch::kept_up_until(bool joiner_reports, bool members_report) const {
-  if (!joiner_reports && !members_report) return began_;
-  const Instant unconfirmed = began_ + kMaxUnconfirmed;
-  return std::min(joiner_reports ? received_until_ : unconfirmed,
-                  members_report ? sent_until_ : unconfirmed);
-}
-
 bool CopyWatch::is_flowing(Instant now) const {
   return received_until_ > began_ && now - received_until_ < kSilence &&
          now - began_ < kMaxUnconfirmed;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -14,10 +15,10 @@ namespace muster::roles::server {
 //
 // The joiner reports the bytes that it has received, and the members those that they have sent.
 // Either side may lie, so the copy is only as far as both say. An honest side counts a finite
-// number of bytes, which ends a copy that the other side drags out. Nodes before release 7 report
-// nothing. Then the other side is believed for kMaxUnconfirmed.
+// number of bytes, which ends a copy that the other side drags out.
 class CopyWatch {
  public:
+  // For how long the word of the joiner alone shows that records arrive.
   static constexpr Duration kMaxUnconfirmed = seconds(3600);
 
   explicit CopyWatch(Instant now) : began_(now), received_until_(now), sent_until_(now) {}
@@ -28,8 +29,8 @@ class CopyWatch {
   // Nothing could be copied until now.
   void excuse(Instant now) { began_ = received_until_ = sent_until_ = now; }
 
-  // Until when the copy has kept up. The arguments say which sides are able to report.
-  [[nodiscard]] Instant kept_up_until(bool joiner_reports, bool members_report) const;
+  // Until when the copy has kept up.
+  [[nodiscard]] Instant kept_up_until() const { return std::min(received_until_, sent_until_); }
   // Whether the joiner says that records arrive fast enough now.
   [[nodiscard]] bool is_flowing(Instant now) const;
   // The joiner's latest report.

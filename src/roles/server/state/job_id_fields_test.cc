@@ -41,6 +41,7 @@ TEST(JobIdFields, EveryModelOptionChangesTheIdAndTheLoadAndIsANeed) {
   pb::JobRequest request;
   request.add_tasks("tinyMMLU");
   std::set<std::string> ids = {*job_id(request, {})}, keys = {wire::model_key({})};
+  const std::set<std::string> of_every_engine = {"dtype", "max_length", "add_bos_token"};
   const auto* type = pb::ModelOptions::descriptor();
   for (int i = 0; i < type->field_count(); ++i) {
     SCOPED_TRACE(type->field(i)->name());
@@ -50,7 +51,8 @@ TEST(JobIdFields, EveryModelOptionChangesTheIdAndTheLoadAndIsANeed) {
       pin.set_dtype(pin.options().dtype());
       EXPECT_TRUE(ids.insert(*job_id(request, pin)).second);
       EXPECT_TRUE(keys.insert(wire::model_key(pin)).second);
-      EXPECT_EQ(wire::needs_of(pin).features.count(), 1u);
+      EXPECT_EQ(wire::needs_of(pin).features.count(),
+                1 - of_every_engine.count(type->field(i)->name()));
     }
   }
 }

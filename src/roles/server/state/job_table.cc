@@ -79,9 +79,14 @@ bool JobTable::set_queued(const std::string& id, const WaitReason& reason) {
   Job& job = jobs_.at(id);
   if (reason.text.empty() && job.is_queued()) wait_for_coordinator(job.row);
   job.turn = reason.text.empty() ? Job::Turn::kAdmitted : Job::Turn::kQueued;
-  if (!job.is_queued() || job.row.reason() == reason.text) return false;
-  job.row.set_reason(reason.text);
-  job.row.set_cause(to_string(reason.cause));
+  return job.is_queued() && set_reason(id, reason);
+}
+
+bool JobTable::set_reason(const std::string& id, const WaitReason& reason) {
+  pb::JobRow& row = jobs_.at(id).row;
+  if (row.reason() == reason.text) return false;
+  row.set_reason(reason.text);
+  row.set_cause(to_string(reason.cause));
   return true;
 }
 

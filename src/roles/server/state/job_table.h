@@ -93,6 +93,8 @@ class JobTable {
   // Keeps the job in the queue, or admits it if the text is empty. Returns whether it is queued for
   // a new reason.
   bool set_queued(const std::string& id, const WaitReason& reason);
+  // Sets why the job waits, without writing it. Returns whether that is a change.
+  bool set_reason(const std::string& id, const WaitReason& reason);
   // Sets the job's place in the queue, or clears it. Returns whether that is a change.
   bool set_place(const std::string& id, const pb::QueuePlace* place);
   pb::WorkHistory& history(const std::string& id) { return jobs_.at(id).history; }

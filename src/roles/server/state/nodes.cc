@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "compat/releases.h"
 #include "wire/envelope.h"
+#include "wire/short_id.h"
 
 namespace muster::roles::server {
 namespace {
@@ -17,8 +17,9 @@ void Nodes::join(Instant now, const std::string& machine, const pb::Hello& hello
                  const pb::Holder& holder) {
   const auto [it, is_new] = nodes_.try_emplace(machine);
   MUSTER_CHECK(is_new);
+  refused_.erase(machine);
   Node& node = it->second;
-  node.hello = compat::upgraded(hello);
+  node.hello = hello;
   node.holder = holder;
   node.heard = now;
   node.order = next_order_++;
@@ -40,6 +41,37 @@ std::optional<Nodes::Node> Nodes::leave(const std::string& machine) {
 const Nodes::Node* Nodes::find(const std::string& machine) const {
   const auto found = nodes_.find(machine);
   return found == nodes_.end() ? nullptr : &found->second;
+}
+
+bool Nodes::refuse(Instant now, const std::string& machine, const pb::Hello& hello,
+                   const std::string& why) {
+  if (refused_.size() >= kMaxRefused && !refused_.contains(machine)) return true;
+  return std::exchange(refused_[machine], {hello, why, now}).why != why;
+}
+
+void Nodes::forget_refused(Instant now) {
+  if (now < next_forgetting_) return;
+  next_forgetting_ = now + seconds(1);
+  std::erase_if(refused_, [&](const auto& entry) { return now - entry.second.at > kRefusedFor; });
+}
+
+WaitReason Nodes::coordinator_wait() const {
+  for (const auto& [machine, refused] : refused_) {
+    if (!coordinates(refused.hello)) continue;
+    return {
+        "waiting for a coordinator: " + short_id(machine) + " is refused, because " + refused.why,
+        Cause::kCoordinatorRefused};
+  }
+  return {"waiting for a coordinator", Cause::kNoCoordinator};
+}
+
+std::string Nodes::why_no_worker() const {
+  if (all().size() > coordinators().size()) return "";
+  for (const auto& [machine, refused] : refused_) {
+    if (!coordinates(refused.hello))
+      return "no worker is connected: " + short_id(machine) + " is refused, because " + refused.why;
+  }
+  return "";
 }
 
 bool Nodes::hear(Instant now, const std::string& machine) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/cause.h"
 #include "roles/role.h"
 
 namespace muster::roles::server {
@@ -56,6 +57,26 @@ class Nodes {
   [[nodiscard]] bool contains(const std::string& machine) const { return nodes_.contains(machine); }
   [[nodiscard]] const Node* find(const std::string& machine) const;
   [[nodiscard]] const std::set<std::string>& coordinators() const { return coordinators_; }
+
+  // ---- Who is refused for its release.
+
+  // A refused machine tries again at least once a minute, so one that stays silent has gone.
+  static constexpr Duration kRefusedFor = seconds(150);
+  static constexpr size_t kMaxRefused = 10'000;
+  struct Refused {
+    pb::Hello hello;
+    std::string why;
+    Instant at{};
+  };
+  // Returns whether that is news. The entry ends when the machine joins.
+  bool refuse(Instant now, const std::string& machine, const pb::Hello& hello,
+              const std::string& why);
+  void forget_refused(Instant now);
+  [[nodiscard]] const std::map<std::string, Refused>& refused() const { return refused_; }
+  // Why no coordinator is there to take a job.
+  [[nodiscard]] WaitReason coordinator_wait() const;
+  // Empty unless no worker is connected and one is refused.
+  [[nodiscard]] std::string why_no_worker() const;
 
   // ---- What is heard of them.
 
@@ -119,6 +140,8 @@ class Nodes {
   [[nodiscard]] static Instant due_at(const Node& node);
 
   std::map<std::string, Node> nodes_;
+  std::map<std::string, Refused> refused_;
+  Instant next_forgetting_{};
   std::set<std::pair<Instant, std::string>> timers_;
   std::set<std::string> coordinators_, leaving_;
   std::set<std::string> stale_, urgent_;  // Each of the latter is stale.

@@ -32,8 +32,8 @@ struct PoolForTest {
     pb::Hello hello;
     hello.set_role_flag(flag);
     hello.set_owner(owner);
-    hello.set_release(release);
-    if (release > 2) *hello.mutable_capabilities() = wire::own_capabilities();
+    *hello.mutable_capabilities() = wire::own_capabilities();
+    wire::add_engine(kNativeEngine, *hello.mutable_abilities());
     hello.set_store_id("s");
     nodes.join(kStart, machine, hello);
     loans.join(machine, true);
@@ -86,7 +86,6 @@ struct PoolForTest {
   KeptRuns kept{seconds(100)};
   Sightings sightings{ids};
   Tokens tokens{{}, ids};
-  uint32_t release = 0;  // Of the machines that join.
   FoundJobs found;
   Effects effects;
 };

@@ -392,13 +392,6 @@ void StorageView::note_new_member(const pb::Member& member) {
   recovered_from_ = member.machine();
 }
 
-// A node that is away has not shown that it cannot.
-bool StorageView::reports_copies(const pb::Member& store) const {
-  constexpr uint32_t kFirstRelease = 7;
-  const Nodes::Node* node = pool_.nodes.find(store.machine());
-  return node == nullptr || node->hello.release() >= kFirstRelease;
-}
-
 const pb::CopyProgress* StorageView::copy_progress() const {
   return copy_ && copy_->progress() ? &*copy_->progress() : nullptr;
 }
@@ -431,10 +424,7 @@ void StorageView::watch_joiner(Instant now, Effects& effects) {
   const std::string& machine = view_.joiners(0).machine();
   const int doublings = std::min(pool_.standings.store(machine).lapses(), 6);
   const Duration for_runs = kCopyWaitOfRun * static_cast<int64_t>(pool_.kept.size());
-  const bool members_report = std::ranges::all_of(
-      members, [this](const pb::Member& member) { return reports_copies(member); });
-  const Instant kept_up = copy_->kept_up_until(reports_copies(view_.joiners(0)), members_report);
-  const Instant due = kept_up + kCopyWait * (1 << doublings) + for_runs;
+  const Instant due = copy_->kept_up_until() + kCopyWait * (1 << doublings) + for_runs;
   if (now < due) return effects.wake_by(due);
   pool_.standings.mutable_store(machine).note_lapse(
       now, "has not copied the other storage nodes' records", effects);

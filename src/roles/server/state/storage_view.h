@@ -153,7 +153,6 @@ class StorageView {
   [[nodiscard]] std::string returned_member(Instant now) const;
   void track_lost_records(Instant now, const pb::View& next);
   void note_new_member(const pb::Member& member);
-  [[nodiscard]] bool reports_copies(const pb::Member& store) const;
   [[nodiscard]] bool has_live_runs_on_joiner(const pb::View& next) const;
   [[nodiscard]] size_t live_runs_with_records() const;
   void note_loss(Instant now, pb::View& next, Effects& effects);

@@ -20,7 +20,6 @@ class StorageViewTest : public testing::Test {
     pb::Hello hello;
     hello.set_role_flag(flag);
     hello.set_store_id(store);
-    hello.set_release(machine.starts_with("new") ? 7 : 6);
     hello.set_short_lived(machine.starts_with("short"));
     nodes_.join(now_, machine, hello);
     view_.note_back(now_, machine);
@@ -336,94 +335,84 @@ class LongCopy : public StorageViewTest {
 };
 
 TEST_F(LongCopy, GoesOnAboveTheFloorAndSavesNoTime) {
-  begin("new a", "new b");
+  begin("a", "b");
   EXPECT_EQ(copy(seconds(5000), 16, 16), seconds(5000));
   copy(seconds(10), 10'000, 10'000);
   EXPECT_EQ(copy(seconds(5000), 0, 0), seconds(62));
-  EXPECT_EQ(text(), "4: new a");
+  EXPECT_EQ(text(), "4: a");
 }
 
 TEST_F(LongCopy, ExcusesTheOnlyMemberWhileItFlowsForAnHourAtMost) {
-  begin("new a", "new b");
-  EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
+  begin("a", "b");
+  EXPECT_FALSE(view_.is_handing_over(now_, "a"));
   copy(seconds(100), 16, 16);
-  EXPECT_TRUE(view_.is_handing_over(now_, "new a"));
+  EXPECT_TRUE(view_.is_handing_over(now_, "a"));
   copy(kSilence, 0, 0);
-  EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
+  EXPECT_FALSE(view_.is_handing_over(now_, "a"));
   copy(seconds(100), 16, 16);
-  EXPECT_TRUE(view_.is_handing_over(now_, "new a"));
+  EXPECT_TRUE(view_.is_handing_over(now_, "a"));
   copy(CopyWatch::kMaxUnconfirmed, 16, 16);
-  EXPECT_FALSE(view_.is_handing_over(now_, "new a"));
+  EXPECT_FALSE(view_.is_handing_over(now_, "a"));
 }
 
 TEST_F(LongCopy, EndsIfTheMemberDoesNotConfirmIt) {
-  begin("new a", "new b");
+  begin("a", "b");
   EXPECT_LT(copy(seconds(5000), 1000, 1), seconds(80));
 }
 
 TEST_F(LongCopy, EndsIfTheJoinerDoesNotConfirmIt) {
-  begin("new a", "new b");
+  begin("a", "b");
   EXPECT_LT(copy(seconds(5000), 1, 1000), seconds(80));
 }
 
-TEST_F(LongCopy, FromAnOlderMemberLastsAnHourAtMost) {
-  begin("a", "new b");
-  EXPECT_EQ(copy(seconds(5000), 16, 0), CopyWatch::kMaxUnconfirmed + seconds(62));
-}
-
-TEST_F(LongCopy, ToAnOlderJoinerLastsAnHourAtMost) {
-  begin("new a", "b");
-  EXPECT_EQ(copy(seconds(5000), 0, 16), CopyWatch::kMaxUnconfirmed + seconds(62));
-}
-
 TEST_F(LongCopy, ASourceThatDiesIsALossUntilItReturns) {
-  begin("new a", "new b");
-  leave("new a");
+  begin("a", "b");
+  leave("a");
   now_ += StorageView::kCopyWait - milliseconds(1);
   step();
-  EXPECT_EQ(text(), "3: new a + new b") << "no job is waiting";
+  EXPECT_EQ(text(), "3: a + b") << "no job is waiting";
   now_ += milliseconds(1);
   step();
-  for (const char* machine : {"new b", "new c"}) {
+  for (const char* machine : {"b", "c"}) {
     if (!nodes_.contains(machine)) join(machine);
     step();
     copied(machine);
   }
-  EXPECT_EQ(text(), "7: new b new c");
+  EXPECT_EQ(text(), "7: b c");
   EXPECT_EQ(view_.view().loss().finished_runs(), 1u);
-  join("new a");
+  join("a");
   step();
-  copied("new a");
-  EXPECT_EQ(text(), "9: new b new c new a");
+  copied("a");
+  EXPECT_EQ(text(), "9: b c a");
   EXPECT_FALSE(view_.view().has_loss());
 }
 
 TEST_F(LongCopy, AJobDoesNotWaitForASourceWhoseAnswersTheJoinerHas) {
-  begin("new a", "new b");
+  begin("a", "b");
   run_job();
   copy(seconds(100), 16, 16, /*has_live_runs=*/true);
-  leave("new a");
+  leave("a");
   now_ += kSilence;
   step();
-  EXPECT_EQ(text(), "4: + new b");
+  EXPECT_EQ(text(), "4: + b");
   EXPECT_EQ(view_.view().loss().live_runs(), 0u);
-  leave("new b");
+  leave("b");
   now_ += kSilence;
   step();
   EXPECT_EQ(view_.view().loss().live_runs(), 1u);
 }
 
 TEST_F(LongCopy, AJoinerWhoseLinkStopsIsNoWitnessAgainstTheSource) {
-  begin("new a", "new b");
-  join("new c");
-  view_.on_silent_source(now_, "new b", "new a", effects_);
-  leave("new b");
+  begin("a", "b");
+  join("c");
+  view_.on_silent_source(now_, "b", "a", effects_);
+  leave("b");
   now_ += kSilence;
   step();
   step();
-  view_.on_silent_source(now_, "new c", "new a", effects_);
+  view_.on_silent_source(now_, "c", "a", effects_);
   step();
-  EXPECT_EQ(text(), "5: new a + new c");
+  EXPECT_EQ(text(), "5: a + c");
   EXPECT_FALSE(view_.view().has_loss());
 }
 

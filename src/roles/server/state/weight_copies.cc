@@ -47,7 +47,6 @@ std::set<std::string> WeightCopies::update(const JobTable& jobs, const Loans& lo
     const std::string& machine = entry.first;
     const auto is_gone = [&](const std::string& files, const Copy& copy) {
       if (jobs_.contains(copy.job) && loans.job_of(machine) == copy.job) return false;
-      if (older_workers_.contains(machine)) return !jobs_.contains(copy.job);
       return !is_needed(machine, files, may_serve);
     };
     if (forget_copies(entry.second, is_gone)) deleting.insert(machine);
@@ -76,8 +75,6 @@ bool WeightCopies::forget_copies(
 
 void WeightCopies::on_holding(const std::string& machine, const pb::Holding& holding,
                               const MayServe& may_serve) {
-  holding.keeps_weights() ? void(older_workers_.erase(machine))
-                          : void(older_workers_.insert(machine));
   downloads_.erase(machine);
   const std::set<std::string> claimed(holding.weights().begin(), holding.weights().end());
   Copies& copies = copies_[machine];

@@ -58,7 +58,6 @@ class WeightCopies {
   // A worker has connected.
   void on_holding(const std::string& machine, const pb::Holding& holding,
                   const MayServe& may_serve);
-  void on_left(const std::string& machine) { older_workers_.erase(machine); }
   void on_lent(Instant now, const std::string& machine, const std::string& job);
   void on_chunk(Instant now, const std::string& machine);
   void on_want(const std::string& job, const pb::WantWorkers& want);
@@ -103,8 +102,7 @@ class WeightCopies {
 
   std::map<std::string, SharedJob> jobs_;
   std::map<std::string, Files> files_;
-  std::map<std::string, Copies> copies_;  // By machine.
-  std::set<std::string> older_workers_;   // Connected. They delete weights at the end of their run.
+  std::map<std::string, Copies> copies_;       // By machine.
   std::map<std::string, Download> downloads_;  // By machine. Each has a Copy that is not whole.
   bool changed_ = false;
 };

@@ -18,7 +18,7 @@ void end_interruption(pb::WorkHistory& history, int64_t to_ms);
 
 // The timeline from the run's acceptance until `now_ms`, given the one in its result. Its `limit`
 // names interruptions or the wait for the first assignment if they took much of the run. A timeline
-// of a coordinator before release 6 has no exact length, and is returned unchanged.
+// without a length is returned unchanged.
 [[nodiscard]] pb::Timeline whole_timeline(pb::WorkHistory history, const pb::JobRow& run,
                                           const pb::Timeline& last, int64_t now_ms);
 
