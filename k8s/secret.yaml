@@ -11,7 +11,7 @@ metadata: {name: muster-secret, labels: {app.kubernetes.io/name: secret, app.kub
 rules:
   # Kubernetes cannot limit `create` by name. The Job can neither read nor change a Secret.
   - {apiGroups: [""], resources: [secrets], verbs: [create]}
-  - {apiGroups: [batch], resources: [jobs], resourceNames: [muster-secret-0-9-0], verbs: [patch]}
+  - {apiGroups: [batch], resources: [jobs], resourceNames: [muster-secret-0-10-0], verbs: [patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -24,7 +24,7 @@ subjects: [{kind: ServiceAccount, name: muster-secret}]
 # A Job's image cannot be changed, so its name has the version.
 apiVersion: batch/v1
 kind: Job
-metadata: {name: muster-secret-0-9-0, labels: {app.kubernetes.io/name: secret, app.kubernetes.io/part-of: muster}}
+metadata: {name: muster-secret-0-10-0, labels: {app.kubernetes.io/name: secret, app.kubernetes.io/part-of: muster}}
 spec:
   suspend: false
   backoffLimit: 1000  # A failing pod stays, so that its log can be read.
@@ -42,7 +42,7 @@ spec:
           image: muster:0.10.0
           imagePullPolicy: IfNotPresent
           env:
-            - {name: JOB, value: muster-secret-0-9-0}
+            - {name: JOB, value: muster-secret-0-10-0}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           resources: {requests: {cpu: 50m, memory: 32Mi}, limits: {memory: 128Mi}}
           command:

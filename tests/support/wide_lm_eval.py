@@ -51,7 +51,8 @@ def _reply_to(step: str, root: str, folder: Path) -> dict[str, Any]:
 def main() -> None:
     folder = Path(sys.argv[2])
     root = json.loads((folder / "request.json").read_text())["tasks"][0]
-    (folder / "reply.json").write_text(json.dumps({"version": "0", "release": 10} | _reply_to(sys.argv[1], root, folder)))
+    reply = _reply_to(sys.argv[1], root, folder)
+    (folder / "reply.json").write_text(json.dumps({"version": "0", "release": 10} | reply))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
-"""An earlier release writes a pool, and the current programs open all of it. Its machines work with current ones, or are
-refused with the step to take. Run it with `./dev system upgrade`.
+"""An earlier release writes a pool, and the current programs open all of it. Its machines work with current ones, or
+are refused with the step to take. Run it with `./dev system upgrade`.
 
 MUSTER_RELEASED_BIN is the folder of the released programs. With MUSTER_REWRITE=1 the test also renews
 tests/data/released_pool.json.gz, which tests/system/pool/released_database_test.py opens without those programs.
@@ -176,10 +176,12 @@ class Upgrade(ReleasedTest):
             self.assertRegex(" ".join(self.muster(*command).stdout.split()), UPGRADE_IT)
         self.start("coordinator")
         self.server.wait_for("coordinator .* joined")
-        self.begin_run("--llm_name", MODEL, *SHORT_JOB).wait_for("no worker is connected: .*" + UPGRADE_IT)
+        run = self.begin_run("--llm_name", MODEL, *SHORT_JOB, "--redundancy", "1")
+        run.wait_for("no worker is connected: .*" + UPGRADE_IT)
         worker.stop()
         self.start("worker", state=self.path("worker"))
         self.server.wait_for(f"worker {machine[:8]} joined")
+        self.assertEqual(run.end()[0], 0)
         self.assertNotIn("refused", self.muster("status").stdout)
 
     def test_a_job_waits_until_the_coordinator_is_upgraded(self) -> None:

@@ -80,6 +80,6 @@ def run(step: str, folder: Path) -> int:
         traceback.print_exc()
         needs_client = error.needs_client and stock_only
         reply = {"error": {"code": error.code, "message": str(error), "needs_client": needs_client}}
-    reply["release"] = versions.RELEASE
-    (folder / "reply.json").write_bytes(json.dumps(reply, ensure_ascii=False, allow_nan=False).encode(errors="replace"))
+    text = json.dumps({**reply, "release": versions.RELEASE}, ensure_ascii=False, allow_nan=False)
+    (folder / "reply.json").write_bytes(text.encode(errors="replace"))
     return int("error" in reply)

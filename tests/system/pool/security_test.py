@@ -333,7 +333,7 @@ class TokensOfAnOperator(PoolTest):
                              "muster-worker:0.10.0 worker --status_port 8787 "
                              f"--ip pool.example --port {self.port}\n")
         master = self.muster("token", "create", "--role", "coordinator", "--print_docker_command", "--address", "there:7").stdout
-        self.assertRegex(master, r" muster:0\.9\.0 coordinator --ip there --port 7\n$")
+        self.assertRegex(master, r" muster:0\.10\.0 coordinator --ip there --port 7\n$")
         self.assert_fails(self.muster("token", "create", "--role", "researcher", "--print_docker_command"), 2, "requires --role worker")
 
     def test_the_printed_docker_command_asks_for_gpus_where_there_are_some(self):
