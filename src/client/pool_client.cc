@@ -342,7 +342,7 @@ Status PoolClient::check_server_release() {
   const auto server = brief_status();
   // A worker's certificate may not ask. Any other refusal recurs in the call itself.
   if (!server && server.error().code == Code::kPermission) return {};
-  const Status fits =
+  Status fits =
       server ? wire::check_release(wire::kRelease, 0, server->release()) : fail(server.error());
   line_->has_checked_release = fits.has_value();
   if (fits || !server) return fits;

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "muster/v1/pages.pb.h"
+#include "wire/pb.h"
 
 // Finds what a summary or a list has printed under a short name. Both functions take the caller's
 // experiments, the latest first. An ellipsis stands for what a narrow screen has left out.
