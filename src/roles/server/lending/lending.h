@@ -39,7 +39,7 @@ struct NextLoan {
 // claim_of(), and of these to the one that has the fewest, while any wants more; of those it has
 // use for and that can run its model, in the order they joined. Among one researcher's jobs, a
 // machine first fills a place in a VotingGroup, preferably the one planned for it. Storage nodes
-// come last. Who is to retire, or is leaving, is lent no more. An idle open job gets only machines
+// come last. A retiring or leaving machine gets no new loan. An idle open job gets only machines
 // that no other job wants. A job with shared weights gets those that DownloadTurns admits, in its
 // order.
 [[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, const Rng& rng = Rng(0));
