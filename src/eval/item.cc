@@ -43,6 +43,10 @@ void add_generation(const Generation& generation, Hasher& hasher) {
   if (generation.think_end_id) {
     hasher.add_field("think_end_id " + std::to_string(*generation.think_end_id));
   }
+  if (!generation.think_start.empty() || generation.plain_tokens > 0) {
+    hasher.add_field("think_start " + generation.think_start);
+    hasher.add_field(std::to_string(generation.plain_tokens));
+  }
 }
 
 void add_request_text(const Request& request, bool is_plain, Hasher& hasher) {

@@ -39,6 +39,8 @@ struct Generation {
   std::optional<double> min_p, presence_penalty, frequency_penalty;
   std::string think_end;
   std::optional<uint32_t> think_end_id;
+  std::string think_start{};
+  uint32_t plain_tokens = 0;
   // These two only decide which part of a text is scored, and are neither hashed nor stored.
   std::string unawaited_think_end;  // The job's think_end_token, if this request lacks it.
   std::optional<PromptThinking> prompt_thinking;  // ItemList::read() sets it if there is a marker.

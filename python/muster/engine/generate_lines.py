@@ -44,7 +44,8 @@ def to_line(request: Request, result: Result) -> Result:
     if not isinstance(request, Generate) or not isinstance(result, PoolGeneration):
         return result
     text = result.text
-    if request.decoding and request.decoding.think_end is not None:
+    is_plain = request.decoding and request.decoding.think_start and result.answer_offset == 0
+    if request.decoding and request.decoding.think_end is not None and not is_plain:
         answer = b"" if result.answer_offset is None else text.encode()[result.answer_offset :]
         text = answer.decode().lstrip(string.whitespace)
     for stop in filter(None, request.until):

@@ -35,6 +35,12 @@ struct ThinkEnd {
   std::optional<TokenId> token;
 };
 
+// Unless `text` is empty, a text thinks only if it begins with it, apart from white space.
+struct ThinkStart {
+  std::string text;
+  int64_t plain_tokens = INT64_MAX;  // The limit of any other text.
+};
+
 // Another machine's tokens for the same segment.
 struct Draft {
   std::vector<TokenId> tokens;
@@ -57,6 +63,7 @@ struct GenerateRequest {
   Decoding decoding;
   std::vector<TokenId> end_tokens;  // In addition to the tokenizer's.
   ThinkEnd think_end;
+  ThinkStart think_start;
   bool fits_context = false;
   std::vector<TokenId> prefix;
   int64_t segment_tokens = INT64_MAX;

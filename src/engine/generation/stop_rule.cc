@@ -51,7 +51,8 @@ Result<StopRule> StopRule::create(TextCodec& tokenizer, const GenerateRequest& r
     rule.stops_.push_back({stop, ids.size() + kLookbackSlack});
   }
   if (request.think_end.token || !request.think_end.text.empty()) {
-    rule.thinking_.emplace(tokenizer, request.think_end);
+    rule.thinking_.emplace(tokenizer, request.think_end, request.think_start.text);
+    rule.plain_tokens_ = static_cast<size_t>(request.think_start.plain_tokens);
   }
   for (const TokenId token : request.prefix) rule.push(token);
   rule.prefix_length_ = request.prefix.size();
@@ -73,7 +74,9 @@ Status StopRule::set_limits(const GenerateRequest& request, int64_t room) {
 
 bool StopRule::append(TokenId token) {
   push(token);
-  const bool is_last = tokens_.size() == prefix_length_ + max_new_tokens_;
+  const bool is_at_plain_limit =
+      thinking_ && !thinking_->has_begun() && tokens_.size() >= plain_tokens_;
+  const bool is_last = is_at_plain_limit || tokens_.size() == prefix_length_ + max_new_tokens_;
   bytes_bound_ += tokenizer_->decode({&token, 1}, true).size() + kJointBytes;
   if (is_last || bytes_bound_ >= byte_limit_) {
     const std::string whole = tokenizer_->decode(tokens_, true);
@@ -84,7 +87,7 @@ bool StopRule::append(TokenId token) {
     ending_ = Ending::kEndToken;
   } else if (std::any_of(stops_.begin(), stops_.end(), is_completed)) {
     ending_ = Ending::kStopString;
-  } else if (bytes_bound_ >= byte_limit_) {
+  } else if (is_at_plain_limit || bytes_bound_ >= byte_limit_) {
     ending_ = Ending::kLimit;
   } else {
     return is_last;
@@ -112,9 +115,12 @@ Generation StopRule::result() const {
   if (const auto thought = thinking_ ? thinking_->text(tokens_) : std::nullopt) {
     out.answer_offset = shared_bytes(whole, *thought);
   }
+  // A stored text lacks special tokens, so it would not show whether the limit has cut thinking.
+  const bool is_plain = thinking_ && !thinking_->has_begun() && !out.answer_offset;
+  if (is_plain && (ending_ == Ending::kLimit || ending_ == Ending::kContext)) out.answer_offset = 0;
   out.text = whole.substr(out.text_offset);
   if (is_for_pool_) return out;
-  if (thinking_)
+  if (thinking_ && !is_plain)
     out.text = without_leading_space(whole.substr(out.answer_offset.value_or(whole.size())));
   for (const Stop& stop : stops_) cut_before(out.text, stop.text);
   return out;
@@ -127,7 +133,7 @@ void StopRule::push(TokenId token) {
 
 bool StopRule::completes(const Stop& stop) const {
   const auto last = std::span(tokens_).last(std::min(stop.lookback, tokens_.size()));
-  const std::string text = thinking_ && stop.text != end_text_
+  const std::string text = thinking_ && !thinking_->is_plain() && stop.text != end_text_
                                ? thinking_->recent_answer(tokens_, stop.lookback)
                                : tokenizer_->decode(last, false);
   return text.find(stop.text) != std::string::npos;

@@ -41,7 +41,7 @@ class StopRule {
 
   const TextCodec* tokenizer_ = nullptr;
   bool is_for_pool_ = false;
-  size_t prefix_length_ = 0, max_new_tokens_ = 0, byte_limit_ = 0;
+  size_t prefix_length_ = 0, max_new_tokens_ = 0, byte_limit_ = 0, plain_tokens_ = 0;
   std::vector<TokenId> end_tokens_;
   std::vector<Stop> stops_;
   std::string end_text_;  // A model can also spell the end token with ordinary tokens.

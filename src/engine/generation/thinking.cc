@@ -8,7 +8,17 @@ std::string without_leading_space(std::string_view text) {
   return std::string(text.substr(std::min(text.size(), text.find_first_not_of(" \t\n\r\f\v"))));
 }
 
+void Thinking::look_for_opening(std::span<const TokenId> tokens) {
+  constexpr size_t kMaxBlankTokens = 16;
+  constexpr std::string_view kPartOfCharacter = "\uFFFD";
+  std::string text = without_leading_space(tokenizer_->decode(tokens, false));
+  if (text.starts_with(opening_)) return opening_.clear();
+  while (text.ends_with(kPartOfCharacter)) text.resize(text.size() - kPartOfCharacter.size());
+  is_plain_ = !opening_.starts_with(text) || tokens.size() > kMaxBlankTokens + opening_.size();
+}
+
 void Thinking::see(std::span<const TokenId> tokens) {
+  if (!has_begun() && !is_plain_) look_for_opening(tokens);
   if (marker_.token) {
     if (tokens.back() == *marker_.token) end_ = start_ = tokens.size();
   } else {

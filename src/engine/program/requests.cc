@@ -100,6 +100,15 @@ Result<ThinkEnd> parse_think_end(const Json& fields) {
   return marker;
 }
 
+Result<ThinkStart> parse_think_start(const Json& fields) {
+  ThinkStart start;
+  if (!fields.contains("think_start")) return start;
+  if (!fields["think_start"].is_string()) return fail(invalid_field("think_start", "a string"));
+  start.text = fields["think_start"].get<std::string>();
+  MUSTER_TRY(start.plain_tokens, whole_field(fields, "plain_tokens", 1, INT64_MAX));
+  return start;
+}
+
 Result<CheckLimits> parse_check(const Json& request) {
   CheckLimits limits;
   if (!request.contains("check")) return limits;
@@ -170,6 +179,7 @@ Result<GenerateRequest> parse_generate_request(const Json& value) {
   MUSTER_TRY(request.decoding, parse_decoding(value));
   MUSTER_TRY(request.end_tokens, tokens_field(value, "end_tokens"));
   MUSTER_TRY(request.think_end, parse_think_end(value));
+  MUSTER_TRY(request.think_start, parse_think_start(value));
   return request;
 }
 

@@ -55,6 +55,10 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
     message["suppressed_tokens"] = settings.suppressed_tokens;
   if (!settings.think_end.empty()) message["think_end"] = settings.think_end;
   if (settings.think_end_id) message["think_end_id"] = *settings.think_end_id;
+  if (!settings.think_start.empty()) {
+    message["think_start"] = settings.think_start;
+    message["plain_tokens"] = settings.plain_tokens;
+  }
   if (settings.do_sample) message["do_sample"] = *settings.do_sample;
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
     setting.write(settings, message);

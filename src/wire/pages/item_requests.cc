@@ -85,6 +85,8 @@ pb::Generation to_message(const eval::Generation& generation) {
                                        generation.suppressed_tokens.end());
   out.set_think_end(generation.think_end);
   if (generation.think_end_id) out.set_think_end_id(*generation.think_end_id);
+  out.set_think_start(generation.think_start);
+  out.set_plain_tokens(generation.plain_tokens);
   out.set_seed(generation.seed);
   out.set_repeat(generation.repeat);
   return out;
@@ -101,6 +103,8 @@ eval::Generation from_message(const pb::Generation& generation) {
                             generation.suppressed_tokens().end()}};
   out.think_end = generation.think_end();
   if (generation.has_think_end_id()) out.think_end_id = generation.think_end_id();
+  out.think_start = generation.think_start();
+  out.plain_tokens = generation.plain_tokens();
   if (generation.has_do_sample()) out.do_sample = generation.do_sample();
   const auto* reflection = pb::Generation::GetReflection();
   for (const auto& [setting, field] : fields_of_generation_settings()) {

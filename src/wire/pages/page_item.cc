@@ -43,8 +43,12 @@ Status check_think_end(const pb::Generation& generation) {
   if (has_both || generation.think_end_id() >= kTokenIdLimit || !is_utf8(generation.think_end())) {
     return refuse_item("think_end_token must be a string or a token id");
   }
-  return check_at_most(generation.think_end().size(), kMaxThinkEndBytes, "think_end_token",
-                       "bytes");
+  const std::string& start = generation.think_start();
+  if (start.empty() != (generation.plain_tokens() == 0) || !is_utf8(start) ||
+      generation.plain_tokens() > generation.max_tokens())
+    return refuse_item("the opening of the thinking needs a limit for other texts");
+  return check_at_most(std::max(generation.think_end().size(), start.size()), kMaxThinkEndBytes,
+                       "think_end_token", "bytes");
 }
 
 Status check_page_generation(const pb::Generation& generation) {

@@ -43,6 +43,8 @@ class Decoding:
     presence_penalty: float = 0.0
     frequency_penalty: float = 0.0
     think_end: str | int | None = None  # A string or a token id.
+    think_start: str = ""  # If it is set, only a text that begins with it thinks.
+    plain_tokens: int = 0  # The limit of any other text. 0: none.
 
     @property
     def has_penalty(self) -> bool:
@@ -235,6 +237,8 @@ def parse_decoding(fields: Mapping[str, object]) -> Decoding:
         presence_penalty=_number(fields, "presence_penalty", 0, _MAX_PENALTY, -_MAX_PENALTY),
         frequency_penalty=_number(fields, "frequency_penalty", 0, _MAX_PENALTY, -_MAX_PENALTY),
         think_end=_parse_think_end(fields),
+        think_start=as_text(fields.get("think_start", ""), "think_start"),
+        plain_tokens=_whole_number(fields, "plain_tokens"),
     )
     if not _flag(fields, "do_sample"):
         return greedy

@@ -33,12 +33,13 @@ class StopRule:
         # A model can spell the end token with ordinary tokens. lm-eval cuts there, and only the engine knows it.
         self._end_text = "" if end is None else tokenizer.decode(end)
         self._lookbacks = StopStrings(tokenizer, prompt.stops).lookbacks
-        self._thinking = None if decoding.think_end is None else Thinking(tokenizer, decoding.think_end, self._tokens)
+        marker = decoding.think_end
+        self._thinking = None if marker is None else Thinking(tokenizer, marker, self._tokens, decoding.think_start)
+        self._plain_tokens = decoding.plain_tokens
         limit = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * (prompt.max_gen_toks or prompt.max_new_tokens))
         self._max_bytes = limit if prompt.has_byte_limit else sys.maxsize
         self._bytes_bound = 0  # Spares decoding the whole text at every token.
         self._last = len(prompt.prefix) + prompt.max_new_tokens
-        marker = decoding.think_end
         self._marked_tokens = self._end_tokens | {marker}
         markers = [marker] if isinstance(marker, str) else []
         self._answer_search = pattern([*self._lookbacks, *markers]).search
@@ -50,6 +51,11 @@ class StopRule:
         self._decodes_until = 0  # A number of tokens.
         self._follow_thinking()
 
+    @property
+    def lacks_thinking(self) -> bool:
+        """Whether the text has not begun with the request's `think_start`."""
+        return self._thinking is not None and not self._thinking.has_begun
+
     def append(self, token: int) -> None:
         self._tokens.append(token)
         count = len(self._tokens)
@@ -59,7 +65,8 @@ class StopRule:
         self._tail = recent[self._tail_start :]
         if self._search(recent) or token in self._marked_tokens:
             self._decodes_until = count + self._reach
-        if count <= self._decodes_until or count == self._last or self._bytes_bound >= self._max_bytes:
+        is_due = count <= self._decodes_until or count in (self._last, self._plain_tokens)
+        if is_due or self._bytes_bound >= self._max_bytes:
             self._decide(token)
 
     def ended_by(self, tokens: tuple[int, ...]) -> "StopRule | None":
@@ -74,8 +81,10 @@ class StopRule:
 
     def _follow_thinking(self) -> None:
         """Stop strings count only in the answer, whose blank start must be decoded."""
-        if not self._thinking or self._thinking.answer_start:
+        if not self._thinking or self._thinking.answer_start or self._thinking.is_plain:
             self._search = self._answer_search
+        if self._thinking and self._thinking.is_undecided:
+            self._decodes_until = max(self._decodes_until, len(self._tokens) + 1)
         if self._thinking and self._thinking.answer_start:
             self._decodes_until = max(self._decodes_until, self._thinking.answer_start + self._reach)
 
@@ -83,7 +92,8 @@ class StopRule:
         if self._thinking:
             self._thinking.see(self._tokens, len(self._tokens))
             self._follow_thinking()
-        is_last = len(self._tokens) == self._last
+        is_at_plain_limit = self.lacks_thinking and len(self._tokens) == self._plain_tokens
+        is_last = is_at_plain_limit or len(self._tokens) == self._last
         if is_last or self._bytes_bound >= self._max_bytes:
             whole = self._decode(self._tokens)
             self._bytes_bound = len(whole) - _shared_bytes(whole, self._prefix_text)
@@ -91,7 +101,7 @@ class StopRule:
             self.ending = "end_token"
         elif any(self._completes(stop, lookback) for stop, lookback in self._lookbacks.items()):
             self.ending = "stop_string"
-        elif self._bytes_bound >= self._max_bytes:
+        elif is_at_plain_limit or self._bytes_bound >= self._max_bytes:
             self.ending = "limit"
         elif is_last:
             self.ending = self._prompt.last_ending
@@ -105,10 +115,14 @@ class StopRule:
             whole = whole.partition(self._end_text.encode())[0]
         thought = self._thinking.text(self._tokens) if self._thinking else None
         answer_offset = None if thought is None else _shared_bytes(whole, thought.encode(errors="replace"))
+        # A stored text lacks special tokens, so it would not show whether the limit has cut thinking.
+        is_cut = self.ending in ("limit", "context")
+        if answer_offset is None and self.lacks_thinking and (is_cut or not self._prompt.has_byte_limit):
+            answer_offset = 0
         return min(offset, len(whole)), whole[offset:].decode(), answer_offset
 
     def _completes(self, stop: str, lookback: int) -> bool:
-        if self._thinking and stop != self._end_text:
+        if self._thinking and not self._thinking.is_plain and stop != self._end_text:
             return stop in self._thinking.recent_answer(self._tokens, lookback)
         return stop in self._tokenizer.decode(self._tokens[-lookback:])
 
