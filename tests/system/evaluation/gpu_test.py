@@ -69,8 +69,11 @@ class Gpu(PoolTest):
 
     def test_a_worker_that_was_told_to_use_it_fails_no_job(self):
         make_driver(self.path("driver"), init=NO_DEVICE)
-        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute", "--device", "cuda"]] * 2, env=self.with_driver)
+        self.start_pool([["--role", "storage"]] * 2, env=self.with_driver)
         run = self.begin_run("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "2")
+        run.wait_for("accepted")  # A pool that has only such workers refuses a new job.
+        for _ in range(2):
+            self.start("worker", "--role", "compute", "--device", "cuda", env=self.with_driver)
         eventually(lambda: "--device cuda needs the transformers engine" in self.muster("status").stdout, "nobody is told why")
         for _ in range(2):
             self.start("worker", "--role", "compute", env=self.with_driver)
