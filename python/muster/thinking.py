@@ -55,7 +55,7 @@ class Thinking:
 
 def thinking_that_ends_at(marker: str) -> Thinking:
     for end, (opening, end_in_text) in THINKING_FORMATS.items():
-        if marker in (end, end_in_text):
+        if marker and marker in (end, end_in_text):
             return Thinking(opening, end)
     return Thinking(marker.replace("/", "") if "/" in marker else "", marker)
 

@@ -1,4 +1,4 @@
-// muster-parquet FILE [--binary]: prints the rows of a Parquet file as JSON lines
+// muster-parquet FILE [--metadata | --binary]: prints the rows of a Parquet file as JSON lines
 // (host/tasks/parquet_rows.h).
 //
 // It is a separate program because Arrow exports protobuf symbols that clash with gRPC's, and
@@ -281,7 +281,7 @@ class RowPrinter {
   int64_t rows_ = 0, values_ = 0, bytes_ = 0, binary_bytes_ = 0;
 };
 
-void print_file(const std::string& path, bool keeps_binary) {
+void print_file(const std::string& path, bool prints_metadata, bool keeps_binary) {
   parquet::ArrowReaderProperties properties(/*use_threads=*/false);
   properties.set_pre_buffer(false);
   properties.set_batch_size(kBatchRows);
@@ -293,7 +293,7 @@ void print_file(const std::string& path, bool keeps_binary) {
   if (builder.raw_reader()->metadata()->num_rows() > limits::kMaxRows) {
     refuse_above(limits::kMaxRows, "rows");
   }
-  if (keeps_binary) {
+  if (prints_metadata) {
     const auto metadata = builder.raw_reader()->metadata()->key_value_metadata();
     std::string line = metadata ? metadata->Get("huggingface").ValueOr("") : "";
     std::erase_if(line, [](char c) { return c == '\n' || c == '\0'; });
@@ -314,10 +314,13 @@ void print_file(const std::string& path, bool keeps_binary) {
 
 int main(int argc, char** argv) try {
   const bool keeps_binary = argc == 3 && std::string_view(argv[2]) == limits::kBinaryFlag;
-  if (argc != 2 && !keeps_binary) refuse(2, "usage: muster-parquet FILE [--binary]");
+  const bool prints_metadata =
+      keeps_binary || (argc == 3 && std::string_view(argv[2]) == limits::kMetadataFlag);
+  if (argc != 2 && !prints_metadata)
+    refuse(2, "usage: muster-parquet FILE [--metadata | --binary]");
   limit_this_process(keeps_binary ? memory_for_images(argv[1]) : 0);
   arrow::util::InitializeUTF8();
-  print_file(argv[1], keeps_binary);
+  print_file(argv[1], prints_metadata, keeps_binary);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) refuse(1, "cannot write the rows");
   return 0;
 } catch (const std::bad_alloc&) {

@@ -10,12 +10,11 @@
 #include "client/image_files.h"
 #include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
-#include "eval/files/images/class_names.h"
 #include "eval/files/images/image_columns.h"
 #include "eval/files/known_columns.h"
 #include "eval/files/lettered_choices.h"
 #include "eval/files/limits.h"
-#include "eval/generation_defaults.h"
+#include "eval/files/parquet/parquet_values.h"
 #include "eval/tasks/item_flaws.h"
 #include "host/tasks/parquet_limits.h"
 #include "host/tasks/parquet_rows.h"
@@ -113,7 +112,7 @@ Result<files::Settings> read_benchmark_settings(const Path& task_file, const Jso
 Result<files::Table> table_of_parquet(const Path& path, const files::Settings& settings,
                                       host::ParquetExtras* extras) {
   MUSTER_TRY(files::Table table,
-             host::read_parquet(path, extras).and_then(files::table_of_objects));
+             host::read_parquet(path, extras).and_then(files::table_of_parquet_rows));
   return files::with_known_columns(std::move(table), settings);
 }
 
@@ -137,7 +136,7 @@ Result<files::Table> table_of_file(const Path& path, const std::string& bytes,
 
 // `extras` as in host::read_parquet(). Binary values do not count towards the file's size.
 Result<files::Table> read_any_table(const Path& path, const files::Settings& settings,
-                                    host::ParquetExtras* extras = nullptr) {
+                                    host::ParquetExtras* extras) {
   const bool is_parquet = extension_of(path) == ".parquet";
   MUSTER_TRY_STATUS(
       check_is_data_file(path, is_parquet ? wire::kMaxJobBytes : settings.max_file_bytes()));
@@ -153,30 +152,28 @@ Result<files::FileDocuments> read_document_file(const Path& path, const files::S
   MUSTER_TRY(files::Table table, read_any_table(path, settings, &extras));
   files::ImageSources sources{.open = image_opener(path), .binary_values = extras.binary_values};
   MUSTER_TRY_STATUS(naming_file(path, files::take_images(table, settings, sources)));
-  // Files without images keep their numbers, and so their jobs.
-  if (table.has_images && settings.choices.empty())
-    MUSTER_TRY_STATUS(naming_file(path, files::name_classes(extras.hub_metadata, table)));
+  MUSTER_TRY_STATUS(naming_file(path, files::name_classes(extras.hub_metadata, settings, table)));
   MUSTER_TRY(auto file, naming_file(path, files::read_documents(table, settings, preferred)));
   file.images = std::move(sources.images);
   return file;
 }
 
-void add_file_notes(const Path& path, const std::vector<std::string>& notes, Benchmarks& all) {
-  for (const std::string& note : notes)
-    all.notes.push_back(path.string().append(": ").append(note));
+void add_file_notes(const Path& path, const std::vector<std::string>& notes,
+                    std::vector<std::string>& all) {
+  for (const std::string& note : notes) all.push_back(path.string().append(": ").append(note));
 }
 
 // Nothing if the examples come from the benchmark file itself.
 Result<std::optional<files::FileDocuments>> read_example_file(const Path& path,
                                                               const files::FileDocuments& file,
                                                               const files::Settings& settings,
-                                                              Benchmarks& all) {
+                                                              std::vector<std::string>& notes) {
   if (settings.fewshot_file.empty()) return std::nullopt;
   const Path examples_path = path.parent_path() / expanded(settings.fewshot_file);
   std::error_code error;
   if (std::filesystem::equivalent(examples_path, path, error)) return std::nullopt;
   MUSTER_TRY(auto examples, read_document_file(examples_path, settings, file.gold_format));
-  add_file_notes(examples_path, examples.notes, all);
+  add_file_notes(examples_path, examples.notes, notes);
   return examples;
 }
 
@@ -198,23 +195,17 @@ std::vector<std::string> unused_option_notes(const eval::TaskData& task,
   return notes;
 }
 
-Status add_benchmark(const std::string& typed, const Json& overrides, eval::TaskOptions options,
-                     const files::ColumnUse& use, Benchmarks& all) {
+Result<BenchmarkFile> read_benchmark_file(const std::string& typed, const Json& overrides,
+                                          bool has_chat_template, const files::ColumnUse& use) {
   const Path path = expanded(typed);
   MUSTER_TRY(const Path task_file, find_task_file(path));
   MUSTER_TRY(files::Settings settings, read_benchmark_settings(task_file, overrides));
-  settings.has_chat_template = options.chat.apply_chat_template || use.asks_plainly;
-  const std::string name = files::benchmark_name(
-      settings.name.empty() ? unpacked_name(path).stem().string() : settings.name);
-  if (std::ranges::count(all.tasks, name, &eval::TaskData::task) > 0) {
-    return fail(Code::kUnsupported, path.string() + ": an earlier file has the task name " + name +
-                                        " too; rename one, or set 'name' in its task file");
-  }
-  options.num_fewshot = options.fewshot_of(options.task_fewshot.contains(name) ? name : typed);
+  settings.has_chat_template = has_chat_template;
   settings.use = use;
   settings.use.images.needs_columns &= settings.fewshot_file.empty();  // That file may have them.
   MUSTER_TRY(auto file, read_document_file(path, settings, std::nullopt));
-  settings.use = {.images = use.images};  // The rest does not apply to the examples.
+  // The rest does not apply to the examples.
+  settings.use = {.asking = use.asking, .images = use.images};
   settings.use.images.needs_columns = false;
   // A few examples are too few to show that they have labels.
   if (file.kind == eval::answers::TargetKind::kLabels) settings.task_type = file.type;
@@ -226,24 +217,37 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
                     ": it seems to have questions without targets; pass --predict_only to generate "
                     "answers, or --task_type perplexity");
   }
-  if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, all);
-  add_file_notes(path, file.notes, all);
-  MUSTER_TRY(auto examples, read_example_file(path, file, settings, all));
+  std::vector<std::string> notes;
+  if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, notes);
+  add_file_notes(path, file.notes, notes);
+  MUSTER_TRY(auto examples, read_example_file(path, file, settings, notes));
   if (use.asks_with_letters || file.has_images || (examples && examples->has_images)) {
-    if (const Status asked = files::ask_with_letters(file); !asked)
-      return fail(asked.error().in(path.string()));
+    MUSTER_TRY_STATUS(naming_file(path, files::ask_with_letters(file)));
     if (examples) MUSTER_TRY_STATUS(files::ask_with_letters(*examples));
   }
-  auto task =
-      files::build_benchmark(name, file, examples ? &*examples : nullptr, settings, options);
-  if (!task) return fail(task.error().in(path.string()));
-  if (!file.warning.empty()) add_file_notes(path, {"warning: " + file.warning}, all);
-  add_file_notes(path, unused_option_notes(*task, settings, options), all);
-  for (const eval::ItemFlaw& flaw : eval::find_item_flaws(*task)) {
-    add_file_notes(path, {file.places[flaw.first_item] + ": warning: " + flaw.text}, all);
+  if (!file.warning.empty()) add_file_notes(path, {"warning: " + file.warning}, notes);
+  std::string name = files::benchmark_name(
+      settings.name.empty() ? unpacked_name(path).stem().string() : settings.name);
+  return BenchmarkFile{typed,           std::move(name),     std::move(settings),
+                       std::move(file), std::move(examples), std::move(notes)};
+}
+
+Status add_benchmark(const BenchmarkFile& file, eval::TaskOptions options, Benchmarks& all) {
+  const Path path = expanded(file.typed);
+  options.num_fewshot =
+      options.fewshot_of(options.task_fewshot.contains(file.name) ? file.name : file.typed);
+  MUSTER_TRY(eval::TaskData task,
+             naming_file(path, files::build_benchmark(file.name, file.documents,
+                                                      file.examples ? &*file.examples : nullptr,
+                                                      file.settings, options)));
+  all.notes.insert(all.notes.end(), file.notes.begin(), file.notes.end());
+  add_file_notes(path, unused_option_notes(task, file.settings, options), all.notes);
+  for (const eval::ItemFlaw& flaw : eval::find_item_flaws(task)) {
+    add_file_notes(path, {file.documents.places[flaw.first_item] + ": warning: " + flaw.text},
+                   all.notes);
   }
-  all.prompts.insert(settings.prompt.value_or(""));
-  all.tasks.push_back(*std::move(task));
+  all.prompts.insert(file.settings.prompt.value_or(""));
+  all.tasks.push_back(std::move(task));
   return {};
 }
 
@@ -254,27 +258,41 @@ bool names_benchmark_file(const std::string& word) {
          std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
 }
 
-Result<files::Table> read_file_table(const std::string& path, const files::Settings& settings) {
-  return read_any_table(expanded(path), settings);
+Result<files::Table> read_file_table(const std::string& typed, const files::Settings& settings) {
+  const Path path = expanded(typed);
+  host::ParquetExtras extras;
+  extras.keeps_binary = false;
+  MUSTER_TRY(files::Table table, read_any_table(path, settings, &extras));
+  MUSTER_TRY_STATUS(naming_file(path, files::name_classes(extras.hub_metadata, settings, table)));
+  return table;
 }
 
-Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
-                                   const eval::TaskOptions& options, const files::ColumnUse& use) {
-  Benchmarks all;
+Result<std::vector<BenchmarkFile>> read_benchmark_files(const std::vector<std::string>& paths,
+                                                        const Json& overrides,
+                                                        bool has_chat_template,
+                                                        const files::ColumnUse& use) {
+  std::vector<BenchmarkFile> all;
+  bool has_images = false;
   for (const std::string& path : paths) {
     // Among several files, only some may have the columns of --image_column.
     files::ColumnUse own = use;
-    own.images.needs_columns =
-        &path == &paths.back() && std::ranges::none_of(all.tasks, &eval::TaskData::has_images);
-    MUSTER_TRY_STATUS(add_benchmark(path, overrides, options, own, all));
+    own.images.needs_columns = &path == &paths.back() && !has_images;
+    MUSTER_TRY(BenchmarkFile file, read_benchmark_file(path, overrides, has_chat_template, own));
+    if (std::ranges::count(all, file.name, &BenchmarkFile::name) > 0) {
+      return fail(Code::kUnsupported, expanded(path).string() +
+                                          ": an earlier file has the task name " + file.name +
+                                          " too; rename one, or set 'name' in its task file");
+    }
+    has_images |= file.has_images();
+    all.push_back(std::move(file));
   }
-  const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
-    return task.scoring.output == eval::Output::kGenerate;
-  });
-  if (!paths.empty() && !generates && !use.asks_plainly &&
-      !eval::without_defaults(options.gen_kwargs).empty()) {
-    all.notes.emplace_back("--gen_kwargs has no effect on these files: none generates text");
-  }
+  return all;
+}
+
+Result<Benchmarks> build_benchmarks(std::span<const BenchmarkFile> files,
+                                    const eval::TaskOptions& options) {
+  Benchmarks all;
+  for (const BenchmarkFile& file : files) MUSTER_TRY_STATUS(add_benchmark(file, options, all));
   return all;
 }
 

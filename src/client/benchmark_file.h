@@ -1,11 +1,14 @@
 #pragma once
 
+#include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/files/documents.h"
 #include "eval/files/settings.h"
 #include "eval/files/table.h"
 #include "eval/task_data.h"
@@ -18,20 +21,38 @@ bool names_benchmark_file(const std::string& word);
 
 // The rows of a file in any format that a benchmark may have, before its columns have a meaning.
 // Errors name the file.
-Result<eval::files::Table> read_file_table(const std::string& path,
+Result<eval::files::Table> read_file_table(const std::string& typed,
                                            const eval::files::Settings& settings);
+
+// A file with its task file and its few-shot file (docs/reference/benchmark-files.md).
+struct BenchmarkFile {
+  std::string typed;  // Its word of --tasks.
+  std::string name;   // Of its task.
+  eval::files::Settings settings;
+  eval::files::FileDocuments documents;
+  std::optional<eval::files::FileDocuments> examples{};  // None: they come from the file itself.
+  std::vector<std::string> notes{};                      // How it was read, one line each.
+
+  [[nodiscard]] bool has_images() const {
+    return documents.has_images || (examples && examples->has_images);
+  }
+};
+
+// Reads each file once, because it may be a pipe. `overrides` is an object whose keys replace those
+// of the task files. `has_chat_template` is as in Settings. Errors name the file.
+Result<std::vector<BenchmarkFile>> read_benchmark_files(const std::vector<std::string>& paths,
+                                                        const Json& overrides,
+                                                        bool has_chat_template,
+                                                        const eval::files::ColumnUse& use);
 
 struct Benchmarks {
   std::vector<eval::TaskData> tasks;  // One per file, in the same order.
-  std::vector<std::string> notes;     // How the files were read, one line each.
+  std::vector<std::string> notes;     // Those of the files and of their tasks.
   std::set<std::string> prompts;      // The files' prompt templates, with "" for the default.
 };
 
-// Reads benchmark files with their task files and few-shot files
-// (docs/reference/benchmark-files.md). `overrides` is an object whose keys replace those of the
-// task files. Errors name the file.
-Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
-                                   const eval::TaskOptions& options,
-                                   const eval::files::ColumnUse& use = {});
+// The files' tasks. They can be built several times, with and without a chat template.
+Result<Benchmarks> build_benchmarks(std::span<const BenchmarkFile> files,
+                                    const eval::TaskOptions& options);
 
 }  // namespace muster::client

@@ -1,6 +1,6 @@
 #include "client/job_pages.h"
 
-#include <algorithm>
+#include <set>
 
 #include "base/cause.h"
 #include "client/outage.h"
@@ -25,12 +25,19 @@ auto unless_full(PoolClient& pool, const Call& call) -> decltype(call()) {
   return through_outage(pool, call);
 }
 
-bool has_long_generation(const eval::TaskData& task) {
-  for (size_t i = 0; i < task.items.size(); i += task.items.samples()) {
-    const eval::Item item = task.items.read(i, eval::Detail::kScoring);
-    if (eval::needs_long_generation(item.requests.front().generation)) return true;
+// What the tasks' requests need of an engine.
+std::set<pb::Feature> features_of(const std::vector<eval::TaskData>& tasks) {
+  std::set<pb::Feature> features;
+  for (const eval::TaskData& task : tasks) {
+    if (eval::is_divergence_task(task)) features.insert(pb::FEATURE_TOKEN_LISTS);
+    for (size_t i = 0; i < task.items.size(); i += task.items.samples()) {
+      const eval::Item item = task.items.read(i, eval::Detail::kScoring);
+      const eval::Generation& asked = item.requests.front().generation;
+      if (eval::needs_long_generation(asked)) features.insert(pb::FEATURE_LONG_GENERATION);
+      if (!asked.think_start.empty()) features.insert(pb::FEATURE_THINK_START);
+    }
   }
-  return false;
+  return features;
 }
 
 // As in pb::JobRequest.
@@ -65,10 +72,7 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   for (const eval::TaskData& task : tasks) request.add_tasks(task.task);
   for (const pb::RequestKind kind : wire::kinds_in(tasks)) request.add_kinds(kind);
   request.clear_features();
-  if (std::ranges::any_of(tasks, has_long_generation))
-    request.add_features(pb::FEATURE_LONG_GENERATION);
-  if (std::ranges::any_of(tasks, eval::is_divergence_task))
-    request.add_features(pb::FEATURE_TOKEN_LISTS);
+  for (const pb::Feature feature : features_of(tasks)) request.add_features(feature);
   wire::set_file_facts(tasks, request);
   return job;
 }

@@ -63,6 +63,7 @@ Status read_response_rows(const Table& table, const eval::files::Settings& setti
   host::ResponseSet& set = file.set;
   set.unit = table.unit();
   set.kind = read.kind;
+  set.storage = std::move(read.storage);
   for (eval::files::ResponseRow& row : read.rows) {
     if (const size_t index = set.problems.size(); settings.use.has_judge)
       set.sources.push_back(

@@ -43,7 +43,8 @@ void measure_generation(const Request& request, ItemFacts& facts) {
   for (const std::string& stop : asked.until) facts.text_bytes += stop.size();
   const size_t entries =
       asked.until.size() + asked.end_tokens.size() + asked.suppressed_tokens.size();
-  facts.settings_bytes += kScalarBytes + asked.think_end.size() + entries * kListEntryBytes;
+  facts.settings_bytes +=
+      kScalarBytes + asked.think_end.size() + asked.think_start.size() + entries * kListEntryBytes;
   facts.max_tokens = std::max(facts.max_tokens, asked.max_tokens);
   facts.thinks = asked.thinks();
   facts.likely_thinking_end = end_of_format(thinking_in_prompt(request.context, "").format);

@@ -27,7 +27,11 @@ inline constexpr char kLabelsKey[] = "labels";
 inline constexpr char kCallsKey[] = "has_tool_calls";
 // Another, which is true if some row of a file has an image.
 inline constexpr char kImagesKey[] = "has_images";
-// A key of Item::doc for such a file: the row's tools, in OpenAI's format.
+// Another, with the names of a Parquet file's classes, in the order of their numbers.
+inline constexpr char kClassNamesKey[] = "class_names";
+// Another, which is true if a Parquet file's JSON targets have lost members that were null.
+inline constexpr char kIgnoresNullsKey[] = "ignores_nulls";
+// A key of Item::doc for a file with tool calls: the row's tools, in OpenAI's format.
 inline constexpr char kToolsKey[] = "tools";
 // Of a chat task in a job without --repeats: its own number of samples.
 inline constexpr char kSamplesKey[] = "samples";
@@ -45,12 +49,19 @@ struct Subset {
   Json targets;  // host::describe_targets() of the whole task.
 };
 
-// As pb::FileFacts, whose values these have.
+// The first two members are as in pb::FileFacts, whose values they have.
 struct FileFacts {
   enum class Form : uint8_t { kAsTyped, kPlain, kQuestionAndAnswer };
 
   answers::TargetKind target_kind;
   Form form = Form::kAsTyped;
+  bool has_token_limit = false;  // The user has set one, in the task file or with a flag.
+};
+
+// The format of thinking that a model's chat template or tokenizer names. Both may be empty.
+struct NamedThinking {
+  std::string opening;
+  std::string end;  // As a think_end_token.
 };
 
 // One task of a job with its items. It is the same whether it was built from a built-in task, read
@@ -73,6 +84,8 @@ struct TaskData {
   // Of lm-eval's tasks: the outermost requested group that has it, if any. Not stored in pages.
   std::string requested_group{};
   std::optional<FileFacts> file{};  // Set if it was just read from a file. Not stored in pages.
+  // Set if a chat template has just rendered the prompts of a benchmark. Not stored in pages.
+  std::optional<NamedThinking> thinking{};
 
   [[nodiscard]] bool has_images() const { return config.contains(kImagesKey); }
 };

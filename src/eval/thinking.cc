@@ -172,6 +172,22 @@ std::string think_end_text_of(std::string_view think_end_token) {
   return std::string(think_end_id_of(think_end_token) ? "</think>" : think_end_token);
 }
 
+std::string opening_for(std::string_view think_end_token) {
+  for (const ThinkingFormat& format : kThinkingFormats) {
+    if (is_end_of_format(think_end_token, format)) return format.opening;
+  }
+  return opening_of_marker(think_end_token);
+}
+
+// The white space is that of templates that turn the thinking off.
+std::string with_closed_thinking(std::string prompt) {
+  const ThinkingFormat* format = format_before_answer(prompt);
+  if (format == nullptr) return prompt;
+  if (format == kGlimmerFormat) return prompt.append(" ").append(format->end);
+  if (!prompt.ends_with('\n') || format == kGemmaFormat) return prompt.append(format->end);
+  return prompt.append("\n").append(format->end).append("\n\n");
+}
+
 PromptThinking thinking_in_prompt(std::string_view prompt, std::string_view marker) {
   for (const ThinkingFormat& format : kThinkingFormats) {
     if (leaves_thinking_open(prompt, format.opening, format.end)) return {&format, true};

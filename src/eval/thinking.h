@@ -28,6 +28,11 @@ std::optional<uint32_t> think_end_id_of(std::string_view think_end_token);
 // The token itself, or "</think>" in place of an id.
 std::string think_end_text_of(std::string_view think_end_token);
 
+// What begins the thinking that this marker ends. Empty if that is not known, as for an id.
+std::string opening_for(std::string_view think_end_token);
+// Closes any thinking that the prompt leaves to the model, so that an answer can follow directly.
+std::string with_closed_thinking(std::string prompt);
+
 // `marker` may be empty. It adds the format whose opening is the marker without its slash.
 PromptThinking thinking_in_prompt(std::string_view prompt, std::string_view marker);
 // The format in which a model would think, or would have to begin thinking, right after this

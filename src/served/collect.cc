@@ -160,7 +160,8 @@ class Collector {
   bool take_slot(Lock& lock) {
     changed_.wait(lock, [this] {
       return collected_.stop ||
-             active_ < (has_text_ && checks_ == 0 ? static_cast<size_t>(window_) : 1);
+             active_ <
+                 (has_text_ && checks_ == 0 && !is_deciding() ? static_cast<size_t>(window_) : 1);
     });
     ++active_;
     return !collected_.stop;
@@ -185,9 +186,33 @@ class Collector {
       --checks_;
       changed_.notify_all();
     }
+    if (!done.error && is_deciding() &&
+        find_answer(done.reply, context_.marker).form == ThinkingForm::kUnknown)
+      look_for_open_thinking(request, lock);
     if (!done.error) watch_cuts(done.reply, request.generation);
     if (!done.error) return record(chats_.digests[index], std::move(done.reply), dropped);
     if (!collected_.stop) collected_.failures[chats_.digests[index]] = with_status(*done.error);
+  }
+
+  [[nodiscard]] bool is_deciding() const {
+    return chats_.thinking_limit && journal_.replies().empty();
+  }
+
+  // If the template opens the thinking, a reply that was cut has no marker at all. Only a longer
+  // one shows it. A server may refuse the highest limit.
+  void look_for_open_thinking(eval::Request request, Lock& lock) {
+    const uint32_t own = request.generation.max_tokens;
+    notes_.push_back("the first reply reached the token limit, so it is asked again with up to " +
+                     std::to_string(*chats_.thinking_limit) +
+                     " tokens to see whether the model thinks");
+    for (uint32_t limit = *chats_.thinking_limit; limit > own && !collected_.stop; limit /= 2) {
+      request.generation.max_tokens = limit;
+      DroppedSettings dropped;
+      Exchange done = ask(request, dropped, lock, Purpose::kServerCheck);
+      if (!done.error)
+        return record(eval::request_digest({request}), std::move(done.reply), dropped);
+      if (!may_refuse_limit(*done.error)) return;
+    }
   }
 
   [[nodiscard]] bool is_mostly_failing() const {
@@ -390,6 +415,7 @@ class Collector {
     learn_from(reply);
     const Status kept = journal_.add(request, {std::move(reply), dropped, io::unix_ms_now()});
     if (!kept) stop(kept.error());
+    if (journal_.replies().size() == 1) changed_.notify_all();  // See is_deciding().
     collected_.seconds[request] = lap_seconds();
     progress_.answered += uses_[request];
     received_ += uses_[request];
@@ -409,6 +435,10 @@ class Collector {
     const ThinkingForm form = find_answer(reply, context_.marker).form;
     may_open_thinking_ |= form == ThinkingForm::kOpenedByTemplate;
     answers_at_once_ = !may_open_thinking_ && (answers_at_once_ || form == ThinkingForm::kNone);
+    if (!chats_.thinking_limit || collected_.stop || !shows_thinking(reply, context_.marker))
+      return;
+    collected_.needs_thinking_limit = true;
+    stop({Code::kUnsupported, "the model thinks"});
   }
 
   // Requests in flight are paid for, so they finish unless they are cancelled.

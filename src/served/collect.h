@@ -22,6 +22,9 @@ namespace muster::served {
 struct ChatList {
   std::vector<Digest> digests;                  // Of each request. Equal requests are asked once.
   std::function<eval::Request(size_t)> read{};  // It is thread-safe.
+  // The limit that the requests should have if the model thinks. With it, the first reply decides
+  // before any other request begins, and the collection stops at a reply that thinks.
+  std::optional<uint32_t> thinking_limit{};
 };
 
 struct CollectProgress {
@@ -45,6 +48,7 @@ struct Collected {
   std::optional<Error> stop;
   // The server has refused the token limit itself, which `stop` reports, and takes this one.
   std::optional<uint32_t> stated_limit{};
+  bool needs_thinking_limit = false;  // That is why it has stopped.
   // For each reply of this call, the time since the previous one. The first counts from the first
   // text, because a server may have had to load the model, which `setup_seconds` then has.
   std::map<Digest, double> seconds{};

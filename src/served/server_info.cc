@@ -179,6 +179,12 @@ Status identify_software(const Endpoint& endpoint, const Json& models, ServerInf
   if (owner == "llamacpp") {
     info.dialect = Dialect::kLlamaServer;
     info.software = "llama-server";
+    const std::string& path = endpoint.url.path;
+    const Json props =
+        fetch_listing(endpoint, endpoint.url.origin + path.substr(0, path.rfind('/')) + "/props")
+            .value_or(Json());
+    info.ignores_tools =
+        get_or_null(get_or_null(props, "chat_template_caps"), "supports_tools") == false;
   } else if (owner == "vllm" || owner == "sglang" || owner == "muster") {
     info.dialect = Dialect::kVllm;
     info.software = owner;

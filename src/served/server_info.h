@@ -20,6 +20,7 @@ struct ServerInfo {
   std::string version;
   int64_t context_tokens = 0;   // 0: unknown.
   bool ignores_images = false;  // The server says that the model reads none.
+  bool ignores_tools = false;   // It says that its chat template leaves them out.
   std::vector<std::string> warnings;
 };
 

@@ -90,6 +90,8 @@ const std::vector<Bound> kListedBounds = {
     list("Draft.token_ids", kSegmentTokens),
     {"Generation.until", kMaxStopStringBytes, kMaxStopStrings},
     {"Generation.think_end", kMaxThinkEndBytes},
+    {"Generation.think_start", kMaxThinkEndBytes},
+    {"TaskResult.unexpected_think_end", kMaxThinkEndBytes},
     list("Generation.end_tokens", kMaxEndTokens),
     list("Generation.suppressed_tokens", kMaxSuppressedTokens),
     // Jobs.

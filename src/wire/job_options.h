@@ -72,7 +72,8 @@ inline constexpr JobOption kJobOptions[] = {
      .type = JobOption::Type::kSwitch,
      .phrase = "chat template",
      .help = "Put each prompt into the model's chat template. With the value auto, a model without "
-             "one gets plain prompts, and log-likelihoods stay plain",
+             "one gets plain prompts, and log-likelihoods stay plain. With false, prompts are "
+             "sent as they are (default: auto for most files, and false for benchmarks)",
      .value_name = "[NAME]",
      .is_in_api = true,
      .is_prompt_argument = true},
@@ -190,6 +191,12 @@ inline constexpr JobOption kJobOptions[] = {
      .type = JobOption::Type::kNumber,
      .comparison = JobOption::Comparison::kInResult,
      .id_label = "subset "},
+    // `muster run` sets it when a model's replies show that it thinks.
+    {.field = "found_think_end",
+     .type = JobOption::Type::kText,
+     .bound = 100,
+     .scope = JobOption::Scope::kGeneration,
+     .comparison = JobOption::Comparison::kInResult},
 };
 
 // A text as it is, and any other value as JSON.

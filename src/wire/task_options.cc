@@ -90,12 +90,6 @@ std::optional<bool> enables_thinking(const pb::JobRequest& request) {
   return value ? std::optional(*value) : std::nullopt;
 }
 
-bool lacks_think_end(const pb::JobRequest& request) {
-  const auto& tasks = request.tasks();
-  return enables_thinking(request).value_or(false) && request.think_end_token().empty() &&
-         (tasks.empty() || !std::all_of(tasks.begin(), tasks.end(), eval::is_chat_task));
-}
-
 bool has_chat_task(const pb::JobRequest& request) {
   return route_of(request).uses_lm_eval &&
          std::any_of(request.tasks().begin(), request.tasks().end(), eval::is_chat_task);

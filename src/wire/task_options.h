@@ -33,9 +33,6 @@ inline constexpr std::chrono::seconds kMaxResolveWait{3600};
 // enable_thinking among the arguments of the chat template, if it is given.
 std::optional<bool> enables_thinking(const pb::JobRequest& request);
 
-// Whether enable_thinking is true, and nothing would tell where the thinking ends.
-bool lacks_think_end(const pb::JobRequest& request);
-
 // Whether lm-eval builds one of eval::chat_tasks() for the job.
 bool has_chat_task(const pb::JobRequest& request);
 

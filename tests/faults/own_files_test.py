@@ -46,8 +46,8 @@ class OwnFiles(ChatPoolTest):
     def check_assertions(self) -> None:
         rows = "".join(f"{n}: the capital?,{one}\n" for n, one in enumerate(("contains: Oslo", "grade: Is kind") * 2))
         done = self.run_file("p.csv", "question,__expected\n" + rows)
-        self.assertEqual(done["results"]["results"]["p"]["muster_acc,contains"], 0.5)
-        self.assertIn("in 2 of 4 rows muster lacks the assertion", done["table"])
+        self.assertEqual(done["results"]["results"]["p"]["muster_acc,contains"], 1)
+        self.assertIn("leaves out 2 of 4 rows", done["table"])
 
     def check_questions_without_targets(self) -> None:
         request = {"model": "m", "messages": [{"role": "user", "content": "The capital?"}]}

@@ -2,6 +2,8 @@
 # ctest: LABELS needs.torch
 
 import json
+import re
+import shutil
 import unittest
 from pathlib import Path
 
@@ -44,28 +46,68 @@ class OwnForms(ServedTest):
         self.write("own.jsonl", [asked(f"{n} + 1?", str(n + 1)) for n in range(3)])
         self.write("picks.jsonl", [{"question": "Snow is", "choices": ["white", "red"], "answer": "white"}])
         words = (*models, "--tasks", "own.jsonl,picks.jsonl", "--name", "pair")
-        self.assertIn("--apply_chat_template auto", self.run_local(*words, code=78).stderr)
-        self.run_local(*words, "--apply_chat_template", "auto", "-o", "out", "-s")
+        self.assertIn("cannot be sent as", self.run_local(*words, "--apply_chat_template", "false", code=78).stderr)
+        self.run_local(*words, "-o", "out", "-s")
         self.assertRegex(
             self.first_prompt("base", "own"), r"^Be brief\.\n\n(Q: [12] \+ 1\?\nA: [23]\n\n){2}Q: 0 \+ 1\?\nA:$"
         )
         self.assertEqual(self.first_prompt("chat", "own"), "<system>Be brief.<user>0 + 1?<assistant>")
         self.assertEqual([self.first_prompt(model, "picks") for model in ("base", "chat")], ["Snow is"] * 2)
-        compared = json.loads(self.muster("compare", "--local", "pair", "--json", "--grading", "default").stdout)
+        compared = json.loads(self.muster("compare", "--local", "pair", "--json").stdout)
         self.assertEqual([task["common"] for task in compared["tasks"]], [1, 3])
         self.assertIn('base: "Q: ... A:" with 2 examples. chat: its chat template.', compared["summary"]["caption"])
         self.assertEqual([one for one in compared["summary"]["warnings"] if "differ" in one], [])
 
-    def test_tools_reach_the_template_or_get_a_warning(self):
-        rows = [asked("Go!", None, tools=[{"name": name}]) for name in ("ping", "time")]
+    def test_what_is_sent_as_it_is(self):
+        models = self.model("base"), self.model("chat", TURNS)
+        for name, prompt, target in (("asked", "question", "answer"), ("raw", "prompt", "completion")):
+            self.write(f"{name}.jsonl", [{prompt: f"{n} + 1 =", target: str(n + 1)} for n in range(3)])
+        shutil.copy(self.folder / "asked.jsonl", self.folder / "stopped.jsonl")
+        self.write("stopped.task.json", [{"until": ["."]}])
+        self.write("labels.jsonl", [{"text": f"Mail {n}", "label": ("spam", "work")[n % 2]} for n in range(8)])
+        for task, flags, of_base, of_chat in (
+            ("asked.jsonl", [], r"(Q: .*\nA: .\n\n){2}Q: 0 \+ 1 =\nA:", r"<user>0 \+ 1 =<assistant>"),
+            ("asked.jsonl", ["--apply_chat_template", "false"], r"0 \+ 1 =", r"0 \+ 1 ="),
+            ("asked.jsonl", ["--prompt", "Say {question}"], r"Say 0 \+ 1 =", r"<user>Say 0 \+ 1 =<assistant>"),
+            ("raw.jsonl", [], r"0 \+ 1 =", r"0 \+ 1 ="),
+            ("stopped.jsonl", [], r"0 \+ 1 =", r"0 \+ 1 ="),
+            ("labels.jsonl", [], r"(?s)[^0-9<]*Mail 0\nLabel:", r"(?s)<user>[^0-9]*Mail 0.*<assistant>"),
+        ):
+            shutil.rmtree(self.folder / "out", ignore_errors=True)
+            self.run_local(*models, "--tasks", task, *flags, "-o", "out", "-s")
+            for model, expected in (("base", of_base), ("chat", of_chat)):
+                sent = self.first_prompt(model, "*")
+                self.assertTrue(re.fullmatch(expected, sent), (task, flags, sent))
+                shown = self.muster("requests", task, "--llm_name", f"./{model}", *flags).stdout
+                self.assertEqual(json.loads(shown.splitlines()[0])["context"], sent)
+
+    def test_only_a_chat_model_needs_python(self):
+        self.environment |= {"MUSTER_LM_EVAL": ""}
+        chat = self.model("chat", TURNS)
+        self.run_local(self.model("base"), "--tasks", "sums.jsonl")
+        refusal = self.run_local(chat, "--tasks", "sums.jsonl", code=78).stderr
+        self.assertRegex(refusal, "(?s)install.*--apply_chat_template false")
+        self.run_local(chat, "--tasks", "sums.jsonl", "--apply_chat_template", "false")
+
+    def test_a_prompt_beyond_the_context_fails_its_item(self):
+        self.write("own.jsonl", [{"question": "Long? " * count, "answer": "yes"} for count in (1, 2, 900)])
+        for model in (self.model("base"), self.model("chat", TURNS)):
+            done = self.run_local(model, "--tasks", "own.jsonl", code=1)
+            self.assertRegex(done.stdout + done.stderr, "(?s)1 (of 3 )?items? failed.*context")
+
+    def test_tools_reach_the_model_or_stop_the_run(self):
+        rows = [asked("Go!", None, tools=[{"name": name}]) for name in ("s", "time")]
         for row in rows:
             row["messages"][-1]["tool_calls"] = [{"function": row["tools"][0]}]
         self.write("own.jsonl", rows)
-        models = self.model("able", TOOLS + TURNS), self.model("unable", TURNS)
-        done = self.run_local(*models, "--tasks", "own.jsonl", "--apply_chat_template", "-o", "out", "-s")
-        self.assertEqual(self.first_prompt("_able", "own"), "[ping]<system>Be brief.<user>Go!<assistant>")
-        self.assertRegex(done.stdout, "unable: own: the chat template leaves out the tools")
-        self.assertIn("muster serve", done.stdout)
+        self.run_local(self.model("able", TOOLS + TURNS), "--tasks", "own.jsonl", "-o", "out", "-s")
+        self.assertEqual(self.first_prompt("_able", "own"), "[s]<system>Be brief.<user>Go!<assistant>")
+        words = (self.model("unable", TURNS), "--tasks", "own.jsonl")
+        refusal = self.run_local(*words, code=78).stderr
+        self.assertRegex(refusal, "leaves out the tools.*--system_column.*--tools_column")
+        self.run_local(*words, "--tools_column", "")
+        self.run_local(*words, "--system_column", "tools", "-o", "out", "-s")
+        self.assertRegex(self.first_prompt("unable", "own"), "(?s)^<system>.*Tools: .*<user>Go!<assistant>$")
 
 
 if __name__ == "__main__":

@@ -23,6 +23,20 @@ print(json.dumps([
     sklearn.metrics.f1_score(true, given, average="macro", labels=sorted(set(true))),
 ]))
 """
+TO_PARQUET = """
+import json, sys, pyarrow, pyarrow.parquet
+labels, objects = json.loads(sys.argv[1])
+for file, names, more in (
+    ("labels", ["negative", "positive"], {}),
+    ("stars", ["1 star", "2 stars"], {}),
+    ("picks", ["negative", "positive"], {"choices": ["positive", "negative"]}),
+):
+    features = {"info": {"features": {"label": {"_type": "ClassLabel", "names": names}}}}
+    rows = [row | more | {"label": n % 2} for n, row in enumerate(labels)]
+    table = pyarrow.Table.from_pylist(rows, metadata={"huggingface": json.dumps(features)})
+    pyarrow.parquet.write_table(table, f"{file}.parquet")
+pyarrow.parquet.write_table(pyarrow.Table.from_pylist(objects), "objects.parquet")
+"""
 
 
 class OwnTask(ServedTest):
@@ -56,7 +70,7 @@ class OwnTask(ServedTest):
         rows = [{"text": f"Ticket {n}", "label": one} for n, one in enumerate(LABELS)]
         first = self.prompts(self.write("own.csv", rows), "--limit", "1")[0]
         self.assertRegex(first, r"(?s)^[^\n]*: billing, bug, fraud, shipping\..*Ticket 0\nLabel:$")
-        self.assertEqual(self.prompts("own.csv", "--task_type", "exact_match")[0], "Ticket 0")
+        self.assertRegex(self.prompts("own.csv", "--task_type", "exact_match")[0], "(?s)^Q: .*Q: Ticket 0\nA:$")
         self.assertEqual(self.prompts("own.csv", "--prompt", "{text}:")[0], "Ticket 0:")
         self.write("letters.csv", [row | {"label": "AB"[n % 2]} for n, row in enumerate(rows)])
         self.muster("requests", "letters.csv", code=78)
@@ -78,11 +92,48 @@ class OwnTask(ServedTest):
             results = self.results(url, "--tasks", "own.csv", "--task_type", "exact_match", *flags)
             self.assertIn("muster_macro_f1,none", results["results"]["own"])
 
-    def test_other_columns_of_a_text_name_their_flag(self):
+    def test_a_text_with_another_column_stops_and_names_both_readings(self):
         for column, value in (("sentiment", lambda n: ["good", "bad"][n % 2]), ("json", lambda n: f'{{"n": {n}}}')):
             self.write("own.csv", [{"text": f"Review {n}", column: value(n)} for n in range(8)])
-            self.assertRegex(self.muster("requests", "own.csv").stderr, f"perplexity.*--gold_column '{column}'")
+            refusal = self.muster("requests", "own.csv", code=78).stderr
+            self.assertRegex(refusal, f"--gold_column '{column}'.*--task_type perplexity")
+            self.assertIn("perplexity", self.muster("requests", "own.csv", "--task_type", "perplexity").stderr)
             self.assertIn("exact_match with", self.muster("requests", "own.csv", "--gold_column", column).stderr)
+
+    def test_examples_leave_room_in_a_small_context(self):
+        for text, examples in (("Why? ", 2), ("word " * 150, 2), ("7 " * 150, 1), ("7 " * 350, 0)):
+            self.write("own.csv", [{"question": f"{text}{n}", "answer": n} for n in range(4)])
+            first = self.prompts("own.csv", "--llm_name", NEOX, "--system_instruction", "Be brief.")[0]
+            self.assertEqual((first.count("Q: ") - 1, first[:14]), (examples, "Be brief.\n\nQ: "))
+
+    def test_a_call_that_is_saved_as_text_gets_its_tools(self):
+        row = {"prompt": "Go!", "tools": [{"name": "ping"}], "completion": '{"name": "ping", "arguments": {}}'}
+        server = self.serve(lambda chat: stream(row["completion"]))
+        self.run_on(server.url, "--tasks", self.write("own.jsonl", [row]))
+        self.assertEqual(server.chats[0].body["tools"][0]["function"]["name"], "ping")
+
+    def test_only_a_corpus_gets_a_perplexity(self):
+        rows = [{"text": f"Text {n}", "labels": ["joy", "fear"][: 1 + n % 2]} for n in range(8)]
+        self.assertIn("--gold_column 'labels'", self.muster("requests", self.write("own.jsonl", rows), code=78).stderr)
+        rows = [{"text": f"Text {n}", "id": n, "meta": {"set": "web"}, "url": f"https://a.test/{n}"} for n in range(8)]
+        self.assertIn("perplexity", self.muster("requests", self.write("own.jsonl", rows)).stderr)
+
+    def test_assertions_are_scored_or_leave_their_rows_out(self):
+        cases = [
+            ("regex:^\\d{4}$", "1914", 1),
+            ("regex:^\\d{4}$", "In 1914", 0),
+            ("not-contains:sorry", "Here it is.", 1),
+            ("not-contains:sorry", "I am sorry.", 0),
+            ("is-json", '{"a": [1]}', 1),
+            ("is-json", "{a: 1}", 0),
+            ("contains:Oslo", "It is Oslo.", 1),
+            ("llm-rubric:Is kind", "Thanks!", None),
+        ]
+        self.write("own.csv", [{"question": n, "__expected": case[0]} for n, case in enumerate(cases)])
+        url = self.serve(lambda chat: stream(cases[int(chat.question)][1])).url
+        self.assertIn("leaves out 1 of 8 rows", self.results(url, "--tasks", "own.csv", "-o", "out", "-s")["notes"])
+        verdicts = [one["muster"]["grades"][0]["correct"] for one in self.samples("out")]
+        self.assertEqual(verdicts, [case[2] for case in cases[:-1]])
 
     def test_a_lost_label_is_named_and_can_be_guarded(self):
         self.classify("a", lambda label: label if label != "shipping" else "Which parcel?")
@@ -185,6 +236,31 @@ class OwnTask(ServedTest):
         models = self.lines("results", "--local", "same", "source", "--json")[-1]["models"]
         overlaps = [model["muster_chrf"]["own muster_chrf"]["value"] for model in models]
         self.assertEqual([overlaps[0], overlaps[1] < 0.2], [1, True])
+
+    # ctest: LABELS needs.torch
+    def test_parquet_gives_the_result_of_json_lines(self):
+        labels = [{"text": f"Review {n}", "label": ("negative", "positive")[n % 2]} for n in range(8)]
+        objects = [{"question": f"Fact {n}", "answer": {("city", "year")[n % 2]: str(n)}} for n in range(8)]
+        replies = {row["text"]: row["label"] for row in labels}
+        replies |= {row["question"]: json.dumps(row["answer"]) for row in objects}
+        server = self.serve(lambda chat: stream(next(text for key, text in replies.items() if key in chat.question)))
+        python = Path(WITH_LM_EVAL["MUSTER_LM_EVAL"]).with_name("python")
+        subprocess.run([python, "-c", TO_PARQUET, json.dumps([labels, objects])], cwd=self.folder, check=True)
+        for name, rows in (("labels", labels), ("objects", objects)):
+            files = self.write(f"{name}.jsonl", rows), f"{name}.parquet"
+            scores = [self.results(server.url, "--tasks", file)["results"][name] for file in files]
+            self.assertEqual(scores[0], scores[1])
+            self.assertEqual([value for key, value in scores[1].items() if key.startswith("muster_acc,")], [1])
+            self.assertEqual(*(self.prompts(file) for file in files))
+
+        numbers = self.serve(lambda chat: stream(str(int(re.findall(r"Review (\d)", chat.question)[0]) % 2))).url
+        self.run_on(numbers, "--tasks", "labels.parquet", "--name", "kept", "-o", "out", "-s")
+        (task,) = self.lines("compare", "--local", "./out", "kept", "--json")[0]["tasks"]
+        self.assertEqual((task["score_a"], task["score_b"]), (1, 1))
+        stars = self.results(numbers, "--tasks", "stars.parquet")["results"]["stars"]
+        self.assertEqual(stars["muster_acc,contains"], 0)
+        self.run_on(numbers, "--tasks", "picks.parquet", "-o", "picks", "-s")
+        self.assertEqual([one["target"] for one in self.samples("picks")][:2], ["B", "A"])
 
     # ctest: LABELS needs.torch
     def test_chrf_and_macro_f1_equal_their_references(self):

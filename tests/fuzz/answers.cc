@@ -46,6 +46,9 @@ void run(std::string_view input) {
   apply_target_kind(target_kind_of(file, eval::answers::LabelHint::kColumnName), file, {},
                     conventions);
   check_reading(scorer, file.front(), response, conventions);
+  conventions.kind = eval::answers::TargetKind::kAssertions;
+  conventions.storage = {.class_names = problem.choices, .ignores_nulls = true};
+  check_reading(scorer, problem, response, conventions);
 
   const double overlap = eval::chrf(own_answer(problem, response).text, problem.targets);
   MUSTER_CHECK(overlap >= 0 && overlap <= 1);
@@ -101,6 +104,7 @@ std::vector<std::string> seeds() {
        R"([{"name": "f", "arguments": {}}, {"function": {"name": "g", "arguments": {"b": 1}}}])",
        "", "Hi!"},
       {"{'a': (1, 2.5, True), 'b': {'c': None, 'd': 'it\\'s }'}}", "<x>{\"a\": [1]}</x>", ""},
+      {"[19, 14]", "regex: \"^.\\\\d+\"\nis-json\nnot-icontains-any: [\"a\"]\nequals: \"b\"", ""},
       {"Tags: ['red', 2]", "red", "", "blue"},
       {"- Top up: money\n- C++\n1. yes | -1", "top_up", "", "C++", "C", "yes", "+", "Ärger"},
       {"Run grep -r 'a' . now; it's `x`.", "grep -r \"a\" .", ""},

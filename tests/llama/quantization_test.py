@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import gguf
 
 from tests.llama.models import BEGIN_TOKEN, quantize, write_model
-from tests.support.programs import WITH_LLAMA
+from tests.support.programs import WITH_LLAMA, WITH_LM_EVAL
 from tests.support.schemas import described
 from tests.support.test_cases import PoolTest
 
@@ -80,6 +80,7 @@ class QuantizationCost(PoolTest):
             write_model(self.path(f"q-{name}.gguf"), edit=edit)
         quantize(self.path("q-same.gguf"), self.path("q-small.gguf"))
         Path(self.path("chat.csv")).write_text("question,answer\n<|begin|>ab?,c\n")
+        self.environment |= WITH_LM_EVAL
         job = ("run", "--local", "--tasks", self.path("chat.csv"), "--gen_kwargs=max_gen_toks=2", "--llm_name")
         done = self.muster(*job, self.original, self.path("q-*.gguf"))
         warned = dict(re.findall(r"warning: (.*): not only the weights .*, but also (.*)\. That", done.stderr))

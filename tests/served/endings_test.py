@@ -46,7 +46,7 @@ class Endings(ServedTest):
         server = self.serve(answer)
         self.run_on(server.url, "--limit", "5", args="revision=a")
         results = self.results(server.url, args="revision=a")
-        self.assertEqual(len(server.chats), 6)
+        self.assertEqual(len(server.chats), 6 + 1, "the first reply is cut, and so might be thinking")
         self.assertAlmostEqual(results["results"]["sums"][ACCURACY], 5 / 6)
         self.assertIn("1 of 6 texts broke off in repetition and count as cut", results["notes"])
         self.assertIn("5 of 6 texts ended for an unknown reason (all_done)", results["notes"])

@@ -18,7 +18,8 @@ Done = subprocess.CompletedProcess[str]
 
 
 def sum_of(chat: Chat) -> str:
-    return str(sum(map(int, re.findall(r"\d+", chat.question))))
+    """Examples before the question do not count."""
+    return str(sum(map(int, re.findall(r"\d+", chat.question.rpartition("Q:")[2]))))
 
 
 def adds(chat: Chat) -> Reply:

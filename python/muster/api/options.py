@@ -65,7 +65,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     gen_kwargs: Mapping[str, object] | str | None
     metadata: Mapping[str, object] | str | None
 
-    apply_chat_template: bool | str
+    apply_chat_template: bool | str | None
     system_instruction: str | None
     fewshot_as_multiturn: bool | None
     repeats: int | None
@@ -89,6 +89,7 @@ class SubmitOptions(ConnectionOptions, GroupingOptions, total=False):
     task_type: Literal["multiple_choice", "exact_match", "perplexity", "kl_divergence"] | None
     prompt: str | None
     system_column: str | None
+    tools_column: str | None
     image_column: str | None
     sheet: str | None
     columns: Sequence[str] | None
@@ -120,7 +121,8 @@ class RunOptions(SubmitOptions, OutputOptions, total=False):
 
 def is_kept_locally(options: Mapping[str, object]) -> bool:
     """Whether `muster run` keeps its run on this machine instead of a standing pool."""
-    return bool(options.get("local") or options.get("slurm")) or str(options.get("backend")).endswith("-completions")
+    is_served = str(options.get("backend")).endswith("-completions") or "base_url" in str(options.get("model_args"))
+    return bool(options.get("local") or options.get("slurm")) or is_served
 
 
 def location_of(options: Mapping[str, object]) -> list[str]:
@@ -165,7 +167,7 @@ def flags(options: Mapping[str, object]) -> list[str]:
     for name, value in options.items():
         if value is True:
             arguments.append(f"--{name}")
-        elif value is False and name == "fewshot_as_multiturn":
+        elif value is False and name in ("apply_chat_template", "fewshot_as_multiturn"):
             arguments.append(f"--{name}=false")
         elif value is not None and value is not False:
             for word in _words(name, value):

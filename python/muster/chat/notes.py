@@ -68,7 +68,7 @@ class TemplateNotes:
         if self._found_token:
             notes.append(
                 f"a prompt already contains the template token {self._found_token}, so it is wrapped twice; "
-                "remove such tokens, or leave out --apply_chat_template"
+                "remove such tokens, or pass --apply_chat_template false"
             )
         if self._shapes and self._idle:
             names = ", ".join(name[:_MAX_NAME_CHARACTERS] for name in self._idle[:4])

@@ -45,7 +45,8 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
         for name, task in tasks:
             with selection.failures_of(name):
                 settings, turn_end, think_end, answer_end = selection.tasks[name].settings, None, None, None
-                if template and any(one.request_type == "generate_until" for one in task.instances):
+                generates = any(one.request_type == "generate_until" for one in task.instances)
+                if template and generates:
                     turn_end = template.turn_end
                     selection.notes[name] += template.generation_notes()
                 if is_chat_task(settings) and template and not request.think_end_token:
@@ -59,6 +60,8 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
                 if "punkt_tab" in selection.code[name].words:
                     _check_sentence_data(name, task)
                 descriptions.append(_describe(name, task, selection))
+                if template and generates:
+                    descriptions[-1]["thinking"] = template.named_thinking()
                 if is_chat_task(settings):
                     keeps_samples = request.repeats == 1 and not request.single_sample and is_sampled(task.instances[0])
                     descriptions[-1]["config"] |= parent_settings(settings, keeps_samples)

@@ -36,14 +36,15 @@ def _resolve(request: Request, folder: Path, scratch: Path) -> Reply:
     else:  # A user's own task can read anything.
         dependencies.add_unknown()
     selection = Selection(request, scratch)
-    if request.apply_chat_template:
-        ChatTemplate(request)
+    template = ChatTemplate(request) if request.apply_chat_template else None
+    kinds = sorted({kind for task in selection.tasks.values() for kind in task.kinds})
     selection.check_requirements()
     return {
         "version": lm_eval.__version__,
         "tasks": list(selection.tasks),
         "groups": selection.groups,
-        "kinds": sorted({kind for task in selection.tasks.values() for kind in task.kinds}),
+        "kinds": kinds,
+        "may_think": template is not None and "generate_until" in kinds and template.may_think(),
         "depends_on": dependencies.paths(),
     }
 

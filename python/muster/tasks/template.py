@@ -25,7 +25,7 @@ from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
 from muster.tasks.request import Request, TokenizerSource
 from muster.tasks.tokenizer_files import TokenizerFiles
-from muster.thinking import Thinking, thinking_left_open, thinking_named_in
+from muster.thinking import Thinking, thinking_left_open, thinking_named_in, thinking_that_ends_at
 
 # For one conversation, and again for each full _LENGTH_UNIT of its characters.
 MAX_CPU_SECONDS = 3.0
@@ -39,8 +39,8 @@ _UNKNOWN_THINKING = (
     "read a few answers, or pass think_end_token"
 )
 _NO_TOOLS = (
-    "the chat template leaves out the tools, so the model does not see them; "
-    "describe them in the system message, or give a template that takes them"
+    "leaves out the tools, so the model would not see them; to put them into the system message, pass "
+    "--system_column with their column's name, or pass --tools_column '' to ask without them"
 )
 _APRIEL_ANSWER_END = "[END FINAL RESPONSE]"
 _STANDARD_TOKEN = re.compile(r"\b(?:bos|eos|unk|sep|pad|cls|mask)_token\b")
@@ -86,17 +86,19 @@ class ChatTemplate:
         self._notes.see(messages, add_generation_prompt, self._last_prompt)
         return self._last_prompt
 
-    def with_tools(self, messages: list[dict[str, Any]], tools: list[dict[str, Any]] | None) -> str:
+    def render_row(self, messages: list[dict[str, Any]], tools: list[dict[str, Any]] | None, has_choices: bool) -> str:
         """The prompt of a file's row. A template may leave out tools and calls without an error."""
         if not tools:
-            prompt = self(messages, messages[-1]["role"] != "assistant")
+            adds_turn = messages[-1]["role"] != "assistant"
+            prompt = self(messages, adds_turn)
+            if has_choices and "enable_thinking" in self.text:  # A choice follows the prompt directly.
+                arguments = {"enable_thinking": False, **self._request.template_args}
+                prompt = self._render(messages, adds_turn, arguments, self._notes.add)
         else:
             arguments = {**self._request.template_args, "tools": tools}
             prompt = self._last_prompt = self._render(messages, True, arguments, self._notes.add)
-            if prompt.count(name := tools[0]["function"]["name"]) <= str(messages).count(name) and (
-                prompt == self._render(messages, True, self._request.template_args, lambda _: None)
-            ):
-                self._notes.add(_NO_TOOLS)
+            if prompt == self._render(messages, True, self._request.template_args, lambda _: None):
+                raise TaskError(Code.INVALID, f"{self._subject} {_NO_TOOLS}")
         if any(call["function"]["name"] not in prompt for one in messages for call in one.get("tool_calls", [])):
             self._notes.add("the chat template leaves out the earlier tool calls of a conversation")
         return prompt
@@ -135,6 +137,18 @@ class ChatTemplate:
         if named := thinking_named_in(self.text):
             return named
         return thinking_named_in(TokenizerFiles(self._request.tokenizer, self._request.stock_only).added_tokens())
+
+    def may_think(self) -> bool:
+        """False only if `named_thinking` is empty. It renders nothing, which would import transformers."""
+        return self.thinking is not None or re.search("reasoning|thinking", self.text) is not None
+
+    def named_thinking(self) -> dict[str, str]:
+        """The markers with which a reply to the last prompt may think. Empty if nothing names any."""
+        thinking = self.thinking or thinking_that_ends_at(find_thinking_end(self._render_finished))
+        if not thinking.opening:
+            return {}
+        hidden = hidden_thinking_end(thinking.end, self._last_prompt, self._look_up)
+        return {"opening": thinking.opening, "end": thinking.end if hidden is None else str(hidden)}
 
     def think_end_token(self, note: Callable[[str], None]) -> str | int | None:
         """What ends the thinking after the last prompt, if the user has named nothing."""
@@ -249,12 +263,13 @@ def render_conversations(request: Request) -> dict[str, Any]:
     notes = []
     for part in request.parts or [{"conversations": len(request.conversations)}]:
         own = itertools.islice(conversations, part["conversations"])
-        prompts += [template.with_tools(messages, tools) for messages, tools in own]
+        prompts += [template.render_row(messages, tools, part.get("generates") is False) for messages, tools in own]
         notes.append(template.take_notes() + (template.generation_notes() if part.get("generates") else []))
     reply: dict[str, Any] = {"prompts": prompts, "parts": [{"notes": own} for own in notes]}
     if any(part.get("generates") for part in request.parts):
         if end := template.turn_end:
             reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}
+        reply["thinking"] = template.named_thinking()
         if request.model.name:
             reply["context_length"] = TokenizerFiles(request.model, request.stock_only).context_length()
     return reply | {"note": "; ".join(dict.fromkeys(itertools.chain(*notes))), "depends_on": dependencies.paths()}

@@ -12,6 +12,7 @@
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/run_plan.h"
 #include "client/job_request.h"
+#include "eval/files/benchmark.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
@@ -45,6 +46,12 @@ Json generate_line(const eval::Request& request) {
     line["seed"] = generation.seed;
   }
   write(false);
+  if (!generation.think_end.empty()) line["think_end"] = generation.think_end;
+  if (generation.think_end_id) line["think_end_id"] = *generation.think_end_id;
+  if (!generation.think_start.empty()) {
+    line["think_start"] = generation.think_start;
+    line["plain_tokens"] = generation.plain_tokens;
+  }
   for (const eval::Image& image : request.images) line["images"].push_back(image.digest.hex());
   if (!generation.suppressed_tokens.empty())
     line["suppressed_tokens"] = generation.suppressed_tokens;
@@ -114,7 +121,7 @@ Result<eval::TaskOptions> resolve_task_options(const RequestsOptions& options) {
 Status print_model_requests(const RequestsOptions& options) {
   MUSTER_TRY(auto plans, plan_run(options));
   const auto thinks = [](const RunPlan& plan) {
-    return !plan.run.options.think_end_token().empty();
+    return !plan.run.options.think_end_token().empty() && plan.files.empty() && !plan.run.lm_eval;
   };
   if (std::ranges::any_of(plans, thinks))
     print_requests_note("these lines omit think_end_token; to apply it, add the key think_end");
@@ -141,7 +148,20 @@ Status print_model_requests(const RequestsOptions& options) {
 Status print_requests(const RequestsOptions& options) {
   MUSTER_TRY(const TaskWords words, split_task_words(options.run.tasks, options.benchmark));
   MUSTER_TRY(const eval::TaskOptions task_options, resolve_task_options(options));
-  MUSTER_TRY(const auto read, load_benchmarks(words.files, options.benchmark, task_options));
+  const eval::files::ColumnUse& use = options.benchmark.use;
+  MUSTER_TRY(auto read_files,
+             client::read_benchmark_files(words.files, options.benchmark.settings,
+                                          use.asking != eval::files::Asking::kAsTyped, use));
+  // No form suits both images and a model without a template.
+  for (client::BenchmarkFile& file : read_files) {
+    if (file.has_images()) file.settings.use.asking = eval::files::Asking::kAsTyped;
+  }
+  MUSTER_TRY(const auto read, build_with_notes(read_files, task_options));
+  if (std::ranges::any_of(read_files, [](const client::BenchmarkFile& file) {
+        return eval::files::has_form_for_each_model(file.documents, file.settings);
+      }))
+    print_requests_note(
+        "these are the prompts of a model without a chat template; --llm_name names another");
   const std::vector<eval::TaskData>& files = read.tasks;
   TaskSources sources{.built_in = words.built_in, .files = words.files};
   for (const eval::TaskData& file : files) sources.files.push_back(file.task);
@@ -201,8 +221,11 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
     LmEvalFlags& flags = options->lm_eval;
     flags.llm_names = {flags.llm_name};
     const ChatFlags& chat = flags.chat;
+    // Without a template, no model is needed.
+    const bool is_as_typed = turns_template_off(chat);
+    if (!is_as_typed) options->benchmark.use.asking = eval::files::Asking::kDefault;
     const bool is_plain = flags.llm_name.empty() && flags.model_args.empty() &&
-                          flags.metadata.empty() && chat.options.empty() &&
+                          flags.metadata.empty() && chat.options.size() == (is_as_typed ? 1 : 0) &&
                           chat.local.include_path.empty() &&
                           std::ranges::none_of(options->run.tasks, eval::belongs_to_task_set);
     return is_plain ? print_requests(*options) : print_model_requests(*options);

@@ -93,6 +93,8 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
   add_table_flags(command, settings, /*runs_models=*/true);
   add_text_setting(command, settings, "system_column", "COLUMN",
                    "The column with each row's system message, or '' for none");
+  add_text_setting(command, settings, "tools_column", "COLUMN",
+                   "The column with each row's tools, or '' to ask without tools");
   command
       .add_option_function<std::string>(
           "--image_column",
@@ -164,10 +166,9 @@ eval::TaskOptions task_options_of(const client::RunOptions& run) {
   return options;
 }
 
-Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files,
-                                           const BenchmarkFlags& flags,
-                                           const eval::TaskOptions& options) {
-  MUSTER_TRY(auto benchmarks, client::read_benchmarks(files, flags.settings, options, flags.use));
+Result<client::Benchmarks> build_with_notes(std::span<const client::BenchmarkFile> files,
+                                            const eval::TaskOptions& options) {
+  MUSTER_TRY(auto benchmarks, client::build_benchmarks(files, options));
   for (const std::string& note : benchmarks.notes) print_run_note(note);
   return benchmarks;
 }
@@ -184,7 +185,10 @@ Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std:
                                            word, eval::default_divergence_texts(), options.limit));
       continue;
     }
-    MUSTER_TRY(const client::Benchmarks read, load_benchmarks({word}, flags, {}));
+    MUSTER_TRY(const auto files,
+               client::read_benchmark_files({word}, flags.settings,
+                                            /*has_chat_template=*/false, flags.use));
+    MUSTER_TRY(const client::Benchmarks read, build_with_notes(files, {}));
     std::vector<std::string> texts;
     for (const eval::Item& item : read.tasks.front().items) texts.push_back(item.target);
     const std::vector<std::string_view> views(texts.begin(), texts.end());

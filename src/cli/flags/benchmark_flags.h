@@ -41,10 +41,9 @@ Result<TaskWords> split_task_words(const std::vector<std::string>& words,
 // The options of the run that change the requests of a task.
 eval::TaskOptions task_options_of(const client::RunOptions& run);
 
-// Reads the files and reports on stderr how they were read.
-Result<client::Benchmarks> load_benchmarks(const std::vector<std::string>& files,
-                                           const BenchmarkFlags& flags,
-                                           const eval::TaskOptions& options);
+// As client::build_benchmarks(), and prints the notes.
+Result<client::Benchmarks> build_with_notes(std::span<const client::BenchmarkFile> files,
+                                            const eval::TaskOptions& options);
 
 // The tasks of TaskWords::divergence. It also reports how their files were read.
 Result<std::vector<eval::TaskData>> load_divergence_tasks(const std::vector<std::string>& words,

@@ -103,13 +103,23 @@ void add_chat_flags(CLI::App& command, ChatFlags& flags) {
       ->group(kChatGroup);
 }
 
-std::optional<ChatFlags> take_auto_template(ChatFlags& flags) {
+bool turns_template_off(const ChatFlags& flags) {
   const auto typed = flags.options.find("apply_chat_template");
-  if (typed == flags.options.end() || typed->second != "auto") return std::nullopt;
-  typed->second = "true";
+  return typed != flags.options.end() && switch_value(typed->second) == false;
+}
+
+eval::files::Asking asking_of(const ChatFlags& flags, bool has_files) {
+  using enum eval::files::Asking;
+  const auto typed = flags.options.find("apply_chat_template");
+  if (typed == flags.options.end()) return has_files ? kDefault : kAsTyped;
+  return typed->second == "auto" ? kAuto : kAsTyped;
+}
+
+ChatFlags take_auto_template(ChatFlags& flags) {
   flags.asks_in_own_way = true;
   ChatFlags with_template = flags;
-  flags.options.erase(typed);
+  with_template.options["apply_chat_template"] = "true";
+  flags.options.erase("apply_chat_template");
   flags.options.erase("fewshot_as_multiturn");
   return with_template;
 }

@@ -242,6 +242,15 @@ Status apply_other_served_args(const std::vector<std::string>& words, LmEvalFlag
                   fmt::join(unknown, "', '"), unknown.size() == 1 ? "is" : "are"));
 }
 
+// For a base_url without --model.
+std::string backend_of_url(const std::vector<std::string>& words) {
+  for (const KeyValue& pair : parse_key_values(words).value_or(std::vector<KeyValue>())) {
+    if (pair.key == "base_url" && !served::parse_base_url(pair.value, /*is_chat=*/true))
+      return served::kCompletionsBackend;
+  }
+  return served::kLocalChatBackend;
+}
+
 // reasoning_effort=low is short for an entry of chat_template_args.
 Result<std::vector<std::string>> fold_reasoning_effort(std::vector<KeyValue> pairs) {
   const auto effort = std::ranges::find(pairs, "reasoning_effort", &KeyValue::key);
@@ -315,6 +324,8 @@ Result<std::optional<served::Endpoint>> take_served_flags(
     if (!judge) return fail(judge.error().in("--judge_args"));
     judge_takes_key = judge->endpoint.key_variable.empty() && is_open_ai(judge->endpoint.url);
   }
+  if (flags.model == LmEvalFlags().model && names_server(flags.model_args))
+    flags.model = backend_of_url(flags.model_args);
   if (!is_served_backend(flags.model)) return std::nullopt;
   std::vector<std::string> words = flags.model_args;
   for (std::string& word : adapt_gen_kwargs(flags.gen_kwargs)) words.push_back(std::move(word));

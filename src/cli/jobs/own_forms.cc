@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/local/local_run.h"
+#include "client/folder_hint.h"
 #include "client/job_request.h"
 #include "client/local_tasks.h"
 #include "client/template_files.h"
@@ -29,8 +31,14 @@ Result<bool> has_own_template(const RunPlan& plan, const std::string& model) {
     return options.tokenizer().path().empty() ||
            client::folder_has_template(options.tokenizer().path());
   if (request.has_directory_pin()) return request.directory_pin().has_chat_template();
-  MUSTER_TRY(const pb::ModelPin pin, plan.chat.local.pin(request, plan.chat.local.proxy));
-  return pin.has_chat_template();
+  const auto pin = plan.chat.local.pin(request, plan.chat.local.proxy);
+  if (pin) return pin->has_chat_template();
+  Error error = client::with_folder_hint(pin.error(), request);
+  if (!runs_locally())
+    error.message +=
+        ". This machine looks the model up to choose its prompts; if only the pool can reach it, "
+        "pass --apply_chat_template false";
+  return fail(error);
 }
 
 // Whether each task that the words select generates text.
@@ -55,13 +63,14 @@ Result<std::set<bool>> kinds_of_words(const RunPlan& plan, const std::vector<std
 
 }  // namespace
 
-Result<std::set<std::string>> models_with_template(const RunPlan& plan) {
-  std::set<std::string> found;
+ModelForms look_up_forms(const RunPlan& plan) {
+  ModelForms forms;
   for (const std::string& model : plan.served ? std::vector<std::string>() : plan.models) {
-    MUSTER_TRY(const bool has_template, has_own_template(plan, model));
-    if (has_template) found.insert(model);
+    const Result<bool> has_template = has_own_template(plan, model);
+    if (!has_template) forms.unknown.emplace(model, has_template.error());
+    if (has_template.value_or(false)) forms.with_template.insert(model);
   }
-  return found;
+  return forms;
 }
 
 Result<std::vector<std::string>> take_generating_words(const RunPlan& plan,

@@ -17,6 +17,7 @@
 #include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
 #include "client/option_check.h"
+#include "eval/files/benchmark.h"
 #include "eval/generation_defaults.h"
 #include "eval/model_name.h"
 #include "eval/tasks/kl_divergence.h"
@@ -172,10 +173,12 @@ Error needs_loglikelihoods(const std::string& task, const RunPlan& plan) {
                    : "muster does not take from a server; run the model's files: " + command)};
 }
 
-Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>& files,
-                           RunPlan plan) {
+using BenchmarkFiles = std::vector<client::BenchmarkFile>;
+
+Result<RunPlan> plan_files(const RunFlags& flags, const BenchmarkFiles& files, RunPlan plan) {
+  const bool is_chosen = flags.benchmark.use.asking != eval::files::Asking::kAsTyped;
   const eval::TaskOptions options = task_options_of(plan.run);
-  MUSTER_TRY(client::Benchmarks read, load_benchmarks(files, flags.benchmark, options));
+  MUSTER_TRY(client::Benchmarks read, build_with_notes(files, options));
   plan.files = std::move(read.tasks);
   if (read.prompts.size() == 1) plan.prompt = *read.prompts.begin();
   MUSTER_TRY_STATUS(check_can_group(plan.files, flags.group_by));
@@ -186,9 +189,9 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
     if (plan.served && file.scoring.output != eval::Output::kGenerate)
       return fail(needs_loglikelihoods(file.task, plan));
     if (file.has_images() && !options.chat.apply_chat_template) {
-      const char* remedy = flags.benchmark.use.asks_plainly
-                               ? "name only models that have one and read images"
-                               : "pass --apply_chat_template";
+      if (!plan.unknown_models.empty()) return fail(plan.unknown_models.begin()->second);
+      const char* remedy = is_chosen ? "name only models that have one and read images"
+                                     : "remove --apply_chat_template false";
       return fail(Code::kUnsupported, file.task +
                                           " has images, which only a chat template can place; " +
                                           remedy + eval::files::kWithoutImages);
@@ -196,8 +199,11 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   }
   // For images, pin_job() names an extra that includes lm-eval.
   if (options.chat.apply_chat_template && !plan.served && !plan.has_images()) {
-    MUSTER_TRY_STATUS(
-        client::check_has_lm_eval("a file's chat template is applied on this machine"));
+    Status installed =
+        client::check_has_lm_eval("a file's chat template is applied on this machine");
+    if (!installed && is_chosen)
+      installed.error().message += ", or pass --apply_chat_template false to ask without it";
+    MUSTER_TRY_STATUS(installed);
   }
   plan.run.tasks.clear();  // The upload names them.
   return plan;
@@ -263,6 +269,10 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
     if (plans.front().run.options.repeats() > 1) print_run_note("--repeats" + why);
     if (!plans.front().run.options.think_end_token().empty())
       print_run_note("--model_args think_end_token" + why);
+    const auto has_files = [](const RunPlan& plan) { return !plan.files.empty(); };
+    if (std::ranges::any_of(plans, has_files) &&
+        !eval::without_defaults(plans.front().run.options.gen_kwargs()).empty())
+      print_run_note("--gen_kwargs has no effect on these files: none generates text");
     if (!plans.front().scorer.is_automatic()) print_run_note("--scorer" + why);
   }
   for (RunPlan& plan : plans) {
@@ -287,39 +297,48 @@ void drop_unused_processor_args(std::vector<RunPlan>& plans) {
   }
 }
 
-// The words of --tasks that generate text under --apply_chat_template auto.
-struct GeneratingWords {
-  std::vector<std::string> built_in, lm_eval, files;
+// The tasks that each model gets in its own form.
+struct OwnFormTasks {
+  std::vector<std::string> built_in, lm_eval;
+  BenchmarkFiles files;
 };
 
-Result<GeneratingWords> take_all_generating_words(const RunFlags& flags, const RunPlan& plan,
-                                                  TaskWords& words,
-                                                  std::vector<std::string>& others) {
-  GeneratingWords taken;
-  MUSTER_TRY(taken.built_in, take_generating_words(plan, words.built_in));
-  MUSTER_TRY(taken.lm_eval, take_generating_words(plan, others));
-  if (words.files.empty()) return taken;
-  MUSTER_TRY(const auto read,
-             client::read_benchmarks(words.files, flags.benchmark.settings,
-                                     task_options_of(plan.run), flags.benchmark.use));
-  const std::vector<std::string> paths = std::exchange(words.files, {});
-  for (size_t i = 0; i < paths.size(); ++i)
-    (read.tasks[i].scoring.output == eval::Output::kGenerate ? taken.files : words.files)
-        .push_back(paths[i]);
+// Moves them out of the arguments. Benchmarks have such forms only under --apply_chat_template
+// auto.
+Result<OwnFormTasks> take_own_form_tasks(eval::files::Asking asking, const RunPlan& plan,
+                                         std::vector<std::string>& built_in,
+                                         std::vector<std::string>& lm_eval, BenchmarkFiles& files) {
+  OwnFormTasks taken;
+  if (asking == eval::files::Asking::kAuto) {
+    MUSTER_TRY(taken.built_in, take_generating_words(plan, built_in));
+    MUSTER_TRY(taken.lm_eval, take_generating_words(plan, lm_eval));
+  }
+  for (client::BenchmarkFile& file : std::exchange(files, {})) {
+    const bool has_own = eval::files::has_form_for_each_model(file.documents, file.settings) ||
+                         (asking != eval::files::Asking::kAsTyped && file.has_images());
+    (has_own ? taken.files : files).push_back(std::move(file));
+  }
   return taken;
 }
 
 // Appends a plan for the models without a template, and one for those with it, for each source.
 Status plan_own_forms(const RunFlags& plain_flags, const ChatFlags& chat, RunPlan plain,
-                      const GeneratingWords& words, TaskSources& sources,
+                      const OwnFormTasks& tasks, TaskSources& sources,
                       std::vector<RunPlan>& plans) {
-  if (words.built_in.empty() && words.lm_eval.empty() && words.files.empty()) return {};
+  if (tasks.built_in.empty() && tasks.lm_eval.empty() && tasks.files.empty()) return {};
   RunFlags chat_flags = plain_flags;
   chat_flags.lm_eval.chat = chat;
-  chat_flags.benchmark.use.asks_plainly = false;
   RunPlan templated = plain;
   MUSTER_TRY(templated.run, resolve_run_options(chat_flags));
-  MUSTER_TRY(plain.other_models, models_with_template(templated));
+  ModelForms forms = look_up_forms(templated);
+  // Only a server's chat API takes images.
+  if (plain.served && std::ranges::any_of(tasks.files, &client::BenchmarkFile::has_images)) {
+    forms.with_template.insert(plain.models.begin(), plain.models.end());
+    MUSTER_TRY_STATUS(
+        set_template_args(templated.run.options.lm_eval().template_args(), *templated.served));
+  }
+  plain.other_models = std::move(forms.with_template);
+  plain.unknown_models = std::move(forms.unknown);
   std::ranges::copy_if(plain.models,
                        std::inserter(templated.other_models, templated.other_models.end()),
                        [&](const std::string& model) { return plain.is_for(model); });
@@ -331,18 +350,32 @@ Status plan_own_forms(const RunFlags& plain_flags, const ChatFlags& chat, RunPla
     source.insert(source.end(), added.run.tasks.begin(), added.run.tasks.end());
     return {};
   };
-  if (!words.built_in.empty()) {
-    if (has_plain) MUSTER_TRY_STATUS(add(plan_built_in_tasks(plain_flags, words.built_in, plain)));
-    if (has_chat) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(chat_flags, words.built_in, templated)));
+  if (!tasks.built_in.empty()) {
+    if (has_plain) MUSTER_TRY_STATUS(add(plan_built_in_tasks(plain_flags, tasks.built_in, plain)));
+    if (has_chat) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(chat_flags, tasks.built_in, templated)));
   }
-  if (!words.lm_eval.empty()) {
-    if (has_plain) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(plain_flags, words.lm_eval, plain)));
-    if (has_chat) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(chat_flags, words.lm_eval, templated)));
+  if (!tasks.lm_eval.empty()) {
+    if (has_plain) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(plain_flags, tasks.lm_eval, plain)));
+    if (has_chat) MUSTER_TRY_STATUS(add(plan_lm_eval_tasks(chat_flags, tasks.lm_eval, templated)));
   }
-  if (words.files.empty()) return {};
-  sources.files.insert(sources.files.end(), words.files.begin(), words.files.end());
-  if (has_plain) MUSTER_TRY_STATUS(add(plan_files(plain_flags, words.files, plain)));
-  return has_chat ? add(plan_files(chat_flags, words.files, templated)) : Status();
+  if (tasks.files.empty()) return {};
+  if (has_plain) MUSTER_TRY_STATUS(add(plan_files(plain_flags, tasks.files, plain)));
+  return has_chat ? add(plan_files(chat_flags, tasks.files, templated)) : Status();
+}
+
+// `chat` are the flags of a model with a template.
+void note_unused_template_args(const RunFlags& flags, const ChatFlags& chat,
+                               const std::vector<RunPlan>& plans) {
+  const auto has_template = [](const RunPlan& plan) {
+    return plan.run.options.lm_eval().apply_chat_template();
+  };
+  const auto args = parse_model_args(flags.lm_eval.model_args, flags.lm_eval.has_own_worker);
+  if (std::ranges::any_of(plans, has_template)) return;
+  if (args && !args->template_args.empty())
+    print_run_note("--model_args " + args->template_args.begin().key() +
+                   " has no effect: no chat template is used");
+  if (chat.options.contains("fewshot_as_multiturn"))
+    print_run_note("--fewshot_as_multiturn has no effect: no chat template is used");
 }
 
 // Each model counts only its own plans.
@@ -372,12 +405,16 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   RunPlan plan;
   if (flags.lm_eval.model == served::kCompletionsBackend)
     flags.lm_eval.chat.local.files_command = files_command(flags);
-  std::optional<ChatFlags> with_template = take_auto_template(flags.lm_eval.chat);
+  using eval::files::Asking;
+  Asking asking = asking_of(flags.lm_eval.chat,
+                            std::ranges::any_of(flags.run.tasks, client::names_benchmark_file));
+  ChatFlags with_template;
+  if (asking != Asking::kAsTyped) with_template = take_auto_template(flags.lm_eval.chat);
   MUSTER_TRY(plan.served, take_served_flags(flags.lm_eval, flags.scorer.judge_args));
   // A chat API applies the model's template, and gives no log-likelihoods.
-  if (with_template && plan.served && plan.served->is_chat()) {
-    flags.lm_eval.chat.options.merge(with_template->options);
-    with_template.reset();
+  if (plan.served && plan.served->is_chat()) {
+    flags.lm_eval.chat.options.merge(with_template.options);
+    asking = Asking::kAsTyped;
   }
   std::vector<std::string> named = flags.run.tasks;
   MUSTER_TRY(const auto sets, eval::take_task_sets(named));
@@ -417,22 +454,25 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
       !flags.only_prints && (plan.served || !runs_locally());
   flags.benchmark.use.asks_with_letters =
       plan.served && plan.run.options.lm_eval().apply_chat_template();
-  flags.benchmark.use.asks_plainly = with_template.has_value();
+  flags.benchmark.use.asking = asking;
   plan.scorer.add_column_use(flags.benchmark.use);
   MUSTER_TRY(TaskWords words, split_task_words(named, flags.benchmark));
   std::vector<std::string> others =
       take_lm_eval_words(plan.run.lm_eval || flags.needs_lm_eval, words.built_in);
-  GeneratingWords generating;
-  if (with_template) {
-    MUSTER_TRY(generating, take_all_generating_words(flags, plan, words, others));
-  }
+  const bool reads_messages =
+      asking != Asking::kAsTyped || plan.run.options.lm_eval().apply_chat_template();
+  MUSTER_TRY(BenchmarkFiles files,
+             client::read_benchmark_files(words.files, flags.benchmark.settings, reads_messages,
+                                          flags.benchmark.use));
+  MUSTER_TRY(const OwnFormTasks own_forms,
+             take_own_form_tasks(asking, plan, words.built_in, others, files));
   std::vector<RunPlan> plans;
   if (plan.run.tasks.empty() || !words.built_in.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_built_in_tasks(flags, words.built_in, plan));
   }
   if (!others.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_lm_eval_tasks(flags, others, plan));
-  } else if (!flags.lm_eval.metadata.empty() && generating.lm_eval.empty()) {
+  } else if (!flags.lm_eval.metadata.empty() && own_forms.lm_eval.empty()) {
     print_run_note("--metadata has no effect: no built-in task reads metadata");
   }
   TaskSources sources{words.built_in, others, words.files};
@@ -441,11 +481,11 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
     auto& source = plans.back().run.lm_eval ? sources.lm_eval : sources.built_in;
     source.insert(source.end(), set.tasks.begin(), set.tasks.end());
   }
-  if (!words.files.empty()) {
-    MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
+  if (!files.empty()) {
+    MUSTER_TRY(plans.emplace_back(), plan_files(flags, files, plan));
   }
-  if (with_template)
-    MUSTER_TRY_STATUS(plan_own_forms(flags, *with_template, plan, generating, sources, plans));
+  MUSTER_TRY_STATUS(plan_own_forms(flags, with_template, plan, own_forms, sources, plans));
+  if (asking != Asking::kAsTyped) note_unused_template_args(flags, with_template, plans);
   if (!words.divergence.empty()) {
     if (plan.served) return fail(needs_loglikelihoods("a KL divergence", plan));
     if (plans.empty() &&
@@ -466,6 +506,7 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
 }
 
 Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model) {
+  if (plan.unknown_models.contains(model)) return fail(plan.unknown_models.at(model));
   client::RunOptions run = plan.run;
   run.model = model;
   MUSTER_TRY(auto request, client::make_request(run));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -58,8 +59,9 @@ struct RunPlan {
   // Set if the models are behind a server. served_job.h then takes the place of the other steps.
   std::optional<served::Endpoint> served;
   client::KeepImportedRun keep;
-  // Under --apply_chat_template auto, two plans may share a `part`, each for some of `models`.
+  // If muster chooses the forms, two plans may share a `part`, each for some of `models`.
   std::set<std::string> other_models{};
+  std::map<std::string, Error> unknown_models{};  // Their form is not known, so pin_job() fails.
 
   [[nodiscard]] bool is_for(const std::string& model) const {
     return !other_models.contains(model);

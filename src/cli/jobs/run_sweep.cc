@@ -104,6 +104,7 @@ class SweepSubmitter {
     sweep_.clear_progress();
     MUSTER_TRY(PinnedJob pinned, pin_sweep_job(pool_, plans_, job));
     job.names = std::move(pinned.names);
+    job.submit_for_thinking = with_found_thinking(job, pinned.request);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
       Status accepted =
           submit_job(pool_, plans_[job.plan], pinned.request, [&](const pb::JobRequest& request) {
@@ -125,6 +126,19 @@ class SweepSubmitter {
       return submit_built_here(
           pool, plan, pinned, "the coordinator could not build job " + job.row.job(),
           [&](const pb::JobRequest& request) { return sweep.submit(job, request); });
+    };
+  }
+
+  // Some fine-tunes think although their template and tokenizer name no format, so only their
+  // replies show it. The result outlives this object.
+  std::function<Status(const std::string&)> with_found_thinking(
+      SweepJob& job, const pb::JobRequest& pinned) const {
+    return [&pool = pool_, &plan = plans_[job.plan], &sweep = sweep_, &job,
+            again = pinned](const std::string& marker) mutable {
+      again.mutable_lm_eval()->set_found_think_end(marker);
+      job.early_scores = {};
+      return submit_job(pool, plan, again,
+                        [&](const pb::JobRequest& request) { return sweep.submit(job, request); });
     };
   }
 

@@ -1,5 +1,7 @@
 #include "cli/jobs/served_job.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -7,17 +9,21 @@
 #include <vector>
 
 #include "base/cause.h"
+#include "base/printable.h"
 #include "cli/local/reply_journals.h"
 #include "cli/output/run_note.h"
 #include "client/ended_run.h"
 #include "eval/text.h"
 #include "served/chat/chat_request.h"
+#include "served/chat/reply_text.h"
 #include "served/chat/token_limit.h"
 #include "served/collect.h"
 #include "served/served_run.h"
 #include "wire/bounds.h"
 #include "wire/pages/pages.h"
 #include "wire/results/grades.h"
+#include "wire/results/partial_result.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/runs/file_facts.h"
 #include "wire/token_limit.h"
 
@@ -150,6 +156,37 @@ Result<served::ReusedAnswers> find_reusable_answers(client::PoolClient& pool, co
   return reused;
 }
 
+// Whether an interrupted command or a kept run of this version shows that the model thinks.
+Result<bool> has_thought(client::PoolClient& pool, const pb::JobRow& row,
+                         const served::Journal& journal) {
+  const std::string& typed = row.request().think_end_token();
+  for (const auto& [request, recorded] : journal.replies()) {
+    if (served::shows_thinking(recorded.reply, served::thinking_marker(typed))) return true;
+  }
+  MUSTER_TRY(const pb::JobList jobs, pool.list());
+  return std::ranges::any_of(jobs.rows(), [&](const pb::JobRow& kept) {
+    return kept.model().commit() == row.model().commit() &&
+           kept.model().served().settings() == row.model().served().settings() &&
+           std::ranges::any_of(wire::scores_of(kept).tasks(), wire::has_thought);
+  });
+}
+
+// A reply that has ended by itself also answers its request with a higher limit. `earlier` may have
+// the reply to one of those too.
+Status take_over(const served::Journal& earlier, const std::vector<Digest>& before,
+                 const std::vector<Digest>& now, served::Journal& journal) {
+  const auto& replies = earlier.replies();
+  for (size_t i = 0; i < now.size(); ++i) {
+    auto found = replies.find(now[i]);
+    if (found == replies.end()) found = replies.find(before[i]);
+    if (found == replies.end() || journal.replies().contains(now[i]) ||
+        (found->first != now[i] && found->second.reply.ending == pb::ENDING_LIMIT))
+      continue;
+    MUSTER_TRY_STATUS(journal.add(now[i], found->second));
+  }
+  return {};
+}
+
 // One job, from its built tasks to its kept run.
 class ServedJob {
  public:
@@ -199,8 +236,8 @@ class ServedJob {
 
   served::Collected collect(const served::Endpoint& endpoint, served::Dialect dialect,
                             const pb::JobRow& row, const served::ReusedAnswers& reused,
-                            served::Journal& journal) {
-    served::ChatList chats;
+                            std::optional<uint32_t> thinking_limit, served::Journal& journal) {
+    served::ChatList chats{.digests = {}, .thinking_limit = thinking_limit};
     std::vector<size_t> indices;
     for (size_t i = 0; i < digests_.size(); ++i) {
       if (!reused.responses.contains(digests_[i])) indices.push_back(i);
@@ -248,6 +285,12 @@ class ServedJob {
   std::vector<Digest> digests_;
   std::vector<uint32_t> limits_;
 };
+
+bool has_tools(const eval::TaskData& file) {
+  return std::ranges::any_of(file.items, [](const eval::Item& item) {
+    return !item.messages.is_null() && item.doc.contains(eval::kToolsKey);
+  });
+}
 
 // Ollama loads a model by its name for each request.
 void check_version_stayed(const served::Endpoint& endpoint, const served::ServerInfo& before,
@@ -300,6 +343,13 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
     return fail(Code::kUnsupported, endpoint.model + " cannot read images; name another model" +
                                         eval::files::kWithoutImages);
   }
+  if (info.ignores_tools && std::ranges::any_of(plan.files, has_tools)) {
+    return fail(Code::kUnsupported,
+                "the server's chat template for " + endpoint.model +
+                    " leaves out the tools, so the model would not see them; to put them into the "
+                    "system message, pass --system_column with their column's name, or pass "
+                    "--tools_column '' to ask without them");
+  }
   if (!plan.files.empty()) {
     MUSTER_TRY(tasks, build_served_tasks(plan, info.context_tokens, request));
   }
@@ -310,14 +360,19 @@ Status ServedJobs::run(const RunPlan& plan, SweepJob& job) {
     served::fit_token_limits(info.context_tokens, tasks);
   if (const std::string note = served::apply_add_bos_token(info, endpoint); !note.empty())
     print_run_note(note);
-  return run_tasks(plan, job, endpoint, request, tasks, *model);
+  Attempt attempt{.tasks = tasks};
+  if (endpoint.is_chat() &&
+      served::make_room_for_thinking(
+          request, served::thinking_limit(info.dialect, info.context_tokens), tasks))
+    attempt.with_room = std::move(tasks);
+  return run_tasks(plan, job, endpoint, request, *model, std::move(attempt));
 }
 
 Status ServedJobs::run_tasks(const RunPlan& plan, SweepJob& job, const served::Endpoint& endpoint,
-                             const pb::JobRequest& request, const ServedTasks& asked, Model& model,
-                             std::vector<uint32_t> stated_limits) {
+                             const pb::JobRequest& request, Model& model, Attempt attempt) {
   const served::ServerInfo& info = model.info;
-  ServedTasks tasks = asked;
+  ServedTasks tasks = attempt.tasks;
+  std::vector<uint32_t>& stated_limits = attempt.stated_limits;
   if (!stated_limits.empty()) served::fit_stated_limit(stated_limits.back(), tasks);
   ServedJob own(pool_, sweep_, job, plan, std::move(tasks));
   const std::string identity = served::model_identity(endpoint, info);
@@ -326,27 +381,50 @@ Status ServedJobs::run_tasks(const RunPlan& plan, SweepJob& job, const served::E
   MUSTER_TRY(served::Journal* const journal, open_reply_journal({key, plan.run.force}));
   // Views tell models apart by their commits, so unknown weights get a new one for each attempt.
   if (model.commit.empty()) {
-    const std::string attempt = info.version.empty() ? std::to_string(journal->began_ms()) : "";
-    model.commit = hash_of_fields({identity, attempt}).hex().substr(0, kServedCommitDigits);
+    const std::string began = info.version.empty() ? std::to_string(journal->began_ms()) : "";
+    model.commit = hash_of_fields({identity, began}).hex().substr(0, kServedCommitDigits);
   }
   MUSTER_TRY(pb::JobRow row,
              served_row(request, served_pin(endpoint, info, model.commit), own.tasks()));
+  // A server that has refused a lower limit leaves no room either.
+  std::optional<uint32_t> room;
+  if (attempt.with_room && stated_limits.empty())
+    room = served::thinking_limit(info.dialect, info.context_tokens);
+  const auto run_with_room = [&] {
+    sweep_.say(
+        fmt::format("muster: {} thinks, so each reply may have up to {} tokens; --gen_kwargs "
+                    "max_gen_toks=N sets another limit",
+                    printable(endpoint.model), *room));
+    return run_tasks(plan, job, endpoint, request, model,
+                     {.tasks = *std::move(attempt.with_room),
+                      .earlier = journal,
+                      .earlier_digests = own.digests()});
+  };
+  if (room) {
+    MUSTER_TRY(const bool thinks, has_thought(pool_, row, *journal));
+    if (thinks) return run_with_room();
+  }
   std::vector<std::string> warnings = info.warnings;
   if (std::string old = warning_on_old_replies(*journal, own.digests());
       info.version.empty() && !old.empty())
     sweep_.say("muster: warning: " + warnings.emplace_back(std::move(old)));
   MUSTER_TRY(const bool is_reused, own.attach(row, !journal->replies().empty()));
   if (is_reused) return {};
+  if (attempt.earlier != nullptr)
+    MUSTER_TRY_STATUS(
+        take_over(*attempt.earlier, attempt.earlier_digests, own.digests(), *journal));
   std::set<Digest> missing;
   for (const Digest& digest : own.digests()) {
     if (!plan.run.force && !journal->replies().contains(digest)) missing.insert(digest);
   }
   MUSTER_TRY(const auto reused, find_reusable_answers(pool_, row, std::move(missing)));
-  served::Collected collected = own.collect(endpoint, info.dialect, row, reused, *journal);
+  served::Collected collected = own.collect(endpoint, info.dialect, row, reused, room, *journal);
+  if (collected.needs_thinking_limit && collected.stop->code != Code::kInterrupted)
+    return run_with_room();
   // Other requests make another job. The first limit may prove to fit only a trivial prompt.
   if (collected.stated_limit && stated_limits.size() < 2) {
     stated_limits.push_back(*collected.stated_limit);
-    return run_tasks(plan, job, endpoint, request, asked, model, std::move(stated_limits));
+    return run_tasks(plan, job, endpoint, request, model, std::move(attempt));
   }
   if (collected.stop && collected.stop->cause == Cause::kTokenLimit)
     collected.stop->message += "; lower it with --gen_kwargs max_gen_toks=N";

@@ -8,6 +8,7 @@
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/sweep.h"
 #include "client/pool_client.h"
+#include "served/journal.h"
 #include "served/server_info.h"
 
 namespace muster::cli {
@@ -28,10 +29,19 @@ class ServedJobs {
     std::string commit;         // It is the same for all jobs of the command.
     std::optional<Error> stop;  // Why no further job can succeed.
   };
+  // A server's replies can change the token limits, which makes another job.
+  struct Attempt {
+    std::vector<eval::TaskData> tasks;
+    std::vector<uint32_t> stated_limits{};
+    // The tasks with room for thinking, unless they have it already.
+    std::optional<std::vector<eval::TaskData>> with_room{};
+    // The journal and the requests of the attempt that had none.
+    const served::Journal* earlier = nullptr;
+    std::vector<Digest> earlier_digests{};
+  };
   Result<Model*> examine(const served::Endpoint& endpoint);
   Status run_tasks(const RunPlan& plan, SweepJob& job, const served::Endpoint& endpoint,
-                   const pb::JobRequest& request, const std::vector<eval::TaskData>& asked,
-                   Model& model, std::vector<uint32_t> stated_limits = {});
+                   const pb::JobRequest& request, Model& model, Attempt attempt);
 
   client::PoolClient& pool_;
   Sweep& sweep_;

@@ -472,12 +472,23 @@ Status Sweep::write_model_files(const SweepJob& job) {
   return status;
 }
 
-// Whether another job has taken this one's place. Otherwise the pool's failure remains the error.
+// Whether another job has taken this one's place. Otherwise this one's outcome remains.
 bool Sweep::fall_back(SweepJob& job) {
-  if (!job.submit_fallback || job.row.state() != pb::JOB_STATE_FAILED || job.row.total_items() > 0)
-    return false;
+  std::function<Status()> submit;
+  if (job.row.state() == pb::JOB_STATE_FAILED && job.row.total_items() == 0)
+    submit = std::exchange(job.submit_fallback, nullptr);
+  const bool has_ended =
+      job.row.state() == pb::JOB_STATE_DONE || job.row.state() == pb::JOB_STATE_FAILED;
+  for (const pb::TaskResult& task : wire::scores_of(job.row).tasks()) {
+    if (!has_ended || !job.submit_for_thinking || task.unexpected_think_end().empty()) continue;
+    if (!job.was_finished)
+      view_.say("muster: " + job.label() + " thinks, so it is asked again with room for that");
+    submit = std::bind_front(std::exchange(job.submit_for_thinking, nullptr),
+                             task.unexpected_think_end());
+  }
+  if (!submit) return false;
   view_.clear();
-  const Status submitted = std::exchange(job.submit_fallback, nullptr)();
+  const Status submitted = submit();
   if (!submitted) view_.say(submitted.error().message);
   return submitted.has_value();
 }

@@ -43,6 +43,8 @@ struct SweepJob {
   results::TaskColumns columns{};           // Those of --group_by, in a model's first job.
   // If set, it submits another job in this one's place when this one fails before it has items.
   std::function<Status()> submit_fallback{};
+  // If set, it does the same when this one shows that the model thinks, and gets the end marker.
+  std::function<Status(const std::string&)> submit_for_thinking{};
   Json found_variant{};  // Without `variant`: how it differs from the other jobs. Only for labels.
   std::string own_page{};     // As in pb::SubmitReply.
   bool was_finished = false;  // The pool already had its result.

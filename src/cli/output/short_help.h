@@ -13,14 +13,13 @@ struct ShortHelp {
 
 inline constexpr ShortHelp kShortHelps[] = {
     {"muster", "run view jobs results compare score ls serve worker up",
-     "  muster run --local HuggingFaceTB/SmolLM2-135M-Instruct --tasks questions.csv "
-     "--apply_chat_template\n"
+     "  muster run --local HuggingFaceTB/SmolLM2-135M-Instruct --tasks questions.csv\n"
      "  muster view\n"},
     {"muster run",
      "--local --llm_name --tasks --apply_chat_template --limit --subset --num_fewshot --scorer "
      "--group_by --name --output_path --log_samples",
      "  muster run --local --llm_name EleutherAI/pythia-14m --tasks tinyMMLU\n"
-     "  muster run --local --llm_name ./checkpoint --tasks questions.csv --apply_chat_template\n"
+     "  muster run --local --llm_name ./checkpoint --tasks questions.csv\n"
      "  muster run --llm_name 'run/checkpoint-*' --tasks gsm8k    # a sweep on your pool\n"},
     {"muster serve", "--local --llm_name --gen_kwargs --listen --name --device",
      "  muster serve --local --llm_name Qwen/Qwen3-4B -- inspect eval task.py --model "

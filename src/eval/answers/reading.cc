@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <functional>
 
 #include "base/printable.h"
@@ -14,6 +15,8 @@
 #include "eval/answers/reply.h"
 #include "eval/answers/structured.h"
 #include "eval/answers/types.h"
+#include "eval/values/assertions.h"
+#include "eval/values/json_value.h"
 
 namespace muster::eval::answers {
 namespace {
@@ -288,6 +291,60 @@ Reading read_own_answer(Scorer scorer, const Problem& problem, std::string_view 
   return *std::move(reading);
 }
 
+// Null unless the whole response is the number of a class. Beside names such as "2 stars", a number
+// means something else.
+const std::string* class_numbered(std::string_view response,
+                                  const std::vector<std::string>& names) {
+  if (names.empty()) return nullptr;
+  const std::string key = label_key(trimmed(response));
+  const auto has_digit = [](const std::string& name) {
+    return name.find_first_of("0123456789") != std::string::npos;
+  };
+  size_t number = 0;
+  const auto read = std::from_chars(key.data(), key.data() + key.size(), number);
+  const bool is_number = read.ec == std::errc() && read.ptr == key.data() + key.size();
+  return is_number && number < names.size() && std::ranges::none_of(names, has_digit)
+             ? &names[number]
+             : nullptr;
+}
+
+bool differs_only_in_nulls(const Problem& problem, std::string_view answer) {
+  Json value = values::read_in_order(answer);
+  if (!values::erase_null_members(value)) return false;
+  const auto given = values::read_value(values::written_value(value));
+  return given && std::ranges::any_of(problem.targets, [&](const std::string& target) {
+           const auto wanted = values::read_value(target);
+           return wanted && *wanted == *given;
+         });
+}
+
+// As read_own_answer(), with what only a user's file can ask for.
+Reading read_for_file(Scorer scorer, const Problem& problem, std::string_view response,
+                      const Conventions& conventions) {
+  if (conventions.kind == TargetKind::kAssertions && problem.targets.size() == 1) {
+    if (const auto failure = values::check_assertions(problem.targets[0], trimmed(response))) {
+      Reading reading = right_as_a_whole(response, "every assertion holds");
+      reading.answer = reading.vote = bounded_vote(printable(reading.answer, kMaxAnswerBytes));
+      if (!failure->empty()) reading.score = 0;
+      if (!failure->empty()) reading.reason = *failure;
+      return reading;
+    }
+  }
+  if (const std::string* name = class_numbered(response, conventions.storage.class_names)) {
+    Reading reading = read_own_answer(scorer, problem, *name, conventions);
+    reading.begin = before(response, trimmed(response)).size();
+    reading.end = reading.begin + trimmed(response).size();
+    return reading;
+  }
+  Reading reading = read_own_answer(scorer, problem, response, conventions);
+  if (reading.score == 0 && conventions.storage.ignores_nulls &&
+      differs_only_in_nulls(problem, response.substr(reading.begin, reading.end - reading.begin))) {
+    reading.score = 1;
+    reading.reason = "the answer equals the target";
+  }
+  return reading;
+}
+
 }  // namespace
 
 std::string_view to_string(Scorer scorer) { return kScorerNames.at(static_cast<size_t>(scorer)); }
@@ -306,8 +363,8 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
     reading.reason = own.follows_copy ? "the response only repeats the question"
                                       : "the response gives no answer";
   } else {
-    reading = read_own_answer(scorer == Scorer::kChrf ? Scorer::kContains : scorer, problem,
-                              own.text, conventions);
+    reading = read_for_file(scorer == Scorer::kChrf ? Scorer::kContains : scorer, problem, own.text,
+                            conventions);
   }
   if (reading.begin < reading.end) {
     reading.begin += before(response, own.text).size();

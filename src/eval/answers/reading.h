@@ -33,7 +33,13 @@ struct Problem {
 };
 
 // What a user's file asks for (target_kind.h). The values are those of pb::TargetKind.
-enum class TargetKind : uint8_t { kOther = 1, kLabels, kJson, kCalls, kSentences };
+enum class TargetKind : uint8_t { kOther = 1, kLabels, kJson, kCalls, kSentences, kAssertions };
+
+// Parquet stores some targets in a form that makes further answers right.
+struct StoredForm {
+  std::vector<std::string> class_names{};  // A class's number is as right as its name.
+  bool ignores_nulls = false;  // The file cannot tell a member that is null from a missing one.
+};
 
 // What one row cannot tell about its file or task. See conventions.h.
 struct Conventions {
@@ -46,6 +52,7 @@ struct Conventions {
   TargetKind kind = TargetKind::kOther;
   LabelSet classes{};                // With kLabels.
   std::vector<std::string> tools{};  // With kCalls: those that the targets call, sorted.
+  StoredForm storage{};
 };
 
 // Why the rules may have misjudged a response.

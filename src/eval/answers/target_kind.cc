@@ -15,8 +15,8 @@
 namespace muster::eval::answers {
 namespace {
 
-constexpr std::array<std::string_view, 5> kKindNames = {"other", "labels", "json", "calls",
-                                                        "sentences"};
+constexpr std::array<std::string_view, 6> kKindNames = {"other", "labels",    "json",
+                                                        "calls", "sentences", "assertions"};
 
 size_t count_first_targets(std::span<const Problem> problems, const auto& test) {
   return static_cast<size_t>(std::ranges::count_if(problems, [&](const Problem& problem) {

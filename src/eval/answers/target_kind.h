@@ -13,7 +13,7 @@
 
 namespace muster::eval::answers {
 
-// "labels", "json", "calls", "sentences" or "other".
+// "labels", "json", "calls", "sentences", "assertions" or "other".
 std::string_view to_string(TargetKind kind);
 std::optional<TargetKind> to_target_kind(std::string_view name);
 

@@ -12,6 +12,7 @@
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
 #include "eval/text.h"
+#include "eval/values/assertions.h"
 
 namespace muster::eval::files {
 namespace {
@@ -31,7 +32,6 @@ constexpr std::string_view kAssertionStems[] = {"is", "llm", "model", "context",
 struct Assertion {
   std::string type;  // Empty for plain text, which asserts equality.
   Json value;
-  Json written;
 };
 
 bool is_assertion_type(std::string_view type) {
@@ -52,9 +52,9 @@ Assertion assertion_in_text(const Json& cell) {
   const std::string type = text.substr(0, std::min(colon, text.find('(')));
   const bool needs_no_value = type.find("is-") != type.npos || type.find("contains-") != type.npos;
   if (!is_assertion_type(type) || (colon == text.npos && !needs_no_value))
-    return {.type = "", .value = cell, .written = cell};
-  Json value = colon == text.npos ? "" : strip(text.substr(colon + 1));
-  if (is_among(kAnyTargetAssertions, type)) {
+    return {.type = "", .value = cell};
+  Json value = colon == text.npos ? Json() : Json(strip(text.substr(colon + 1)));
+  if (type.ends_with("contains-any")) {
     value = Json::array();
     for (size_t at = colon; at != text.npos;) {
       const size_t start = at + 1;
@@ -63,7 +63,7 @@ Assertion assertion_in_text(const Json& cell) {
         value.push_back(std::move(one));
     }
   }
-  return {.type = type, .value = std::move(value), .written = cell};
+  return {.type = type, .value = std::move(value)};
 }
 
 // Empty unless the cell is a list such as [{"type": "contains", "value": "Oslo"}].
@@ -75,9 +75,10 @@ std::vector<Assertion> assertions_in_list(const Json& cell) {
     const std::string type = get_string(one, "type").value_or("");
     if (type.empty()) return {};
     const Json& value = get_or_null(one, "value");
-    all.push_back({.type = is_assertion_type(type) ? type : "unknown",
-                   .value = value,
-                   .written = type + ": " + cell_text(value).value_or("...")});
+    all.push_back({.type = is_assertion_type(type) ? type : "unknown", .value = value});
+    // Such an assertion need not hold for the response as it is.
+    if (!get_or_null(one, "transform").is_null()) all.back().type = "transform";
+    if (get_or_null(one, "weight") == 0) all.back().type = "weight";
   }
   return all;
 }
@@ -127,22 +128,47 @@ std::vector<size_t> assertion_columns(const Settings& settings, const Table& tab
   return {};
 }
 
-// The assertions of one kind that the targets do not express.
-struct LostAssertions {
-  size_t rows = 0;
-  std::set<std::string> types;
+// promptfoo fills in variables and reads files before it compares.
+bool has_unresolved_value(const Assertion& assertion) {
+  const std::string text = assertion.value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return !assertion.type.empty() &&
+         (text.find("{{") != std::string::npos || text.starts_with("\"file://"));
+}
 
-  void report(const std::string& consequence, Table& table) const {
-    constexpr size_t kMaxTypes = 4;
-    if (rows == 0) return;
-    std::vector<std::string> names(types.begin(), types.end());
-    const char* more = names.size() > kMaxTypes ? ", among others" : "";
-    names.resize(std::min(names.size(), kMaxTypes));
-    table.caveats.push_back("in " + std::to_string(rows) + " of " +
-                            std::to_string(table.rows().size()) + " rows " + consequence + " (" +
-                            quote_all(names) + more + ")");
+// None if muster cannot check it.
+std::optional<std::string> line_of(const Assertion& assertion) {
+  const Json& value = assertion.value;
+  const bool is_scalar = value.is_number() || value.is_boolean();
+  return values::assertion_line(assertion.type.empty() ? "equals" : assertion.type,
+                                is_scalar ? Json(cell_text(value).value_or("")) : value);
+}
+
+std::vector<Assertion> assertions_of_row(const Table& table, const Row& row,
+                                         const std::vector<size_t>& columns) {
+  std::vector<Assertion> all;
+  // With these settings of a row, not every assertion must hold for the response as it is.
+  for (const char* name : {"threshold", "__threshold"}) {
+    if (const auto column = table.find_column(name); column && !row.at(*column).empty())
+      all.push_back({.type = "threshold", .value = {}});
   }
-};
+  if (const auto options = table.find_column("options");
+      options && !get_or_null(row.at(*options), "transform").is_null())
+    all.push_back({.type = "transform", .value = {}});
+  for (const size_t column : columns) {
+    const Json& cell = row.at(column);
+    std::vector<Assertion> listed = assertions_in_list(cell);
+    if (listed.empty() && !cell.empty()) listed.push_back(assertion_in_text(cell));
+    all.insert(all.end(), listed.begin(), listed.end());
+  }
+  return all;
+}
+
+std::string types_in_words(const std::set<std::string>& types) {
+  constexpr size_t kMaxTypes = 4;
+  std::vector<std::string> names(types.begin(), types.end());
+  names.resize(std::min(names.size(), kMaxTypes));
+  return quote_all(names) + (types.size() > kMaxTypes ? ", among others" : "");
+}
 
 }  // namespace
 
@@ -150,26 +176,28 @@ Status read_assertions(const Settings& settings, Table& table) {
   if (settings.target_format == TargetFormat::kText) return {};
   const std::vector<size_t> columns = assertion_columns(settings, table);
   if (columns.empty()) return {};
-  LostAssertions unsupported, unchecked;
+  std::set<std::string> unchecked;
   RowCount read;
-  const auto target_of = [&](const Row& row) {
-    std::vector<Assertion> all;
-    for (const size_t column : columns) {
-      const Json& cell = row.at(column);
-      std::vector<Assertion> listed = assertions_in_list(cell);
-      if (listed.empty() && !cell.empty()) listed.push_back(assertion_in_text(cell));
-      all.insert(all.end(), listed.begin(), listed.end());
+  size_t targets = 0;
+  const auto target_of = [&](const Row& row) -> Json {
+    const std::vector<Assertion> all = assertions_of_row(table, row, columns);
+    const bool has_answer = all.size() == 1 && names_target(all.front());
+    std::string lines;
+    bool can_check = !all.empty();
+    for (const Assertion& one : all) {
+      const auto line = has_answer ? std::optional(std::string()) : line_of(one);
+      if (line && !has_unresolved_value(one)) {
+        lines.append(lines.empty() ? "" : "\n").append(*line);
+        continue;
+      }
+      can_check = false;
+      unchecked.insert(one.type.empty() ? "equals" : one.type);
     }
-    if (all.empty()) return Json();
-    const auto chosen = std::ranges::find_if(all, names_target);
-    LostAssertions& lost = chosen == all.end() ? unsupported : unchecked;
-    if (chosen == all.end() || all.size() > 1) ++lost.rows;
-    for (auto one = all.begin(); one != all.end(); ++one) {
-      if (one != chosen) lost.types.insert(one->type.empty() ? "equals" : one->type);
-    }
-    if (chosen == all.end()) return all.front().written;
-    if (!chosen->type.empty()) read.add(row.number);
-    return chosen->value;
+    if (!can_check) return nullptr;
+    ++targets;
+    table.has_assertions |= !has_answer;
+    if (has_answer && !all.front().type.empty()) read.add(row.number);
+    return has_answer ? all.front().value : Json(lines);
   };
   if (has_assertion_name(table, columns.front())) {
     for (const size_t column : columns)
@@ -178,8 +206,15 @@ Status read_assertions(const Settings& settings, Table& table) {
   MUSTER_TRY_STATUS(table.fill_column(columns.front(), target_of));
   table.report(read, "the assertion's value is the target; --target_format text keeps it whole",
                table.notes);
-  unsupported.report("muster lacks the assertion, so a right answer counts as wrong", table);
-  unchecked.report("further assertions are not checked, so the score may be too high", table);
+  if (unchecked.empty()) return {};
+  const std::string cause =
+      "muster cannot check some assertions (" + types_in_words(unchecked) + ")";
+  if (targets == 0 && !settings.use.needs_no_targets) {
+    return bad_file(cause +
+                    ", so no row has a target; pass --predict_only to generate answers, or "
+                    "--target_format text to give the assertions to your --scorer");
+  }
+  table.caveats.push_back(cause + ", so their rows have no target");
   return {};
 }
 

@@ -229,12 +229,23 @@ Status check_conversations(const FileDocuments& file, const Prompting& prompting
   if (!file.has_conversations) return {};
   if (!prompting.chat.apply_chat_template) {
     return bad_file(
-        "its prompts are conversations; pass --apply_chat_template, or --apply_chat_template auto "
-        "if a model has no chat template");
+        "its prompts are conversations, which cannot be sent as they are; remove "
+        "--apply_chat_template false");
   }
   if (prompting.num_fewshot == 0 || prompting.chat.fewshot_as_multiturn) return {};
   return bad_file(
       "conversations need their examples as turns; remove --fewshot_as_multiturn false");
+}
+
+// Without a template, the form also renders a file's messages, whatever its type.
+QuestionForm form_for(const FileDocuments& file, const Settings& settings,
+                      const TaskOptions& options) {
+  const bool generates = file.type == Output::kGenerate;
+  if (settings.use.asking == Asking::kAsTyped || options.chat.apply_chat_template ||
+      !(generates ? has_form_for_each_model(file, settings) : file.has_roles))
+    return file.form;
+  return plain_form(file.form, file.documents,
+                    file.has_conversations || (generates && !settings.prompt));
 }
 
 // Two examples show a base model the form of an answer. A tiny file has fewer.
@@ -247,17 +258,47 @@ int64_t examples_of_plain_form(const FileDocuments& file, const FileDocuments* e
     if (std::ssize(different) <= kExamples && std::ranges::none_of(different, is_same))
       different.push_back(&document.doc);
   }
-  return file.lacks_targets ? 0 : std::ssize(different) - 1;
+  const bool shows_answers = !file.lacks_targets && file.kind != answers::TargetKind::kAssertions;
+  return shows_answers ? std::ssize(different) - 1 : 0;
+}
+
+// Without a tokenizer: words have about four letters per token, and any other byte may be a token.
+int64_t estimated_tokens(const Document& document) {
+  const auto is_letter = [](char one) { return (one | 0x20) >= 'a' && (one | 0x20) <= 'z'; };
+  int64_t in_words = 0;
+  for (const std::string* text : {&document.context, &document.target}) {
+    for (size_t i = 0; i < text->size(); ++i)
+      in_words += is_letter((*text)[(*text)[i] == ' ' ? i + 1 : i]) ? 1 : 0;
+  }
+  return static_cast<int64_t>(document_bytes(document)) - (3 * in_words / 4);
+}
+
+// The number of examples if the command names none.
+int64_t default_examples(const FileDocuments& file, const FileDocuments* examples,
+                         const QuestionForm& form, const Settings& settings) {
+  if (form.plain == FileFacts::Form::kAsTyped || file.type != Output::kGenerate ||
+      std::ranges::count(settings.given, "num_fewshot") > 0)
+    return settings.num_fewshot;
+  const int64_t count = examples_of_plain_form(file, examples);
+  if (settings.use.asking == Asking::kAuto) return count;
+  if (form.plain != FileFacts::Form::kQuestionAndAnswer || settings.prompt) return 0;
+  // Examples that nobody asked for must not fail an item. This leaves room for an answer in GPT-2's
+  // context of 1,024 tokens.
+  constexpr int64_t kMaxPromptTokens = 750;
+  int64_t longest = 1;
+  for (const Document& document : file.documents)
+    longest = std::max(longest, estimated_tokens(document));
+  return std::clamp<int64_t>((kMaxPromptTokens / longest) - 1, 0, count);
 }
 
 // The next example ends an answer, and so does an empty line unless some target has one.
-Json stops_of_plain_form(const FileDocuments& file) {
+Json stops_of_plain_form(const FileDocuments& file, const QuestionForm& form) {
   const bool has_paragraphs = std::ranges::any_of(file.documents, [](const Document& one) {
     return one.target.find("\n\n") != std::string::npos;
   });
   Json stops = Json::array();
-  if (!has_paragraphs || file.form.before.empty()) stops.push_back("\n\n");
-  if (!file.form.before.empty()) stops.push_back("\n" + strip(file.form.before));
+  if (!has_paragraphs || form.before.empty()) stops.push_back("\n\n");
+  if (!form.before.empty()) stops.push_back("\n" + strip(form.before));
   return stops;
 }
 
@@ -323,6 +364,13 @@ std::string benchmark_name(std::string_view stem) {
   return select_tasks({name}) ? name + "_file" : name;
 }
 
+bool has_form_for_each_model(const FileDocuments& file, const Settings& settings) {
+  if (settings.use.asking == Asking::kAsTyped || file.type != Output::kGenerate) return false;
+  const bool is_spelled_out = file.has_completions || settings.generation_kwargs.contains("until");
+  return settings.use.asking == Asking::kAuto || !is_spelled_out || file.has_roles ||
+         file.has_images;
+}
+
 Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& file,
                                  const FileDocuments* examples, const Settings& settings,
                                  const TaskOptions& given) {
@@ -331,11 +379,10 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                     ", but that of the fewshot_file is " + task_type_name(examples->type));
   }
   TaskOptions options = given;
-  const bool is_plain = file.form.plain != FileFacts::Form::kAsTyped;
-  const bool adds_examples = is_plain && file.type == Output::kGenerate &&
-                             std::ranges::count(settings.given, "num_fewshot") == 0;
-  options.num_fewshot = given.num_fewshot.value_or(
-      adds_examples ? examples_of_plain_form(file, examples) : settings.num_fewshot);
+  const QuestionForm form = form_for(file, settings, options);
+  const bool is_plain = form.plain != FileFacts::Form::kAsTyped;
+  options.num_fewshot =
+      given.num_fewshot.value_or(default_examples(file, examples, form, settings));
   const std::vector<Document>& pool = (examples != nullptr ? *examples : file).documents;
   const size_t available = pool.size() - (examples != nullptr ? 0 : 1);
   if (examples != nullptr && examples->lacks_targets)
@@ -349,9 +396,12 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
              as_task(name, file.type, available, examples != nullptr, settings, options));
   if (file.lacks_targets) task.scoring = {.output = file.type};
   if (is_plain && file.type == Output::kGenerate && !settings.generation_kwargs.contains("until"))
-    task.config["generation_kwargs"]["until"] = stops_of_plain_form(file);
+    task.config["generation_kwargs"]["until"] = stops_of_plain_form(file, form);
   MUSTER_TRY(Prompting prompting, prompting_for(task, options));
-  prompting.instruction = file.form.instruction;
+  prompting.instruction = form.instruction;
+  if (std::string& system = prompting.chat.system_instruction;
+      is_plain && prompting.description.empty() && !system.empty() && !system.ends_with('\n'))
+    system += "\n\n";
   if (!is_plain) MUSTER_TRY_STATUS(check_conversations(file, prompting));
   if (!is_plain && examples != nullptr)
     MUSTER_TRY_STATUS(check_conversations(*examples, prompting));
@@ -365,8 +415,7 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                 .documents = std::ssize(file.documents),
                 .note = file.dropped,
                 .scoring = task.scoring};
-  MUSTER_TRY_STATUS(
-      add_file_items(documents, pool, file.form, examples != nullptr, prompting, data));
+  MUSTER_TRY_STATUS(add_file_items(documents, pool, form, examples != nullptr, prompting, data));
   if (file.type == Output::kGenerate && !file.lacks_targets) set_accepted_answers(data);
   for (size_t i = 0; i < std::min(file.columns.size(), documents.size); ++i)
     data.items.edit()[i].columns = file.columns[i];
@@ -377,8 +426,13 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
     for (Item& item : data.items.edit()) item.target.clear();
   }
   MUSTER_TRY_STATUS(add_images(file, examples, data));
-  data.file = FileFacts{file.kind, file.form.plain};
-  if (!file.form.labels.empty()) data.config[kLabelsKey] = file.form.labels;
+  const Json kwargs = get_or_null(data.config, "generation_kwargs");
+  data.file = FileFacts{file.kind, form.plain, !token_limit_keys(kwargs).empty()};
+  if (!form.labels.empty()) data.config[kLabelsKey] = form.labels;
+  if (file.type == Output::kGenerate && !file.class_names.empty())
+    data.config[kClassNamesKey] = file.class_names;
+  if (file.has_lost_nulls && file.kind == answers::TargetKind::kJson)
+    data.config[kIgnoresNullsKey] = true;
   if (file.has_calls) data.config[kCallsKey] = true;
   if (!settings.scorer.empty() && !file.lacks_targets) data.config[kScorerKey] = settings.scorer;
   return data;

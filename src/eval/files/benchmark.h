@@ -26,6 +26,11 @@ Result<Table> read_table(std::string_view bytes, Extension extension, const Sett
 // digits and characters of "_-.", and is never the name of a built-in task or group.
 std::string benchmark_name(std::string_view stem);
 
+// Whether a model with a chat template gets it, and one without it gets plain_form(). That holds
+// for a file that generates text, if muster chooses. By default, a file that spells out its prompts
+// is sent as it is, because many base models ship a template.
+bool has_form_for_each_model(const FileDocuments& file, const Settings& settings);
+
 // The task with its prompts. Few-shot examples come from `examples`, or if that is null from the
 // file's other rows. `given` overrides the settings.
 //

@@ -99,7 +99,8 @@ TEST(ChatFiles, AConversationIsNeverSentAsText) {
   const std::string start = "prompt;target\nplain;1\n", turn = "[{'role': 'user', 'content': 'q'}]";
   EXPECT_EQ(asked(start + turn + ";2"), "user: q -> 2");
   EXPECT_EQ(asked(start + turn + ";2\nlast;3"), "user: last -> 3");
-  EXPECT_THAT(asked(start + turn + ";2", "{}", {}), HasSubstr("pass --apply_chat_template"));
+  EXPECT_THAT(asked(start + turn + ";2", "{}", {}),
+              HasSubstr("remove --apply_chat_template false"));
   EXPECT_THAT(asked(start + "[{'role': 'user', 'content': 'cut;2"),
               StartsWith("line 3, column 'prompt': expected a list of messages"));
   EXPECT_THAT(asked(start + turn + ";2\n**" + turn + "**;3"),
@@ -151,7 +152,7 @@ TEST(ChatFiles, ADroppedColumnThatMattersIsInTheResultsNote) {
   const std::string other = R"("messages": [{"role": "user", "content": "other"}])";
   const std::pair<std::string, const char*> noted[] = {
       {other, "'messages' (to ask it instead, pass --prompt '{messages}')"},
-      {R"("tools": [{"name": "add"}])", "'tools' (pass one list as the key tools"},
+      {R"("tools": [{"name": "add"}])", "'tools' (to give them to the model"},
       {R"("system": "Nervous system")", "pass --system_column 'system'"},
       {R"("history": [["a", "b"]])", "'history' (put all turns"},
       {R"("image": "a.png")", "only text"}};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,13 @@ struct ImageUse {
   [[nodiscard]] bool is_off() const { return columns && columns->empty(); }
 };
 
+// Who chooses the form of a file's prompts. See question_form.h.
+enum class Asking : uint8_t {
+  kAsTyped,  // The user has turned the chat template on or off.
+  kAuto,     // --apply_chat_template auto.
+  kDefault,  // The same, with two exceptions.
+};
+
 // What a command wants of a file's columns. A task file cannot set any of it, because it decides
 // what leaves the user's machine.
 struct ColumnUse {
@@ -28,7 +36,7 @@ struct ColumnUse {
   bool has_rubric = false;
   bool has_judge = false;
   bool asks_with_letters = false;  // See lettered_choices.h.
-  bool asks_plainly = false;       // See plain_form() in question_form.h.
+  Asking asking = Asking::kAsTyped;
   ImageUse images{};
 };
 

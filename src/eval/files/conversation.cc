@@ -63,19 +63,6 @@ Result<std::string> message_text(const Json& message) {
   return text;
 }
 
-// Parquet gives an object every key that some row has, as null.
-void erase_nulls(Json& value, bool is_deep) {
-  if (value.is_object()) {
-    Json kept = Json::object();
-    for (auto& [key, member] : value.get_ref<Json::object_t&>()) {
-      if (!member.is_null()) kept.get_ref<Json::object_t&>().emplace_back(key, std::move(member));
-    }
-    value = std::move(kept);
-  }
-  if (!is_deep || !value.is_structured()) return;
-  for (Json& part : value) erase_nulls(part, is_deep);
-}
-
 // Appends calls in OpenAI's format. `number` is that of their message.
 Status add_tool_calls(const Json& cell, size_t number, Json& calls) {
   Json list = typed_structure_in(cell);
@@ -90,7 +77,10 @@ Status add_tool_calls(const Json& cell, size_t number, Json& calls) {
         get_or_null(function, function.contains("arguments") ? "arguments" : "parameters");
     Json arguments = given.is_null() || given == "" ? Json::object() : typed_structure_in(given);
     if (!arguments.is_object()) return bad_file("the arguments of a tool call are no JSON object");
-    erase_nulls(arguments, /*is_deep=*/false);
+    // A data set gives each call the arguments of all others, as null, also in JSON Lines.
+    for (const Json padded = arguments; const auto& argument : padded.items()) {
+      if (argument.value().is_null()) arguments.erase(argument.key());
+    }
     // Mistral's templates need an id of nine letters or digits.
     std::string id = std::to_string(100'000'000 + number % 100'000 * 1000 + calls.size() % 1000);
     calls.push_back({{"id", get_string(call, "id").value_or(std::move(id))},
@@ -295,7 +285,7 @@ Result<Json> read_tools(const Json& cell) {
     if (get_or_null(function, "type") == "function") function.erase("type");
     if (get_or_null(function, "parameters").is_string())
       function["parameters"] = typed_structure_in(function["parameters"]);
-    erase_nulls(function, /*is_deep=*/true);
+    values::erase_null_members(function);
     tools.push_back({{"type", "function"}, {"function", std::move(function)}});
   }
   return tools;

@@ -41,7 +41,7 @@ TEST(Conversations, AreReadInTheUsualFormats) {
 
 TEST(Conversations, ThatCouldGiveAWrongPromptAreRefused) {
   const std::string start = R"({"target": "4", "messages": [{"role": "user", "content": "q"})";
-  EXPECT_THAT(first_item(start + "]}", {}), HasSubstr("pass --apply_chat_template"));
+  EXPECT_THAT(first_item(start + "]}", {}), HasSubstr("remove --apply_chat_template false"));
   const std::pair<const char*, const char*> cases[] = {
       {R"({"role": "assistant", "content": "4"})", "could be the answer"},
       {R"({"role": "narrator", "content": "q"})", "message 2: its 'role' must be"},

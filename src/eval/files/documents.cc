@@ -179,6 +179,13 @@ Status add_row_images(const Table& table, const Layout& layout, const Row& row, 
                   kWithoutImages);
 }
 
+Result<std::string> system_message_at(const Table& table, const Row& row, size_t column) {
+  if (!is_among(kToolsNames, table.meaning(column))) return text_at(table, row, column);
+  auto tools = read_tools(row.value_at(column));
+  if (!tools) return fail(tools.error().in(table.place(row, column)));
+  return tools->empty() ? "" : tools_as_text(*tools);
+}
+
 // Sets the document's context and messages. Returns the assistant's last message, or null.
 Result<Json> read_prompt(const Table& table, const Layout& layout, const Settings& settings,
                          const Row& row, Document& document) {
@@ -189,7 +196,7 @@ Result<Json> read_prompt(const Table& table, const Layout& layout, const Setting
   if (table.has_images)
     MUSTER_TRY_STATUS(add_row_images(table, layout, row, chat.messages, document.context));
   if (layout.system) {
-    MUSTER_TRY(const std::string system, text_at(table, row, *layout.system));
+    MUSTER_TRY(const std::string system, system_message_at(table, row, *layout.system));
     if (!layout.messages) chat = Conversation::of_prompt(document.context);
     chat.add_system(system);
   }
@@ -343,8 +350,7 @@ bool is_empty_answer(const Json& cell) {
 }
 
 // Sets the file's kind and form. Returns the words that describe its targets, or nothing.
-std::string find_kind(const Table& table, const Layout& layout, const Settings& settings,
-                      FileDocuments& file) {
+std::string find_kind(const Table& table, const Layout& layout, FileDocuments& file) {
   using answers::TargetKind;
   std::vector<answers::Problem> problems;
   for (size_t i = 0; layout.has_answer && i < file.documents.size(); ++i) {
@@ -359,6 +365,7 @@ std::string find_kind(const Table& table, const Layout& layout, const Settings& 
   if (layout.has_answer)
     file.kind = answers::target_kind_of(
         problems, label_hint(table.meaning(layout.answer), layout.needs_label_prompt));
+  if (table.has_assertions) file.kind = TargetKind::kAssertions;
   if (layout.type != Output::kGenerate && file.kind != TargetKind::kLabels)
     file.kind = TargetKind::kOther;
   answers::Conventions all;
@@ -372,9 +379,10 @@ std::string find_kind(const Table& table, const Layout& layout, const Settings& 
   std::string words = file.kind == TargetKind::kLabels ? " with " + counted(labels.size(), "label")
                       : file.kind == TargetKind::kCalls
                           ? " with calls of " + counted(all.tools.size(), "tool")
-                      : file.kind == TargetKind::kJson      ? " with JSON targets"
-                      : file.kind == TargetKind::kSentences ? " with sentences as targets"
-                                                            : "";
+                      : file.kind == TargetKind::kJson       ? " with JSON targets"
+                      : file.kind == TargetKind::kAssertions ? " with assertions as targets"
+                      : file.kind == TargetKind::kSentences  ? " with sentences as targets"
+                                                             : "";
   if (!all.classes.merged().empty())
     file.notes.push_back(quote_all(all.classes.merged()) +
                          " differ only in letter case, spaces or a last period, and are one label");
@@ -383,12 +391,17 @@ std::string find_kind(const Table& table, const Layout& layout, const Settings& 
     words += file.form.labels.empty() ? ", which are too many for the prompt to list"
                                       : ", which the prompt lists";
   }
-  if (settings.use.asks_plainly &&
-      (layout.type == Output::kGenerate || layout.messages || layout.system))
-    file.form =
-        plain_form(std::move(file.form), file.documents,
-                   layout.messages || (layout.type == Output::kGenerate && !settings.prompt));
   return words;
+}
+
+bool has_completions(const Table& table, const Layout& layout) {
+  const auto is_prompt = [&](const Layout::Part& part) {
+    return part.column && table.meaning(*part.column) == "prompt";
+  };
+  const auto has_message = [&](const Row& row) { return holds_messages(row.at(layout.answer)); };
+  return layout.has_answer && table.meaning(layout.answer) == "completion" &&
+         std::ranges::any_of(layout.prompt, is_prompt) &&
+         std::ranges::none_of(table.rows(), has_message);
 }
 
 bool prompt_shows_choices(const Layout& layout, const Settings& settings) {
@@ -440,7 +453,12 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
       .lacks_targets = layout.type != Output::kRolling && !layout.has_answer,
       .has_calls = layout.has_calls,
       .shows_choices = prompt_shows_choices(layout, settings),
-      .has_images = table.has_images};
+      .has_images = table.has_images,
+      .has_roles = layout.messages || layout.system || layout.tools,
+      .has_completions = has_completions(table, layout),
+      .has_lost_nulls = table.has_lost_nulls};
+  if (layout.has_answer && table.class_names.contains(layout.answer))
+    file.class_names = table.class_names.at(layout.answer);
   table.report(skipped,
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",
@@ -491,7 +509,7 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
     file.gold_format = golds.format;
     gold_words = "; the answers are " + describe(golds.format);
   }
-  summary += find_kind(table, layout, settings, file) + gold_words;
+  summary += find_kind(table, layout, file) + gold_words;
   file.notes.push_back(summary + "; " + describe(layout, table));
   for (const Row* row : rows) file.places.push_back(table.place(row->number));
   return file;

@@ -31,10 +31,14 @@ struct FileDocuments {
   std::vector<Json> columns;   // As read_own_columns() gives them.
   answers::TargetKind kind = answers::TargetKind::kOther;
   QuestionForm form{};
-  bool has_calls = false;      // As in Layout.
-  bool shows_choices = false;  // The user's prompt lists them.
-  bool has_images = false;     // As in Table.
-  ImageMap images{};           // The caller adds those of take_images().
+  bool has_calls = false;                  // As in Layout.
+  bool shows_choices = false;              // The user's prompt lists them.
+  bool has_images = false;                 // As in Table.
+  ImageMap images{};                       // The caller adds those of take_images().
+  bool has_roles = false;                  // It has conversations, system messages or tools.
+  bool has_completions = false;            // Its columns `prompt` and `completion` have texts.
+  std::vector<std::string> class_names{};  // Those of Table for the column of targets.
+  bool has_lost_nulls = false;             // As in Table.
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.

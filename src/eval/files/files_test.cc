@@ -175,10 +175,10 @@ TEST(BenchmarkFile, ContentNeverOverridesValidStructure) {
             R"({"text":"a\nquestion,answer\nb,c"})");
   EXPECT_EQ(read("id,text\n1,| question | answer |\n2,b"),
             R"({"text":"| question | answer |"}{"text":"b"})");
-  EXPECT_EQ(read(R"({"text": "a", "spans": [{"text": "b"}]})"), R"({"text":"a"})");
+  EXPECT_THAT(read(R"({"text": "a", "spans": [{"text": "b"}]})"), HasSubstr("'spans' may hold"));
   EXPECT_EQ(read(R"({"version": 1, "content": [{"text": "b"}]})"), R"({"text":"b"})");
   const char* nested = R"({"text": "a", "qa": [{"question": "b", "answer": "c"}]})";
-  EXPECT_EQ(read_as(Extension::kJsonLines, nested), R"({"text":"a"})");
+  EXPECT_THAT(read_as(Extension::kJsonLines, nested), HasSubstr("'qa' may hold"));
   EXPECT_EQ(read_as(Extension::kJson, nested), R"({"context":"b","target":"c"})");
 }
 

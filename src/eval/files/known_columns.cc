@@ -21,7 +21,8 @@ namespace {
 // The names in the settings that must be columns or paths.
 std::vector<std::string> required_column_names(const Settings& settings) {
   std::vector<std::string> names{settings.gold_column, settings.response_column,
-                                 settings.system_column.value_or("")};
+                                 settings.system_column.value_or(""),
+                                 settings.tools_column.value_or("")};
   names.insert(names.end(), settings.choice_columns.begin(), settings.choice_columns.end());
   names.insert(names.end(), settings.use.named.begin(), settings.use.named.end());
   if (const auto parts = parse_prompt(settings.prompt.value_or(""))) {
@@ -262,6 +263,7 @@ class ColumnFinder {
     if (!variables || is_complete || has_prompt_column() || !first_structure(variables).is_object())
       return {};
     ignore({"description"});
+    if (first_structure(column_meaning("options")).is_object()) ignore({"options"});
     for (const std::string& key : keys_in_column(*variables))
       MUSTER_TRY_STATUS(add_known_part({*variables, {key}}, column_key(key)));
     return {};

@@ -138,21 +138,26 @@ TEST(KnownColumns, AnAssertionNamesItsTarget) {
       "question;__expected\na;contains: Oslo\nb;icontains:oslo\nc;contains-any:x, y\nd;Note: 5\n";
   const std::string read = R"(a -> Oslo; b -> oslo; c -> ["x","y"]; d -> Note: 5; )";
   EXPECT_EQ(questions_of(file), read);
-  EXPECT_EQ(questions_of(file + "e;grade: Is kind\nf;similar(0.8):Hi\ng;not-contains:x\nh;is-json"),
-            read +
-                "e -> grade: Is kind; f -> similar(0.8):Hi; g -> not-contains:x; h -> is-json; in "
-                "4 of 8 rows muster lacks the assertion, so a right answer counts as wrong "
-                "('grade', 'is-json', 'not-contains' and 'similar')");
+  EXPECT_EQ(
+      questions_of(file + "e;grade: Is kind\nf;similar(0.8):Hi\ng;not-contains:x\nh;is-json"),
+      read +
+          "g -> not-contains: \"x\"; h -> is-json; the score leaves out 2 of 8 rows without a "
+          "target, first line 6; muster cannot check some assertions ('grade' and 'similar'), so "
+          "their rows have no target");
   EXPECT_THAT(questions_of(file, {.target_format = TargetFormat::kText}),
               StartsWith("a -> contains: Oslo; "));
-  const auto is_partly_checked =
-      AllOf(StartsWith("q -> ab; in 1 of 1 rows further assertions"), HasSubstr("'regex'"));
-  EXPECT_THAT(questions_of("question,__expected1,__expected2\nq,regex:a,equals:ab"),
-              is_partly_checked);
-  EXPECT_THAT(
-      questions_of(R"([{"description": "Asks for one of two things.", "vars": {"query": "q"},
+  EXPECT_EQ(questions_of("question,__expected1,__expected2\nq,regex:a,equals:ab"),
+            "q -> regex: \"a\"\nequals: \"ab\"; ");
+  EXPECT_EQ(questions_of(R"([{"description": "Asks for one of two things.", "vars": {"query": "q"},
       "assert": [{"type": "regex", "value": "a"}, {"type": "contains", "value": "ab"}]}])"),
-      is_partly_checked);
+            "q -> regex: \"a\"\ncontains: \"ab\"; ");
+  EXPECT_THAT(questions_of(R"([{"vars": {"query": "q"}, "assert": [{"type": "is-json"}]},
+      {"vars": {"query": "r"}, "assert": [{"type": "equals", "value": "a", "transform": "f"}]},
+      {"vars": {"query": "s"}, "assert": [{"type": "is-json", "weight": 0}]},
+      {"vars": {"query": "t"}, "assert": [{"type": "is-json"}], "threshold": 0.5},
+      {"vars": {"query": "u"}, "assert": [{"type": "is-json"}], "options": {"transform": "f"}}])"),
+              AllOf(StartsWith("q -> is-json; the score leaves out 4 of 5 rows"),
+                    HasSubstr("('threshold', 'transform' and 'weight')")));
   EXPECT_EQ(questions_of("question,expected\nq,contains: ab"), "q -> ab; ");
   EXPECT_EQ(questions_of("question,answer\nq,contains: nuts\nr,none"),
             "q -> contains: nuts; r -> none; ");

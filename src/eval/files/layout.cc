@@ -154,7 +154,10 @@ class LayoutFinder {
     layout.images = table_.image_columns;
     for (const size_t column : prompt_columns(layout)) std::erase(layout.images, column);
     for (const size_t column : layout.choices) std::erase(layout.images, column);
-    if (layout.type == Output::kRolling) return layout;
+    if (layout.type == Output::kRolling) {
+      MUSTER_TRY_STATUS(check_perplexity_is_meant(layout));
+      return layout;
+    }
     layout.messages = messages_column(layout);
     if (const auto messages = fuller_prompt(layout)) {
       layout.replaced_prompt = layout.prompt.front().column;
@@ -167,9 +170,7 @@ class LayoutFinder {
     if (!layout.hidden_answer && !lacks_targets(layout)) MUSTER_TRY_STATUS(find_answer(layout));
     MUSTER_TRY(layout.system, system_column(layout));
     layout.has_calls = has_calls(layout);
-    if (const Columns tools = columns_among(kToolsNames);
-        layout.has_calls && settings_.has_chat_template && !tools.empty())
-      layout.tools = tools.front();
+    MUSTER_TRY(layout.tools, tools_column(layout));
     if (!layout.has_answer) {
       MUSTER_TRY_STATUS(check_no_targets_is_meant(layout));
     } else if (layout.type == Output::kGenerate && !settings_.task_type) {
@@ -272,6 +273,7 @@ class LayoutFinder {
   }
 
   [[nodiscard]] bool has_calls(const Layout& layout) const {
+    const bool has_tools = !columns_among(kToolsNames).empty();
     return layout.type == Output::kGenerate &&
            std::ranges::any_of(table_.rows(), [&](const Row& row) {
              const auto chat = layout.messages ? read_conversation(row.at(*layout.messages))
@@ -279,6 +281,8 @@ class LayoutFinder {
              if (chat && chat->has_calls) return true;
              const Json& cell = row.at(layout.answer);
              if (!layout.has_answer || layout.answer == layout.messages) return false;
+             if (cell.is_string() && has_tools && !holds_messages(cell))
+               return !values::calls_of_target(cell.get<std::string>()).empty();
              if (!holds_messages(cell))
                return cell.is_structured() &&
                       !values::calls_of_target(values::written_value(cell)).empty();
@@ -391,6 +395,37 @@ class LayoutFinder {
     }
     if (!settings_.has_chat_template) column.reset();
     return column;
+  }
+
+  // As the system message, the tools reach a model whose template has no place for them.
+  Result<std::optional<size_t>> tools_column(const Layout& layout) const {
+    std::optional<size_t> column;
+    if (const Columns tools = columns_among(kToolsNames); !settings_.tools_column) {
+      if (layout.has_calls && !tools.empty()) column = tools.front();
+    } else if (!settings_.tools_column->empty()) {
+      MUSTER_TRY(column, named_column(*settings_.tools_column, "tools_column"));
+    }
+    if (!settings_.has_chat_template || column == layout.system) column.reset();
+    return column;
+  }
+
+  // A corpus may have such a column as well as a file of examples, so only the user can tell.
+  Status check_perplexity_is_meant(const Layout& layout) const {
+    for (const size_t column :
+         settings_.task_type ? Columns() : unexplained_columns(layout, table_)) {
+      if (keys_[column].starts_with("meta")) continue;
+      const answers::LabelHint hint = label_hint(keys_[column], /*is_possible=*/true);
+      const auto kind = kind_of_column(table_, column, layout.prompt.front().column, hint);
+      if (hint != answers::LabelHint::kColumnName && kind != answers::TargetKind::kLabels &&
+          kind != answers::TargetKind::kJson)
+        continue;
+      const std::string name = quote(table_.columns()[column]);
+      return bad_file("the column " + name + " may hold each text's " +
+                      (kind == answers::TargetKind::kJson ? "JSON target" : "label") +
+                      "; to ask the model for it, pass --gold_column " + name +
+                      ", or pass --task_type perplexity to measure the texts alone");
+    }
+    return {};
   }
 
   [[nodiscard]] Output inferred_type(bool has_choices) const {
@@ -723,16 +758,7 @@ std::string describe(const Layout& layout, const Table& table) {
   add("choices from ", layout.choices);
   if (layout.has_answer) add("answer from ", {layout.answer});
   if (layout.response) add("response from ", {*layout.response});
-  const Columns unused = unexplained_columns(layout, table);
-  add("not used: ", unused);
-  if (layout.type != Output::kRolling) return text;
-  for (const size_t column : unused) {
-    const auto kind =
-        kind_of_column(table, column, layout.prompt.front().column, answers::LabelHint::kPossible);
-    if (kind != answers::TargetKind::kLabels && kind != answers::TargetKind::kJson) continue;
-    return text + "; --gold_column " + quote(table.columns()[column]) + " would score the " +
-           (kind == answers::TargetKind::kJson ? "JSON" : "labels") + " in that column instead";
-  }
+  add("not used: ", unexplained_columns(layout, table));
   return text;
 }
 

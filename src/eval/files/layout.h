@@ -36,7 +36,7 @@ struct Layout {
   // The column that would be the prompt if the file had no conversations.
   std::optional<size_t> replaced_prompt;
   std::optional<size_t> system;    // Only with a chat template.
-  std::optional<size_t> tools;     // Only with a chat template, in a file that has calls.
+  std::optional<size_t> tools;     // Only with a chat template.
   std::optional<size_t> response;  // Only in a table of responses.
   std::vector<size_t> images;      // Those of Table::image_columns that are in no prompt or choice.
   std::vector<size_t> named;       // Those of ColumnUse::named.

@@ -37,7 +37,7 @@ Document QuestionForm::applied_to(Document document) const {
   }
   if (const Json& tools = get_or_null(document.doc, kToolsKey);
       plain != FileFacts::Form::kAsTyped && !tools.empty())
-    document.context.insert(0, "Tools: " + values::written_value(tools) + "\n");
+    document.context.insert(0, tools_as_text(tools) + "\n");
   return document;
 }
 
@@ -51,6 +51,8 @@ QuestionForm label_form(std::vector<std::string> labels) {
   form.instruction += ". Reply with the label only.\n\n";
   return form;
 }
+
+std::string tools_as_text(const Json& tools) { return "Tools: " + values::written_value(tools); }
 
 QuestionForm plain_form(QuestionForm form, const std::vector<Document>& documents,
                         bool adds_frame) {

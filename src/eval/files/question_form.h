@@ -24,7 +24,10 @@ struct QuestionForm {
 // The default prompt of a file that has only texts and labels. Many labels are not listed.
 QuestionForm label_form(std::vector<std::string> labels);
 
-// How --apply_chat_template auto asks a model without a template. With `adds_frame`, a form that
+// A row's tools for a prompt that no chat template puts them into.
+std::string tools_as_text(const Json& tools);
+
+// How muster asks a model without a template. With `adds_frame`, a form that
 // has no words of its own gets "Q:" and "A:".
 QuestionForm plain_form(QuestionForm form, const std::vector<Document>& documents, bool adds_frame);
 

@@ -132,6 +132,10 @@ class ResponseTableReader {
     const LabelHint hint =
         layout_.has_answer ? label_hint(table_.meaning(layout_.answer)) : LabelHint::kNone;
     if (layout_.has_answer) out_.kind = answers::target_kind_of(problems, hint);
+    if (table_.has_assertions) out_.kind = TargetKind::kAssertions;
+    if (layout_.has_answer && table_.class_names.contains(layout_.answer))
+      out_.storage.class_names = table_.class_names.at(layout_.answer);
+    out_.storage.ignores_nulls = table_.has_lost_nulls;
     if (hint == LabelHint::kColumnName && out_.kind == TargetKind::kOther &&
         answers::target_kind_of(problems, LabelHint::kAssumed) == TargetKind::kLabels)
       out_.notes.emplace_back(

@@ -32,6 +32,7 @@ struct ResponseTable {
   std::vector<std::string> notes;  // How the table was read, beyond Table::notes.
   std::string left_out;            // The warning of drop_rows_without_target().
   answers::TargetKind kind = answers::TargetKind::kOther;
+  answers::StoredForm storage{};
 };
 
 // The prompt is optional, and so are each row's choices.

@@ -137,6 +137,7 @@ constexpr SettingKey kSettingKeys[] = {
     {"prompt", Scope::kAll, read_field<&Settings::prompt>},
     {"description", Scope::kQuestions, read_field<&Settings::description>},
     {"system_column", Scope::kQuestions, read_field<&Settings::system_column>},
+    {"tools_column", Scope::kExactMatch, read_field<&Settings::tools_column>},
     {"gold_column", Scope::kQuestions, read_field<&Settings::gold_column>},
     {"fewshot_file", Scope::kQuestions, read_field<&Settings::fewshot_file>},
     {"num_fewshot", Scope::kQuestions, read_num_fewshot},

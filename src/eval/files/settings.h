@@ -32,6 +32,7 @@ struct Settings {
   std::optional<std::string> prompt;         // With {column} placeholders.
   std::string description;                   // Begins every prompt.
   std::optional<std::string> system_column;  // Empty: no column has system messages.
+  std::optional<std::string> tools_column;   // Empty: the model gets no tools.
   std::vector<std::string> choice_columns;
   std::vector<std::string> choices;  // The same for every row.
   std::string choice_separator;
@@ -52,7 +53,7 @@ struct Settings {
 
   // The rest are not keys.
   std::vector<std::string> given;  // The keys that were set.
-  bool has_chat_template = false;  // The run applies one.
+  bool has_chat_template = false;  // The run applies one, or muster chooses the form.
   ColumnUse use;
   bool has_responses = false;  // It is a table of stored responses, and becomes no job.
   std::string response_column;

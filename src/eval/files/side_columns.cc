@@ -17,6 +17,9 @@ constexpr std::string_view kSystemNames[] = {"system",        "systemprompt",   
                                              "systemmessage", "systeminstruction", "instructions"};
 
 constexpr std::string_view kToolsAdvice =
+    "to give them to the model, name the column with --tools_column";
+// A task's note is part of the job id.
+constexpr std::string_view kTemplateAdvice =
     "pass one list as the key tools of chat_template_args in --model_args, or describe the tools "
     "in the system message";
 constexpr std::string_view kHistoryAdvice = "put all turns into a column 'messages'";
@@ -96,6 +99,8 @@ std::string advice_on_unused(const Table& table, const Layout& layout, const Set
   const std::string& key = table.meaning(column);
   for (const auto& [unsupported, advice] : kUnsupportedColumns) {
     if (key != unsupported) continue;
+    if (advice == kToolsAdvice && settings.tools_column) return "";
+    if (advice == kToolsAdvice && !settings.has_chat_template) return std::string(kTemplateAdvice);
     return table.has_images && key.starts_with("image") ? "" : std::string(advice);
   }
   if (std::string advice = system_advice(table, column, settings); !advice.empty()) return advice;
@@ -154,7 +159,8 @@ bool may_belong_to_prompt(const Table& table, const Layout& layout, const Settin
   const std::string& key = table.meaning(column);
   const bool is_known = is_among(kAnswerNames, key) || is_among(kLastAnswerNames, key) ||
                         is_among(kResponseNames, key) || is_among(kMessagesNames, key) ||
-                        is_among(kListNames, key) || has_system_name(table, column);
+                        is_among(kListNames, key) || is_among(kToolsNames, key) ||
+                        has_system_name(table, column);
   return !settings.prompt && !is_known && column != layout.replaced_prompt &&
          std::ranges::count(layout.named, column) == 0 && has_running_text(table, column);
 }
@@ -170,7 +176,8 @@ std::string advice_on_running_text(const Table& table, const Layout& layout,
 
 // --predict_only and a chat template ask for answers, and so does a list of messages.
 bool seems_to_want_answers(const Table& table, const Settings& settings) {
-  return !settings.task_type && (settings.use.needs_no_targets || settings.has_chat_template ||
+  const bool names_template = settings.has_chat_template && settings.use.asking != Asking::kDefault;
+  return !settings.task_type && (settings.use.needs_no_targets || names_template ||
                                  (table.find_column("role") && table.find_column("content")));
 }
 

@@ -89,7 +89,11 @@ class Table {
   // Set by take_images(). Each cell of these columns is the markers of its images, joined. A list
   // of choices stays a list.
   std::vector<size_t> image_columns;
-  bool has_images = false;  // In those columns, or in conversations.
+  bool has_images = false;      // In those columns, or in conversations.
+  bool has_assertions = false;  // Some targets are as in eval/values/assertions.h.
+  // These two are set for a Parquet file (parquet_values.h). The first is by column.
+  std::map<size_t, std::vector<std::string>> class_names;
+  bool has_lost_nulls = false;
 
  private:
   [[nodiscard]] Status check_values() const;

@@ -1,1 +1,1 @@
-muster_library(eval_values DEPS muster_base LIBS utf8proc)
+muster_library(eval_values DEPS muster_base muster_eval LIBS utf8proc)

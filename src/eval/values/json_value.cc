@@ -4,6 +4,7 @@
 #include <cctype>
 #include <cmath>
 #include <cstdint>
+#include <functional>
 
 #include "base/printable.h"
 #include "eval/values/list_literal.h"
@@ -163,6 +164,20 @@ std::string written_value(const Json& value) {
     text += written_value(member.value());
   }
   return value.is_object() ? "{" + text + "}" : "[" + text + "]";
+}
+
+bool erase_null_members(Json& value) {
+  if (!value.is_structured()) return false;
+  bool has_erased = false;
+  for (Json& part : value) has_erased |= erase_null_members(part);
+  if (!value.is_object() || std::none_of(value.begin(), value.end(), std::mem_fn(&Json::is_null)))
+    return has_erased;
+  Json kept = Json::object();
+  for (auto& [key, member] : value.get_ref<Json::object_t&>()) {
+    if (!member.is_null()) kept.get_ref<Json::object_t&>().emplace_back(key, std::move(member));
+  }
+  value = std::move(kept);
+  return true;
 }
 
 std::string json_difference(std::string_view target, const Value& answer) {

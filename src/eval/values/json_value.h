@@ -26,6 +26,9 @@ Json read_in_order(std::string_view text);
 // With a space after each comma and colon, as Python's json module and most models write it.
 std::string written_value(const Json& value);
 
+// Removes the members that are null from every object in the value. Returns whether it had any.
+bool erase_null_members(Json& value);
+
 // The reason of a miss, which names the first key that differs. read_value() accepts `target`.
 std::string json_difference(std::string_view target, const Value& answer);
 

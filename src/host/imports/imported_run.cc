@@ -51,10 +51,11 @@ eval::TaskData imported_task_data(const ImportedTask& task) {
       std::clamp<int64_t>(get_int(entry_of_task(task, "n-samples"), "original").value_or(0),
                           std::ssize(samples.documents), INT32_MAX);
   data.scoring.external = samples.output;
-  // It tells the rules that a number is the index of a choice.
-  if (const Json& choice = get_or_null(entry_of_task(task, "configs"), "doc_to_choice");
-      !choice.is_null())
-    data.config["doc_to_choice"] = choice;
+  // They tell the rules what a number or a null in an answer means.
+  for (const char* key : {"doc_to_choice", eval::kClassNamesKey, eval::kIgnoresNullsKey}) {
+    if (const Json& value = get_or_null(entry_of_task(task, "configs"), key); !value.is_null())
+      data.config[key] = value;
+  }
   for (const SampledDocument& document : samples.documents) {
     for (size_t i = 0; i < document.answers.size(); ++i) {
       eval::Item& item = data.items.emplace_back() = document.item;

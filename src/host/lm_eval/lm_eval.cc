@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "base/python_program.h"
 #include "eval/documents_digest.h"
+#include "eval/thinking.h"
 #include "host/lm_eval/reply_cache.h"
 #include "host/lm_eval/step_request.h"
 #include "host/tasks/sampled_tasks.h"
@@ -38,6 +39,13 @@ void append_task_note(const std::string& text, eval::TaskData& task) {
   task.note.append(task.note.empty() ? "" : "; ").append(note);
 }
 
+// `reply` describes a task, or is that of the step `render`.
+eval::NamedThinking thinking_in_reply(const Json& reply) {
+  const Json& named = get_or_null(reply, "thinking");
+  return {.opening = get_string(named, "opening").value_or(""),
+          .end = get_string(named, "end").value_or("")};
+}
+
 void describe_built_task(const Json& json, const Json& gen_kwargs, eval::TaskData& task) {
   task.alias = printable(get_string(json, "alias").value_or(""), 60);
   task.version = printable(get_string(json, "version").value_or(""), 60);
@@ -47,6 +55,7 @@ void describe_built_task(const Json& json, const Json& gen_kwargs, eval::TaskDat
   task.gated = get_or_null(json, "gated") == true;
   task.config = get_or_null(json, "config");
   task.requested_group = get_string(json, "group").value_or("");
+  if (json.contains("thinking")) task.thinking = thinking_in_reply(json);
   task.scoring.external = eval::to_output(get_string(json, "output_type").value_or(""))
                               .value_or(eval::Output::kUnscored);
   const bool is_greedy = !task.items.front().requests.front().generation.do_sample.value_or(true);
@@ -80,8 +89,10 @@ void add_end_of_turn(const Json& reply, eval::Generation& generation) {
 }
 
 // As in lm-eval, no space separates a template's prompt from a choice.
-void set_rendered_prompt(const std::string& prompt, const Json& reply, eval::Item& item) {
+void set_rendered_prompt(std::string prompt, const Json& reply, eval::Item& item) {
   item.examples_bytes = 0;
+  if (item.requests.front().kind != eval::Kind::kGenerate)
+    prompt = eval::with_closed_thinking(std::move(prompt));
   for (eval::Request& request : item.requests) {
     request.context = prompt;
     request.continuation.erase(0, 1);
@@ -107,8 +118,7 @@ std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem>
     }
     request["parts"].back()["conversations"] = ++in_part;
     request["conversations"].push_back(item->messages);
-    if (task->config.contains(eval::kCallsKey)) {
-      const Json& tools = get_or_null(item->doc, eval::kToolsKey);
+    if (const Json& tools = get_or_null(item->doc, eval::kToolsKey); !tools.empty()) {
       request["tools"][request["conversations"].size() - 1] = tools;
       bytes += to_cbor(tools).size();
     }
@@ -142,6 +152,9 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
   context_length = get_int(reply, "context_length").value_or(context_length);
+  for (eval::TaskData* task : tasks) {
+    if (task->file) task->thinking = thinking_in_reply(reply);
+  }
   const Json& parts = get_or_null(reply, "parts");
   for (size_t i = 0; parts.is_array() && i < std::min(tasks.size(), parts.size()); ++i) {
     for (const std::string& note : strings_in_reply(parts[i], "notes"))
@@ -174,6 +187,7 @@ Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
     resolved.add_kinds(
         wire::kind_of_output(eval::to_output(name).value_or(eval::Output::kLoglikelihood)));
   }
+  resolved.set_may_think(get_or_null(reply, "may_think") == true);
   if (wire::check_bounds(resolved)) return resolved;
   return fail(Code::kUnsupported, "--tasks selects " + std::to_string(resolved.tasks_size()) +
                                       " tasks in " + std::to_string(resolved.groups_size()) +

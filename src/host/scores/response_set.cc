@@ -101,6 +101,7 @@ Result<GradedSet> grade_by_rules(const Grading& grading, const ResponseSet& set,
   if (!all || scorer != all->scorer) MUSTER_TRY_STATUS(check_targets(scorer, set));
   eval::answers::Conventions conventions = all ? all->conventions : conventions_of(set.problems);
   apply_target_kind(set.kind, set.problems, set.labels, conventions);
+  conventions.storage = set.storage;
   const bool has_overlaps =
       scorer == eval::answers::Scorer::kChrf || set.kind == eval::answers::TargetKind::kSentences;
   MUSTER_TRY(graded.readings,

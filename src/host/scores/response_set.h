@@ -58,6 +58,7 @@ struct ResponseSet {
   eval::answers::TargetKind kind =
       eval::answers::TargetKind::kOther;  // Only a user's file has another.
   std::vector<std::string> labels{};      // Of the whole file, if they are known.
+  eval::answers::StoredForm storage{};
 
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;

@@ -221,6 +221,9 @@ ResponseSet response_set_of(AnsweredTask answered) {
   }
   const Json& listed = get_or_null(task.config, eval::kLabelsKey);
   if (listed.is_array()) set.labels = eval::files::texts_of(listed).value_or(set.labels);
+  if (const Json& names = get_or_null(task.config, eval::kClassNamesKey); names.is_array())
+    set.storage.class_names = eval::files::texts_of(names).value_or(std::vector<std::string>());
+  set.storage.ignores_nulls = task.config.contains(eval::kIgnoresNullsKey);
   if (set.labels.empty() && set.all_targets) set.labels = set.all_targets->conventions.labels;
   return set;
 }

@@ -26,4 +26,7 @@ inline constexpr int64_t kMaxBinaryBytes = int64_t{16} << 30;
 inline constexpr int kInvalidFile = 65;
 inline constexpr int kOverLimit = 78;
 
+// With this, the first line is the Hub's metadata, as with kBinaryFlag, and binary values are null.
+inline constexpr char kMetadataFlag[] = "--metadata";
+
 }  // namespace muster::host::parquet_limits

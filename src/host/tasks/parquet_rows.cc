@@ -17,14 +17,16 @@ namespace {
 
 // Runs muster-parquet to its end. The program limits its own time.
 Result<ChildOutput> run_parquet_program(const Path& file, const Descriptor& out,
-                                        BlobFile* binary_values) {
+                                        ParquetExtras* extras) {
   // In its own process group, it survives the Ctrl-C that makes a coordinator drain.
   ChildOptions child{.arguments = {engine_program().replace_filename("muster-parquet"), file},
                      .descriptors = {{STDOUT_FILENO, out.fd}},
                      .group = ProcessGroup::kOwn,
                      .inherits_signals = true};
-  if (binary_values != nullptr) {
-    MUSTER_TRY(const int fd, binary_values->descriptor());
+  if (extras != nullptr && !extras->keeps_binary) {
+    child.arguments.emplace_back(parquet_limits::kMetadataFlag);
+  } else if (extras != nullptr) {
+    MUSTER_TRY(const int fd, extras->binary_values.descriptor());
     child.arguments.emplace_back(parquet_limits::kBinaryFlag);
     child.descriptors.insert(child.descriptors.end(), {parquet_limits::kBinaryFd, fd});
   }
@@ -82,8 +84,7 @@ Result<std::vector<Json>> read_parquet(const Path& path, ParquetExtras* extras) 
   // Nothing is parsed until the whole file has proved to be within the limits.
   const Descriptor out(::memfd_create("rows", MFD_CLOEXEC));
   if (out.fd < 0) return fail(Code::kFailed, std::string("memfd_create: ") + std::strerror(errno));
-  MUSTER_TRY(const ChildOutput ended,
-             run_parquet_program(path, out, extras != nullptr ? &extras->binary_values : nullptr));
+  MUSTER_TRY(const ChildOutput ended, run_parquet_program(path, out, extras));
   if (!ended.exit.succeeded()) return fail(parquet_error(ended.exit, ended.err));
   MUSTER_TRY(const MappedFile lines, MappedFile::open(descriptor_path(out)));
   std::string_view text = lines.bytes();

@@ -9,8 +9,9 @@
 
 namespace muster::host {
 
-// What a file with images has beside its text.
+// What a user's file has beside its text.
 struct ParquetExtras {
+  bool keeps_binary = true;
   BlobFile binary_values;
   Json hub_metadata;  // Null if it has none.
 };
@@ -18,7 +19,7 @@ struct ParquetExtras {
 // Reads all rows of a Parquet file. Each row is an object with the columns in the file's order.
 // Lists become arrays, structs become objects, and missing values and NaN become null.
 // Dates, decimals and infinities become text, and binary values become null unless they are UTF-8.
-// With `extras`, they are written there instead, and become {kBinaryValueKey: [offset,
+// If `extras` keeps them, they are written there instead, and become {kBinaryValueKey: [offset,
 // size]}.
 //
 // The program muster-parquet, which is installed beside this one, reads the file under limits on

@@ -8,7 +8,7 @@
 
 namespace muster::host {
 
-// Applies the request's think_end_token and --repeats to tasks that have just been built, whatever
+// Applies expect_thinking() and --repeats to tasks that have just been built, whatever
 // built them. kUnsupported: one of them cannot apply to a task.
 Status apply_thinking_and_repeats(const pb::JobRequest& request,
                                   std::vector<eval::TaskData>& tasks);

@@ -17,6 +17,7 @@
 #include "wire/records/run_key.h"
 #include "wire/results/finished_task.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 #include "wire/runs/redundancy.h"
 #include "wire/short_id.h"
 
@@ -58,7 +59,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       started_(now),
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
-      chunks_(key_, redundancy()),
+      chunks_(key_, redundancy(), wire::has_files(row_.request())),
       journal_(key_, keys, run_secret),
       grants_(keys),
       leases_(key_.epoch()),

@@ -23,6 +23,16 @@ Status check_selection(const google::protobuf::RepeatedPtrField<std::string>& wo
   return {};
 }
 
+// Whether host::expect_thinking() may give some request a `think_start`.
+bool may_await_opening(const pb::JobRequest& request, const pb::ResolvedTasks& resolved) {
+  const pb::LmEvalOptions& chat = request.lm_eval();
+  const bool has_format = resolved.may_think() || !request.think_end_token().empty() ||
+                          !chat.found_think_end().empty() ||
+                          wire::enables_thinking(request) == true;
+  return chat.apply_chat_template() && has_format &&
+         !std::ranges::all_of(resolved.tasks(), eval::is_chat_task);
+}
+
 }  // namespace
 
 Status check_chat_options(const pb::JobRequest& request) {
@@ -38,11 +48,6 @@ Status check_chat_options(const pb::JobRequest& request) {
   const pb::LmEvalOptions& options = request.lm_eval();
   if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {
     return fail(args.error().in("chat_template_args"));
-  }
-  if (wire::lacks_think_end(request)) {
-    return fail(
-        Code::kUnsupported,
-        "enable_thinking=True requires think_end_token, such as think_end_token='</think>'");
   }
   if (!wire::route_of(request).needs_lm_eval()) return {};
   const auto generation =
@@ -66,6 +71,7 @@ Result<pb::JobRequest> with_resolved_tasks(pb::JobRequest request, const pb::Pin
   request.clear_features();
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
     request.add_features(pb::FEATURE_LONG_GENERATION);  // The tasks' settings are not known yet.
+    if (may_await_opening(request, resolved)) request.add_features(pb::FEATURE_THINK_START);
   } else {
     request.clear_gen_kwargs();
     request.clear_repeats();

@@ -60,6 +60,13 @@ AnswerPlace find_answer(const Reply& reply, std::string_view marker) {
   return {is_whole ? ThinkingForm::kNone : ThinkingForm::kUnknown, 0};
 }
 
+bool shows_thinking(const Reply& reply, std::string_view marker) {
+  constexpr size_t kMaxEmptyMarkerBytes = 20;
+  const AnswerPlace place = find_answer(reply, marker);
+  if (place.form == ThinkingForm::kNone || place.form == ThinkingForm::kUnknown) return false;
+  return !place.begin || *place.begin == 0 || *place.begin > kMaxEmptyMarkerBytes;
+}
+
 std::optional<size_t> find_stop(const Reply& reply, const AnswerPlace& place,
                                 const std::vector<std::string>& stops) {
   if (!place.begin) return std::nullopt;

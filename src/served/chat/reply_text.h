@@ -32,6 +32,9 @@ struct AnswerPlace {
 };
 AnswerPlace find_answer(const Reply& reply, std::string_view marker);
 
+// Whether the model has thought in this reply. One that is told not to may write empty markers.
+bool shows_thinking(const Reply& reply, std::string_view marker);
+
 // The length of the content up to the end of the answer's first stop string, if it has one. White
 // space after the thinking is not part of the answer.
 std::optional<size_t> find_stop(const Reply& reply, const AnswerPlace& place,

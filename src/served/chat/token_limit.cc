@@ -8,6 +8,7 @@
 
 #include "base/lower_case.h"
 #include "eval/tasks/task_sets.h"
+#include "wire/token_limit.h"
 
 namespace muster::served {
 namespace {
@@ -100,13 +101,33 @@ std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refus
   return std::nullopt;
 }
 
+uint32_t thinking_limit(Dialect dialect, int64_t context_length) {
+  const int64_t room = dialect == Dialect::kVllm ? room_for_text(context_length) : 0;
+  return static_cast<uint32_t>(
+      std::min<int64_t>(room > 0 ? room : INT32_MAX, eval::kChatTaskTokens));
+}
+
 void fit_chat_tasks(Dialect dialect, int64_t context_length, std::vector<eval::TaskData>& tasks) {
-  const int64_t room = room_for_text(context_length);
-  if (dialect != Dialect::kVllm || room <= 0 || std::cmp_greater_equal(room, eval::kChatTaskTokens))
-    return;
+  const uint32_t limit = thinking_limit(dialect, context_length);
   for (eval::TaskData& task : tasks) {
-    if (eval::is_chat_task(task.task)) lower_token_limit(room, task);
+    if (eval::is_chat_task(task.task) && limit < eval::kChatTaskTokens)
+      lower_token_limit(limit, task);
   }
+}
+
+bool make_room_for_thinking(const pb::JobRequest& request, uint32_t limit,
+                            std::vector<eval::TaskData>& tasks) {
+  bool has_raised = false;
+  for (eval::TaskData& task : tasks) {
+    const eval::Item first = task.items.read(0, eval::Detail::kScoring);
+    if (wire::user_sets_token_limit(request, task) ||
+        first.requests.front().generation.max_tokens >= limit)
+      continue;
+    task.items = task.items.with_generation(
+        [limit](size_t, eval::Generation& asked) { asked.max_tokens = limit; });
+    has_raised = true;
+  }
+  return has_raised;
 }
 
 void fit_token_limits(int64_t context_length, std::vector<eval::TaskData>& tasks) {

@@ -8,6 +8,7 @@
 
 #include "eval/task_data.h"
 #include "served/chat/chat_request.h"
+#include "wire/pb.h"
 
 // Fits the tasks' token limits to what a server takes.
 namespace muster::served {
@@ -24,6 +25,11 @@ std::optional<uint32_t> find_stated_limit(std::string_view error, uint32_t refus
 // vLLM and SGLang refuse a token limit for which their context has no room. This lowers that of the
 // chat tasks, equally for every prompt, so that a subset asks what the full run asks.
 void fit_chat_tasks(Dialect dialect, int64_t context_length, std::vector<eval::TaskData>& tasks);
+// The limit of the chat tasks on this server, which a model that thinks gets for any task.
+uint32_t thinking_limit(Dialect dialect, int64_t context_length);
+// Raises the lower limits that the user has not set to it. Returns whether there were any.
+bool make_room_for_thinking(const pb::JobRequest& request, uint32_t limit,
+                            std::vector<eval::TaskData>& tasks);
 // Lowers any other limit to the same value, with a note, if a prompt fits only beside that.
 void fit_token_limits(int64_t context_length, std::vector<eval::TaskData>& tasks);
 // Lowers each limit above the result of find_stated_limit(), with a note.

@@ -94,9 +94,6 @@ void check_settings(const pb::JobRequest& request, Body& body) {
     }
     if (!chat.template_args().empty()) body.refuse(kThinkingField, why);
   }
-  if (wire::lacks_think_end(request)) {
-    body.refuse("think_end_token", "Enter the text that ends the thinking, such as </think>.");
-  }
   const auto generation =
       eval::parse_gen_kwargs(request.gen_kwargs()).and_then(eval::to_generation);
   if (!generation) body.refuse("gen_kwargs", generation.error().message);

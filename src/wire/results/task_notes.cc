@@ -23,6 +23,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/subset_score.h"
+#include "wire/results/thinking_notes.h"
 
 namespace muster::wire {
 namespace {
@@ -150,6 +151,14 @@ std::string reported_line(const pb::JobResult& result) {
   if (names.empty()) return "";
   return "Reported scores" + (are_all ? "" : " (" + printable(names) + ")") +
          ": the submitter computed them from the pool's answers, so they are not ranked.";
+}
+
+std::string thinking_line(const pb::JobResult& result) {
+  for (const pb::TaskResult& task : result.tasks()) {
+    if (const std::string words = thinking_in_words(task); !words.empty())
+      return "The model " + words + ".";
+  }
+  return "";
 }
 
 // Empty unless a server was asked.
@@ -362,6 +371,7 @@ ResultNotes result_notes(const pb::JobResult& result, NoteLevel lowest, bool is_
   notes.add_partial_notes();
   for (ResultNote& note : subset_notes(result)) notes.add(std::move(note));
   for (const pb::TaskResult& task : counted_entries(result)) notes.add_counts(task);
+  notes.add({kSetting, "", thinking_line(result)});
   notes.add_task_notes();
   for (const pb::GroupResult& group : result.groups()) {
     if (has_partial_metrics(result, group))

@@ -22,6 +22,8 @@ constexpr uint32_t kMaxOpeningBytes = 64;
 // A model that does not think may still write the markers, with only white space between them.
 constexpr uint32_t kMaxEmptyThinkingBytes = 20;
 
+constexpr const char* kThinkingOn = "on";
+
 // The items for which a note suggests a marker.
 struct MarkerFinding {
   int64_t count = 0;
@@ -40,7 +42,7 @@ struct MarkerFinding {
 
 struct ThinkingFindings {
   int64_t unfinished = 0, unlocated = 0;
-  MarkerFinding choices, unmarked, wrong_marker, doubted_marker;
+  MarkerFinding choices, unmarked, opened, wrong_marker, doubted_marker;
 };
 
 // The marker of a text that seems to contain thinking, or else null.
@@ -82,6 +84,8 @@ ThinkingFindings find_thinking(const pb::JobRow& row, const TaskAnswers& answers
                            found);
     } else if (!is_streamed) {
       found.unmarked.add(likely_thinking_end(answers, i));
+      if (const eval::ThinkingFormat* format = eval::format_that_opens(answers.text(i).view()))
+        found.opened.add(format->end);
     }
   }
   return found;
@@ -163,7 +167,7 @@ pb::Note note_on_mode(const pb::JobRow& row, const eval::TaskData& task, const T
   const bool thinks = invited.is_open || invited.format != nullptr ||
                       (!is_served && applied_template_arg(row, task, "enable_thinking") == true) ||
                       2 * unfinished > std::ssize(answers.items) || do_texts_think(answers);
-  std::string mode = thinks ? "on" : is_served ? "off or hidden by the server" : "off";
+  std::string mode = thinks ? kThinkingOn : is_served ? "off or hidden by the server" : "off";
   const std::string effort =
       reasoning_effort_of(applied_template_arg(row, task, "reasoning_effort"), prompt);
   if (!effort.empty() && (thinks || is_served)) mode += ", at " + effort + " effort";
@@ -182,6 +186,16 @@ std::string thinking_mode(const pb::TaskResult& task) {
   return "";
 }
 
+bool has_thought(const pb::TaskResult& task) {
+  return thinking_mode(task).starts_with(kThinkingOn);
+}
+
+std::string thinking_in_words(const pb::TaskResult& task) {
+  if (eval::is_chat_task(task.task()) || !has_thought(task)) return "";
+  return "thinks for up to " + std::to_string(task.generation().max_tokens()) +
+         " tokens, and only its answer is scored";
+}
+
 void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,
                   pb::TaskResult& out) {
   const ThinkingFindings found = find_thinking(row, answers);
@@ -196,8 +210,15 @@ void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskA
                        answers.items.size())}) {
     add_notes({make_note(pb::Note::OTHER, note)}, out);
   }
-  if (eval::is_chat_task(task.task) && !answers.items.empty())
-    add_notes({note_on_mode(row, task, answers, found.unfinished)}, out);
+  if (answers.items.empty() || !answers.items.front().generates()) return;
+  const bool has_template = row.request().lm_eval().apply_chat_template();
+  if (has_template) out.set_unexpected_think_end(found.opened.marker);
+  const bool is_separated =
+      answers.items.front().facts->thinks || !row.request().think_end_token().empty();
+  const pb::Note mode = note_on_mode(row, task, answers, found.unfinished);
+  if (eval::is_chat_task(task.task) ||
+      (has_template && is_separated && mode.thinking_mode().starts_with(kThinkingOn)))
+    add_notes({mode}, out);
 }
 
 }  // namespace muster::wire

@@ -17,4 +17,11 @@ void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskA
 // Such as "off" or "on, at high effort". Empty unless it is a chat task that has recorded it.
 std::string thinking_mode(const pb::TaskResult& task);
 
+// Whether thinking_mode() says that the model thought.
+bool has_thought(const pb::TaskResult& task);
+
+// What follows the model's name if it thought on this task, and otherwise nothing. It is empty for
+// a chat task, whose protocol_lines() say that.
+std::string thinking_in_words(const pb::TaskResult& task);
+
 }  // namespace muster::wire

@@ -13,6 +13,7 @@ from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
 CHILD = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
+AS_TYPED = ("--apply_chat_template", "false")
 SAMPLING = ("--gen_kwargs", "do_sample=True,temperature=0.6,max_gen_toks=3")
 
 
@@ -142,21 +143,22 @@ class ChatRuns(PoolTest):
         self.begin()
         for end, marker in (("[THINK]", "[/THINK]"), ("<|start|>assistant", "<|channel|>final<|message|>")):
             Path(self.path("sums.jsonl")).write_text(json.dumps({"context": f"1+1={end}", "target": "2"}))
-            self.assertIn(f"='{marker}'", self.done("--tasks", self.path("sums.jsonl"), *SAMPLING)["table"])
+            self.assertIn(f"='{marker}'", self.done("--tasks", self.path("sums.jsonl"), *SAMPLING, *AS_TYPED)["table"])
 
     def test_the_table_counts_unfinished_thinking_and_names_an_unused_template(self):
-        self.begin()
+        self.begin(MUSTER_DATA_DIR=DATASETS)
         Path(self.path("sums.csv")).write_text("context,target\n1+1=<think>,2\n")
-        job = ("--tasks", self.path("sums.csv"), *SAMPLING, "--model_args", "think_end_token=</think>")
+        job = ("--tasks", self.path("sums.csv"), *SAMPLING, *AS_TYPED, "--model_args", "think_end_token=</think>")
         table = self.done(*job)["table"]
         self.assertRegex(table, "1 of 1 .*never finished thinking")
         self.assertNotIn("chat template", table)
         Path(self.model, "chat_template.jinja").write_text("{{ messages }}")
-        self.assertIn("add --apply_chat_template", self.done(*job, "--force")["table"])
-        sweep = self.attempt("--llm_name", shutil.copytree(self.model, self.path("copy")), *job)
+        self.assertIn("sent without the model's chat template", self.done(*job, "--force")["table"])
+        benchmark = ("--tasks", "gsm8k", "--limit", "1", "--num_fewshot", "0", *SAMPLING)
+        sweep = self.attempt("--llm_name", shutil.copytree(self.model, self.path("copy")), *benchmark)
         self.assertRegex(sweep.stdout, "\nwarning: the model has a chat template.*add --apply_chat_template")
         self.assertEqual(sweep.stdout.count("add --apply_chat_template"), 1)
-        self.assertNotIn("add --apply", self.done(*job, "--apply_chat_template", env=CHILD)["table"])
+        self.assertNotIn("without the model's", self.done(*job[:2], *SAMPLING, env=CHILD)["table"])
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ from tests.support.stand_in_cards import Card, StandInCards
 from tests.support.stand_in_driver import make_driver
 from tests.support.test_cases import PoolTest
 
-JOB = ("--llm_name", NEOX, "--gen_kwargs", "max_gen_toks=32768")
+JOB = ("--llm_name", NEOX, "--gen_kwargs", "max_gen_toks=32768", "--apply_chat_template", "false")
 
 
 class Room(PoolTest):

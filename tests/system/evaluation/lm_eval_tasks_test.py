@@ -194,7 +194,8 @@ class BuiltInTasks(PoolTest):
             file.write("context,target\n1+1=,2\n")
         request = {"kind": "generate_until", "context": "1+1=", "max_tokens": 1}
         item = json.dumps({"task": "sums", "doc_id": 0, "requests": [request]})
-        commands = (["run", "--tasks", "piqa,gsm8k"], ["run", "--tasks", self.path("sums.csv")], ["ask"])
+        on_file = ["run", "--tasks", self.path("sums.csv"), "--apply_chat_template", "false"]
+        commands = (["run", "--tasks", "piqa,gsm8k"], on_file, ["ask"])
         model = ("--model_args", "pretrained=lab/tiny,truncation=True")
         for command in commands:
             done = self.muster(*command, *model, typed=item)

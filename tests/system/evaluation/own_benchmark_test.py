@@ -82,7 +82,7 @@ class OwnBenchmark(PoolTest):
         )
         texts = self.write_csv("texts.tsv", [["id", "Text"], *enumerate(TEXTS)], "utf-16", "\t")
 
-        flags = ("--redundancy", "1", "--gen_kwargs", "max_gen_toks=3")
+        flags = ("--redundancy", "1", "--gen_kwargs", "max_gen_toks=3", "--apply_chat_template", "false")
         results = self.run_job(
             "--tasks",
             f"{parquet},{sequences},{texts}",

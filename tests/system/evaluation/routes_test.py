@@ -34,6 +34,7 @@ from tests.system.evaluation.routes.record import differences, masked, without_d
 PARTS = Path(__file__).with_name("routes")
 MODEL = "lab/chat"
 SAMPLING = "do_sample=True,temperature=0.6,top_p=0.9,max_gen_toks=32"
+AS_TYPED = ("--apply_chat_template", "false")
 REPEATS = ("--repeats", "4", "--gen_kwargs", SAMPLING)
 THINKING = ("--model_args", "think_end_token=</think>")
 CHAT = ("--apply_chat_template", "--system_instruction", "Be brief.")
@@ -220,13 +221,13 @@ class Routes(ChatPoolTest, PagesTest):
         self.check("built_in", "gsm8k", "lambada_openai", "mmlu")
 
     def test_file(self) -> None:
-        self.see_run("plain", "choice.jsonl,match.jsonl,prose.jsonl")
-        self.see_run("repeats", "match.jsonl", *REPEATS, *THINKING)
+        self.see_run("plain", "choice.jsonl,match.jsonl,prose.jsonl", *AS_TYPED)
+        self.see_run("repeats", "match.jsonl", *AS_TYPED, *REPEATS, *THINKING)
         self.check("file", "match")
 
     def test_file_with_template(self) -> None:
         self.see_run("chat", "choice.jsonl,match.jsonl,talk.jsonl", *CHAT, *REPEATS, *THINKING)
-        self.see_run("instruction", "match.jsonl", "--system_instruction", "Be brief.")
+        self.see_run("instruction", "match.jsonl", *AS_TYPED, "--system_instruction", "Be brief.")
         self.check("file_with_template", "match")
 
     def test_lm_eval_on_coordinator(self) -> None:

@@ -104,7 +104,8 @@ class TableWriters(unittest.TestCase):
             # Each row is the other's example, which shows its answer.
             expected = [[f"{b['question']} {b['answer']}\n\n{a['question']}"] for a, b in (rows, rows[::-1])]
             with self.subTest(seed=seed):
-                self.assert_read_back(rows, ["context"], expected, "--num_fewshot", "1", "--target_format", "text")
+                flags = ("--num_fewshot", "1", "--target_format", "text", "--apply_chat_template", "false")
+                self.assert_read_back(rows, ["context"], expected, *flags)
 
     def test_choices(self):
         for seed in SEEDS:

@@ -23,7 +23,7 @@ class Variants(ChatPoolTest):
         Path(self.path("replies.json")).write_text(json.dumps(REPLIES))
         Path(self.path("capitals.csv")).write_text(CAPITALS)
         self.start_stand_in_pool("scripted_engine")
-        self.job = ("run", "--llm_name", "lab/chat", "--tasks", self.path("capitals.csv"))
+        self.job = ("run", "lab/chat", "--apply_chat_template=false", "--tasks", self.path("capitals.csv"))
 
     def ranking(self, *words):
         summary = json.loads(self.succeed(*words, "--json").stdout.splitlines()[-1])

@@ -195,7 +195,8 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
   for (uint32_t i = chunk.begin; i < chunk.end; ++i) {
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;
-    if (chunk.is_whole() || is_new) result = item_result(items.outcome(i), task.scoring, wanted_);
+    if (chunk.is_whole() || is_new)
+      result = item_result(items.outcome(i), task.scoring, wanted_, has_files_);
     if (const auto scores = scores_.find(task.task); scores != scores_.end()) {
       merge_scores(scores->second.items(static_cast<int>(chunk.first + i - chunk.begin)), result);
     }

@@ -40,8 +40,9 @@ class ItemChunks {
   static constexpr size_t kMostBytes = 900u << 10;  // Of a chunk, at the worst.
   static constexpr Duration kBegunEvery = seconds(4);
 
-  // `wanted`: agreeing votes an item wants.
-  ItemChunks(pb::JobKey key, size_t wanted) : key_(std::move(key)), wanted_(wanted) {}
+  // `wanted`: agreeing votes an item wants. `has_files`: the tasks are a user's files.
+  ItemChunks(pb::JobKey key, size_t wanted, bool has_files = false)
+      : key_(std::move(key)), wanted_(wanted), has_files_(has_files) {}
 
   // Once, when the items are frozen.
   void cut(const Items& items);
@@ -101,6 +102,7 @@ class ItemChunks {
 
   pb::JobKey key_;
   size_t wanted_;
+  bool has_files_;
   std::vector<Chunk> chunks_;      // In item order.
   std::vector<uint64_t> changed_;  // By item: in which revision of its chunk; 0: it is open.
   std::map<std::pair<std::string, uint32_t>, size_t> by_name_;  // By task and chunk number.

@@ -6,6 +6,7 @@
 #include "eval/tasks/evaluate.h"
 #include "roles/coordinator/state/first_votes.h"
 #include "roles/coordinator/state/judging.h"
+#include "wire/model/text_cuts.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
 #include "wire/segments.h"
@@ -128,11 +129,32 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
   return order[0].value - order[1].value <= std::max(order[0].allowed, order[1].allowed);
 }
 
-pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted) {
-  if (item.has_failed) {
+std::optional<std::string> failure_of(const Item& item, bool is_file) {
+  if (item.has_failed) return item.last_failure;
+  const auto reports_cut = [](const Vote& vote) {
+    return !vote.responses.empty() && vote.responses.front().cut_to() > 0 &&
+           !wire::is_cut_by_cache(vote.responses.front());
+  };
+  const auto omits_cut = [&](const Vote& vote) {
+    return !reports_cut(vote) && judgement_of(item, vote).agrees;
+  };
+  if (!is_file || !item.is_settled() || !reports_cut(item.value) ||
+      std::ranges::any_of(item.votes.all(), omits_cut))
+    return std::nullopt;
+  const std::string context = " the model's context of " +
+                              std::to_string(item.value.responses.front().cut_to()) +
+                              " tokens; shorten it, use fewer examples (--num_fewshot)";
+  if (!item.generates()) return "the prompt exceeds" + context + ", or name another model";
+  return "the prompt and " + std::to_string(item.facts->max_tokens) +
+         " tokens for the answer exceed" + context + ", or lower --gen_kwargs max_gen_toks=N";
+}
+
+pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted,
+                           bool is_file) {
+  if (const auto failure = failure_of(item, is_file)) {
     pb::ItemResult failed;
     failed.set_marks(mark::kFailed);
-    failed.set_failure(item.last_failure);
+    failed.set_failure(*failure);
     failed.set_is_impossible(item.is_impossible);
     return failed;
   }

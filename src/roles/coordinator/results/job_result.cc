@@ -15,6 +15,7 @@
 #include "wire/results/finished_task.h"
 #include "wire/results/merge_scores.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 #include "wire/segments.h"
 
 namespace muster::roles::coordinator {
@@ -107,6 +108,13 @@ pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
   if (!has_prompts || !row.model().has_chat_template() ||
       row.request().lm_eval().apply_chat_template())
     return {};
+  // A file gets the template by default, so here its user or its layout has decided against it.
+  if (wire::has_files(row.request())) {
+    pb::Note note = wire::make_note(pb::Note::CHAT_TEMPLATE,
+                                    "the prompts were sent without the model's chat template");
+    note.set_level(pb::Note::SETTING);
+    return note;
+  }
   return wire::make_note(pb::Note::CHAT_TEMPLATE,
                          "the model has a chat template, which this run does not use; for an "
                          "instruct model, add --apply_chat_template, or --apply_chat_template auto "
@@ -125,7 +133,7 @@ std::string note_on_split_markers(const pb::ModelPin& model, const FrozenTask& t
          "(convert the model again)";
 }
 
-wire::TaskAnswers view_of_items(std::span<const Item> items) {
+wire::TaskAnswers view_of_items(std::span<const Item> items, bool is_file) {
   wire::TaskAnswers view{
       .items = {},
       .asked = [items](size_t i) { return items[i].for_scoring().requests.front().generation; },
@@ -134,6 +142,10 @@ wire::TaskAnswers view_of_items(std::span<const Item> items) {
   view.items.reserve(items.size());
   for (const Item& item : items) {
     const Responses& responses = item.value.responses;
+    if (failure_of(item, is_file)) {
+      view.items.push_back({.facts = item.facts});
+      continue;
+    }
     view.items.push_back({.facts = item.facts,
                           .response = responses.empty() ? nullptr : &responses.front(),
                           .is_ended_by_limit = is_ended_by_limit(item),
@@ -209,12 +221,6 @@ std::string note_on_unanswered(const Items& items) {
          " requests have no answer, because they failed or the job was closed first";
 }
 
-std::string first_failure(const Items& items, size_t task) {
-  const auto own = items.of_task(task);
-  const auto failed = std::ranges::find_if(own, &Item::has_failed);
-  return failed == own.end() ? "" : items.frozen().name_of(*failed) + ": " + failed->last_failure;
-}
-
 }  // namespace
 
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
@@ -223,9 +229,12 @@ Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks>
   std::vector<std::string> causes(tasks->size());
   for (size_t i = 0; i < (selected.empty() ? tasks->size() : selected.size()); ++i) {
     const size_t task = selected.empty() ? i : selected[i];
-    for (const Item& item : items.of_task(task))
-      (*responses)[task].push_back(items.answer_of(item));
-    causes[task] = first_failure(items, task);
+    for (const Item& item : items.of_task(task)) {
+      const auto failure = failure_of(item, wire::has_files(row.request()));
+      (*responses)[task].push_back(failure ? Responses() : items.answer_of(item));
+      if (failure && causes[task].empty())
+        causes[task] = items.frozen().name_of(item) + ": " + *failure;
+    }
   }
   const auto& groups = row.request().groups();
   return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()},
@@ -249,7 +258,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   added.set_uploaded(wire::route_of(row).is_upload());
   add_votes(own, row.request(), added);
   add_classes(own, items.rules(), added);
-  wire::finish_task(row, task, view_of_items(own), added);
+  wire::finish_task(row, task, view_of_items(own, wire::has_files(row.request())), added);
   add_contests(items, own, added);
   add_note(note_on_split_markers(row.model(), task), added);
   add_note(note_on_unanswered(items), added);
