@@ -152,11 +152,12 @@ Json score_settings(const pb::JobRow& run, const pb::TaskResult& task) {
   }
   if (!task.uploaded()) settings.erase(kPromptSetting);
   if (eval::is_chat_task(task.task())) {
-    // The metric's name has the number of samples. A served run records the marker that it found.
+    // The metric's name has the number of samples.
     settings.erase("repeats");
     settings.erase("single_sample");
-    if (wire::route_of(run).sends_messages()) settings.erase("think_end_token");
   }
+  // A served run records the marker that it found.
+  if (wire::route_of(run).sends_messages()) settings.erase("think_end_token");
   // The corrections changed only the scores of lm-eval's tasks, chat templates and thinking.
   const bool may_differ =
       wire::route_of(request).uses_lm_eval || !request.think_end_token().empty();

@@ -63,9 +63,20 @@ bool TaskColumnReader::wants(const pb::TaskResult& task) const {
   return !names_.empty() || part_kinds_of(task, lead_).any();
 }
 
-bool TaskColumnReader::can_do_without(const Error& error) const {
-  return names_.empty() && (error.code == Code::kPermission || error.code == Code::kNotFound ||
-                            error.code == Code::kUnsupported);
+Status TaskColumnReader::do_without(const pb::TaskResult& task, const Error& error) {
+  const bool is_lasting = error.code == Code::kPermission || error.code == Code::kNotFound ||
+                          error.code == Code::kUnsupported;
+  if (!names_.empty() || !is_lasting) return fail(error);
+  const PartKinds kinds = part_kinds_of(task, lead_);
+  TaskColumn missing{.task = task.task(), .metric = "", .cells = {}, .scores = {}};
+  missing.obstacle = error.message;
+  for (const Part part :
+       {kinds.of_targets(), kinds.has_named_scores ? Part::kNamedScore : Part::kNone}) {
+    missing.part = part;
+    missing.cells.name = part_name(part);
+    if (part != Part::kNone) found_.push_back(missing);
+  }
+  return {};
 }
 
 Status TaskColumnReader::add(AnswerSource source) {
@@ -148,6 +159,7 @@ void join_parts(TaskColumns parts, TaskColumns& columns) {
 Json task_columns_json(std::span<const TaskColumn> columns) {
   Json json;
   for (const TaskColumn& column : columns) {
+    if (!column.obstacle.empty()) continue;
     Json& entry = json[column.task][column.cells.name] = {{"metric", column.metric}};
     for (const ValueScore& score : scores_by_value(column.cells, column.scores)) {
       entry["values"].push_back(value_score_json(score));

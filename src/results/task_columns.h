@@ -47,6 +47,7 @@ struct TaskColumn {
   Part part = Part::kNone;
   std::map<std::string, PartRemark> remarks{};  // By group. Some may have none.
   std::vector<Confusion> confusions{};          // Only for labels that rules have read.
+  std::string obstacle{};  // Why the task's parts could not be read. There are no groups then.
 };
 using TaskColumns = std::vector<TaskColumn>;
 
@@ -57,8 +58,9 @@ class TaskColumnReader {
 
   // Whether the task may have a group, so that add() needs it.
   [[nodiscard]] bool wants(const pb::TaskResult& task) const;
-  // Whether this error of opening or adding a task only leaves out its parts. Few may read those.
-  [[nodiscard]] bool can_do_without(const Error& error) const;
+  // Takes the error of opening or adding a task. If its texts are deleted or restricted, and no
+  // column was named, the task gets a column with that obstacle. Otherwise it returns the error.
+  Status do_without(const pb::TaskResult& task, const Error& error);
 
   // Reads all items of the task, and its answers if it has parts or one of the columns.
   // kUnsupported: a column has too many values. Other errors are those of the cursor.

@@ -67,11 +67,12 @@ class Answers(ChatPoolTest):
         self.hub.others["lab/better"] = self.hub.others["lab/chat"]
         other = self.done("--tasks", "gsm8k", "-f", "0", model="lab/better")["results"]["muster"]["job"]
         models = self.json_lines("results", about["job"], other)[-1]["models"]
-        self.assertEqual([model["scores"]["gsm8k"]["value"] for model in models], [0, 0.2])
+        self.assertEqual([model["scores"]["gsm8k"]["value"] for model in models], [0.4, 0.8])
+        self.assertEqual([model["lm_eval"]["gsm8k exact_match"]["value"] for model in models], [0, 0.2])
         self.assertEqual([model["muster_acc"]["gsm8k muster_acc"]["value"] for model in models], [0.4, 0.8])
-        self.assertRegex(self.out("results", about["job"], other), r"\| *gsm8k *\| *gsm8k muster_acc *\|")
+        self.assertRegex(self.out("results", about["job"], other), r"\| *gsm8k *\| *gsm8k exact_match *\|")
         (compared,) = self.json_lines("compare", about["job"], other)
-        self.assertEqual([compared[key][0]["counts"]["only_b"] for key in ("tasks", "muster_acc")], [1, 2])
+        self.assertEqual([compared[key][0]["counts"]["only_b"] for key in ("tasks", "muster_acc")], [2, 2])
         (compared,) = self.json_lines("compare", about["job"], other, "--metric", "muster_acc")
         self.assertEqual(compared["tasks"][0]["metric"], "muster_acc,number")
 

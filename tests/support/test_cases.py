@@ -5,14 +5,14 @@ import subprocess
 import unittest
 import urllib.error
 import urllib.request
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from subprocess import CompletedProcess
 from typing import Any
 
 from .fake_hub import FakeHub
 from .postgres import Postgres
-from .processes import Pool, free_port
+from .processes import Pool, Process, free_port
 from .programs import NEOX, SMOL, STAND_IN_FLAGS
 from .waiting import eventually
 
@@ -49,6 +49,18 @@ class PoolTest(unittest.TestCase, Pool):
     def json_lines(self, *words: str) -> list[Any]:
         """What the command prints with --json."""
         return [json.loads(line) for line in self.out(*words, "--json").splitlines()]
+
+    def viewer(self) -> Callable[[str], Any]:
+        """Starts `muster view`. The result reads a path of its API."""
+        view = Process([self.program, "view"], env={**self.environment, "SSH_CONNECTION": "", "BROWSER": "true"})
+        self.daemons.append(view)
+        view.wait_until(lambda: view.printed, "no link was printed")
+
+        def get(path: str) -> Any:
+            with urllib.request.urlopen(f"{view.printed[0]}api/v1/{path}") as reply:
+                return json.load(reply)
+
+        return get
 
     def small_disk(self, size: str = "8m") -> str:
         """Mounts a file system of that size. The test is skipped where it cannot."""

@@ -173,7 +173,7 @@ def compare(
     where = flags(location) if location or not places else places[0]
     shown = [one for result in results for one in result._gradings.values()]
     grading = grading or min(shown, key=lambda one: one == "default", default=None)
-    options = {"task": task, "metric": metric, "verdict": None if metric else "muster", "grading": grading}
+    options = {"task": task, "metric": metric, "grading": grading}
     # A variable that is None must not select another comparison, so only an omitted `b` does.
     runs = [_run_argument(run, where) for run in (a, b) if run is not ...]
     arguments = [*runs, *where, *flags(options | {"max_drop": max_drop, "group_by": group_by})]

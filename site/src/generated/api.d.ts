@@ -3844,6 +3844,11 @@ export interface components {
              * @description The number of items of run b whose question run a lacks.
              */
             left_out_b?: number;
+            /**
+             * Format: int64
+             * @description The number of questions that are left out because their target has changed, if any.
+             */
+            changed_targets?: number;
             /** @description Sentences on how to read the task's result. Those that need the texts are only for their readers. */
             notes?: string[];
             /** @description The bits per byte of the right choices. Only for a caller who may read the texts of both runs. */
@@ -3877,9 +3882,9 @@ export interface components {
                 averaged: components["schemas"]["TaskName"][];
                 /** @description Those with another scale, or without an interval. */
                 not_averaged: components["schemas"]["TaskName"][];
-                /** @description Those on which b is worse at 5% after Holm's correction. The verdict follows `trend` instead. */
+                /** @description Those whose `trend` is worse. */
                 worse: components["schemas"]["TaskName"][];
-                /** @description Those on which b is better, by the same test. */
+                /** @description Those whose `trend` is better. */
                 better: components["schemas"]["TaskName"][];
             };
         };
@@ -5814,7 +5819,7 @@ export interface components {
         metric: string;
         /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
         filter: string;
-        /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
+        /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc, and a comparison follows `verdict`. Scores of different scorers are never ranked together or compared. */
         by: "main" | "muster";
         /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
@@ -5830,7 +5835,7 @@ export interface components {
         id: string;
         /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
         settings: string;
-        /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+        /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
         verdict: string;
     };
     requestBodies: never;
@@ -6332,7 +6337,7 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -6458,7 +6463,7 @@ export interface operations {
     getJob: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -6630,7 +6635,7 @@ export interface operations {
     getRun: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -7004,7 +7009,7 @@ export interface operations {
             query: {
                 /** @description The task's name. */
                 task: components["schemas"]["TaskName"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -7065,7 +7070,7 @@ export interface operations {
                 limit?: number;
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -7136,7 +7141,7 @@ export interface operations {
             query?: {
                 /** @description If true, return the full prompt, whatever its length. */
                 whole?: boolean;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
                 /** @description As in the list of items. It selects the `neighbours`. */
                 only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "misses" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile" | "not_graded";
@@ -7354,7 +7359,7 @@ export interface operations {
             query?: {
                 /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
                 partial?: components["parameters"]["partial"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -7396,7 +7401,7 @@ export interface operations {
             query?: {
                 /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
                 partial?: components["parameters"]["partial"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -7480,7 +7485,7 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc, and a comparison follows `verdict`. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
@@ -7612,7 +7617,7 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc, and a comparison follows `verdict`. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
@@ -7661,7 +7666,7 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc, and a comparison follows `verdict`. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
@@ -7754,7 +7759,7 @@ export interface operations {
             query?: {
                 /** @description A commit, or a prefix of at least 7 digits. Defaults to the latest commit that has run a full benchmark, or else the latest commit. */
                 commit?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -7985,7 +7990,7 @@ export interface operations {
             query?: {
                 /** @description A job id. Only the series that this job belongs to are returned. */
                 job?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -8129,13 +8134,13 @@ export interface operations {
                 task?: components["schemas"]["TaskName"];
                 /** @description The items to list. `changed` is only_a and only_b together. Defaults to all. */
                 only?: "both_right" | "only_a" | "only_b" | "both_wrong" | "changed";
-                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc. Scores of different scorers are never ranked together or compared. */
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc, and a comparison follows `verdict`. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: {
@@ -10427,7 +10432,7 @@ export interface operations {
                 task: components["schemas"]["TaskName"];
                 /** @description The column's name, or a path such as metadata.topic. With [] at its end, a row counts under each of its tags. */
                 group_by: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10466,7 +10471,7 @@ export interface operations {
             query: {
                 /** @description The task's name. */
                 task: components["schemas"]["TaskName"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10505,7 +10510,7 @@ export interface operations {
             query?: {
                 /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10533,7 +10538,7 @@ export interface operations {
     getBoard: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10573,7 +10578,7 @@ export interface operations {
                 b?: string;
                 /** @description A column of the user's file, for those who may read the runs' texts. If no task has it, or it has too many values, `warnings` says so. */
                 group_by?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10609,7 +10614,7 @@ export interface operations {
                 task: components["schemas"]["TaskName"];
                 /** @description One of the runs. Defaults to the earliest, or to the largest model if a model is quantized. */
                 baseline?: string;
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10674,7 +10679,7 @@ export interface operations {
     getExperiment: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;
@@ -10707,7 +10712,7 @@ export interface operations {
     getCheckpoints: {
         parameters: {
             query?: {
-                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, replies follow lm-eval's main metric and omit the fields that require it. */
+                /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
             };
             header?: never;

@@ -45,24 +45,16 @@ using results::TaskComparison;
 struct CompareOptions {
   ServerAddress server;
   std::string a, b, task, metric, grading, show, html;
-  std::optional<wire::Lead> verdict;
+  wire::Lead lead = wire::Lead::kScorer;
   std::optional<std::string> max_drop;
   results::DropLimits limits;  // Those of `max_drop`.
   std::vector<std::string> group_by;
   bool json = false;
 
-  // Programs that read plain --json expect lm-eval's metric and the job's own muster_acc.
-  [[nodiscard]] bool is_plain_json() const {
-    return json && !verdict && grading.empty() && show.empty() && !max_drop && html.empty() &&
-           group_by.empty();
-  }
-  [[nodiscard]] wire::Lead lead() const {
-    return verdict.value_or(is_plain_json() ? wire::Lead::kLmEval : wire::Lead::kScorer);
-  }
   [[nodiscard]] PairRequest pair_request() const {
     return {.metric = metric,
             .task = task,
-            .lead = lead(),
+            .lead = lead,
             .group_by = group_by,
             .limits = max_drop ? std::optional(limits) : std::nullopt,
             .is_for_people = shows_summary() || (!json && !html.empty())};
@@ -147,8 +139,7 @@ class ComparisonReport {
     std::fflush(stdout);
     if (!options_.html.empty() && !leading_.tasks.empty()) {
       MUSTER_TRY_STATUS(write_comparison_report(options_.html, models_, summary_, leading_.tasks,
-                                                options_.lead(),
-                                                gate_ ? reported_gate(*gate_) : ""));
+                                                options_.lead, gate_ ? reported_gate(*gate_) : ""));
     }
     return outcome();
   }
@@ -214,6 +205,10 @@ class ComparisonReport {
     if (std::ranges::any_of(leading_.tasks, is_compared) ||
         std::ranges::any_of(other_.tasks, is_compared))
       return {};
+    for (const TaskComparison& one : leading_.tasks) {
+      if (one.needs_new_baseline)
+        return fail(Code::kFailed, shows_summary() ? "" : one.task + ": " + one.obstacle);
+    }
     return fail(Code::kFailed, "nothing was compared; run both models on the same items");
   }
 
@@ -269,21 +264,7 @@ class ComparisonReport {
         printable(one.task), count, one.pair_count());
   }
 
-  void warn_of_other_metric() const {
-    if (!options_.is_plain_json() || !options_.metric.empty()) return;
-    for (const TaskComparison& one : leading_.tasks) {
-      const auto other = std::ranges::find(other_.tasks, one.task, &TaskComparison::task);
-      if (other == other_.tasks.end() || one.metric.empty()) continue;
-      print_run_note("warning: in this JSON, 'tasks' follows " + one.metric +
-                     ", and so does the verdict, but the leading score of " + one.task +
-                     " is muster_acc; pass --grading with the run's scorer or 'default', or "
-                     "--max_drop for a gate");
-      return;
-    }
-  }
-
   Status print_json() {
-    warn_of_other_metric();
     Json out{{"a", results::compared_side_json(a_)},
              {"b", results::compared_side_json(b_)},
              {"tasks", Json::array()}};
@@ -391,9 +372,8 @@ Status compare_many(const CompareOptions& options, ComparedModels& models) {
     return fail(Code::kInvalidArgument, "these flags compare two models, and the experiment has " +
                                             std::to_string(models.size()) + "; name two of them");
   }
-  MUSTER_TRY(const auto columns,
-             read_readable_columns(models[0], options.group_by, options.lead()));
-  const results::ExperimentSummary summary = summarize_readable(models, options.lead(), columns);
+  MUSTER_TRY(const auto columns, read_readable_columns(models[0], options.group_by, options.lead));
+  const results::ExperimentSummary summary = summarize_readable(models, options.lead, columns);
   if (options.json) {
     Json json = results::summary_json(models, summary);
     for (Json& model : json["models"]) model.erase("model");
@@ -413,23 +393,17 @@ Status compare(CompareOptions options) {
   }
   ComparedRunFinder finder(options.server);
   const auto find = [&] {
-    return finder.find(
-        {options.a,
-         options.b,
-         {.task = options.task,
-          .grading = options.is_plain_json() ? std::nullopt : std::optional(options.grading),
-          .is_gate = options.max_drop.has_value(),
-          .names_jobs = !shows_summary()}});
+    return finder.find({options.a,
+                        options.b,
+                        {.task = options.task,
+                         .grading = options.grading,
+                         .is_gate = options.max_drop.has_value(),
+                         .names_jobs = !shows_summary()}});
   };
   auto found = find();
   if (!found && options.grading == kLmEvalGrading) {
     options.grading.clear();
-    options.verdict = wire::Lead::kLmEval;
-    found = find();
-  }
-  // No program expects lm-eval's metric of more than two models.
-  if (found && found->models.size() > 2 && options.is_plain_json()) {
-    options.verdict = wire::Lead::kScorer;
+    options.lead = wire::Lead::kLmEval;
     found = find();
   }
   MUSTER_TRY_STATUS(found);
@@ -473,7 +447,7 @@ void add_compare_command(CLI::App& app, Commands& commands) {
                    "Compare by this metric instead of each task's leading one, such as acc, "
                    "muster_acc or exact_match,flexible-extract")
       ->check(line_of_text(2 * kMostNameBytes));
-  add_verdict_flag(*command, options->verdict)->excludes("--metric");
+  add_verdict_flag(*command, options->lead)->excludes("--metric");
   command
       ->add_option("--grading", options->grading,
                    "Compare by this grading of both runs: a scorer's name, default or lm_eval")

@@ -13,9 +13,8 @@ namespace muster::cli {
 // it.
 inline constexpr char kLmEvalGrading[] = "lm_eval";
 
-// `lead` is a wire::Lead or an optional one, and must outlive `command`.
-template <typename Lead>
-CLI::Option* add_verdict_flag(CLI::App& command, Lead& lead) {
+// `lead` must outlive `command`.
+inline CLI::Option* add_verdict_flag(CLI::App& command, wire::Lead& lead) {
   const auto store = [&lead](const std::string& name) {
     lead = name == "muster" ? wire::Lead::kScorer : wire::Lead::kLmEval;
   };

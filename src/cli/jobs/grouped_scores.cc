@@ -58,21 +58,21 @@ Result<results::TaskColumns> read_run_columns(client::PoolClient& pool,
     if (!wire::route_of(row).is_upload() ||
         (names.empty() && std::ranges::none_of(row.result().tasks(), is_wanted)))
       continue;
-    const auto add_tasks = [&](const client::EndedRun& run) -> Status {
-      for (const pb::TaskResult& result : run.tasks()) {
-        if (!is_wanted(result)) continue;
-        MUSTER_TRY(eval::TaskData task, client::read_run_task(pool, row, result));
-        const auto own = std::ranges::find(item_scores, task.task, &pb::ItemScores::task);
-        wire::ItemCursor answers =
-            run.answers(task.task, own == item_scores.end() ? nullptr : &*own);
-        MUSTER_TRY_STATUS(
-            reader.add({std::move(task), wire::with_item_metrics(result), std::move(answers)}));
-      }
-      return {};
+    const auto run = client::EndedRun::open(pool, row);
+    const auto add_task = [&](const pb::TaskResult& result) -> Status {
+      if (!run) return fail(run.error());
+      MUSTER_TRY(eval::TaskData task, client::read_run_task(pool, row, result));
+      const auto own = std::ranges::find(item_scores, task.task, &pb::ItemScores::task);
+      wire::ItemCursor answers =
+          run->answers(task.task, own == item_scores.end() ? nullptr : &*own);
+      return reader.add({std::move(task), wire::with_item_metrics(result), std::move(answers)});
     };
-    if (const Status added = client::EndedRun::open(pool, row).and_then(add_tasks);
-        !added && !reader.can_do_without(added.error()))
-      return fail(added.error());
+    const auto& stored = wire::scores_of(row).tasks();
+    for (const pb::TaskResult& result : run ? std::vector(run->tasks().begin(), run->tasks().end())
+                                            : std::vector(stored.begin(), stored.end())) {
+      if (const Status added = is_wanted(result) ? add_task(result) : Status(); !added)
+        MUSTER_TRY_STATUS(reader.do_without(result, added.error()));
+    }
   }
   for (const std::string& task : reader.unscored())
     pool.on_news(printable(task) + " has no score to group");

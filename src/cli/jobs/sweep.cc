@@ -72,7 +72,7 @@ const SweepJob* job_with_example(const std::vector<SweepJob>& jobs) {
   return found == jobs.end() ? nullptr : &*found;
 }
 
-results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
+results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs, wire::Lead lead) {
   std::vector<results::SummaryRow> rows;
   for (const SweepJob* deciding : deciding_jobs(jobs)) {
     const SweepJob& job = *deciding;
@@ -89,7 +89,7 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
                     .grouped = (deciding - job.part)->grouped(),
                     .variant = job.variant});
   }
-  return results::Summary(std::move(rows));
+  return results::Summary(std::move(rows), lead);
 }
 
 // A Summary has only the final scores of ended runs, as its files and JSON must. For the table, a
@@ -101,7 +101,7 @@ void show_provisional_scores(results::SummaryRow& row) {
   row.state += ", provisional";
 }
 
-std::string summary_text(std::vector<results::SummaryRow> rows) {
+std::string summary_text(std::vector<results::SummaryRow> rows, wire::Lead lead) {
   bool has_provisional = false;
   for (results::SummaryRow& row : rows) {
     if (has_provisional_scores(row.run)) {
@@ -109,7 +109,7 @@ std::string summary_text(std::vector<results::SummaryRow> rows) {
       has_provisional = true;
     }
   }
-  const results::Summary summary(std::move(rows));
+  const results::Summary summary(std::move(rows), lead);
   constexpr size_t kTextColumnsAtEnd = 2;  // Job and State.
   const auto cells = summary.table();
   std::vector<Table::Column> columns;
@@ -673,7 +673,7 @@ void Sweep::name_next_steps() {
 }
 
 Status Sweep::print_summary() {
-  const results::Summary summary = summary_of_jobs(jobs_);
+  const results::Summary summary = summary_of_jobs(jobs_, output_.lead);
   SweepReader reader(pool_, jobs_, output_);
   const auto ranking = read_sweep_ranking(reader);
   Json json = summary.json();
@@ -685,7 +685,7 @@ Status Sweep::print_summary() {
                                   std::ranges::none_of(job.row.result().tasks(), wire::is_ungraded);
                          });
   const auto rows = rows_with_variants(summary, ranking, reader);
-  const std::string scores = summary_text(rows);
+  const std::string scores = summary_text(rows, output_.lead);
   const std::string ranks = is_ranked ? ranking_text(*ranking) : "";
   // Write the files before the table, because stdout may be a closed pipe.
   Status written;
@@ -729,10 +729,6 @@ Status Sweep::print_summary() {
     std::fflush(stdout);
     name_next_steps();
   }
-  const bool is_for_programs = output_.json || !output_.output_path.empty();
-  if (const std::string warning = summary.metric_warning();
-      is_for_programs && output_.lead == wire::Lead::kScorer && !warning.empty())
-    view_.say("muster: warning: " + warning);
   if (written && ranking && !ranking->refusal.empty()) return fail(Code::kFailed, ranking->refusal);
   return written;
 }

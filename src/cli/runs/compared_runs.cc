@@ -23,13 +23,12 @@ constexpr std::string_view kLocalRunPrefix = "local:";
 
 // The readers share the run's answers, which stay in memory.
 Result<RunItems> readable_import(client::ImportedRun imported, const std::string& name,
-                                 const std::optional<std::string>& grading) {
+                                 const std::string& grading) {
   RunItems run{.row = std::move(imported.row), .tasks = {}};
   run.row.add_submitters()->set_name(name);
   wire::Gradings gradings;
   if (imported.grading) gradings.push_back(*imported.grading);
-  MUSTER_TRY(const pb::Grading* chosen,
-             wire::choose_grading(gradings, grading.value_or(wire::kDefaultGrading)));
+  MUSTER_TRY(const pb::Grading* chosen, wire::choose_grading(gradings, grading));
   if (chosen != nullptr) {
     wire::apply_grading(*chosen, run.row);
     run.scores = std::move(imported.grades);

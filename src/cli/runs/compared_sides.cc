@@ -110,8 +110,7 @@ Status prepare_side(const SideRequest& request, ComparedSide& side) {
     if (request.is_gate) return fail(Code::kFailed, side.loss);
     side.store->say("warning: " + side.loss);
   }
-  return side.store != nullptr && request.grading ? show_side_grading(*request.grading, side)
-                                                  : Status();
+  return side.store != nullptr ? show_side_grading(request.grading, side) : Status();
 }
 
 }  // namespace

@@ -29,10 +29,9 @@ struct ComparedSide {
 };
 
 struct SideRequest {
-  std::string task{};  // Of a model's runs, those that share this task are chosen. May be empty.
-  // The name for client::show_grading(). Absent: each job's own verdicts.
-  std::optional<std::string> grading{};
-  bool is_gate = false;     // It is then an error if a name lacks one of its jobs.
+  std::string task{};     // Of a model's runs, those that share this task are chosen. May be empty.
+  std::string grading{};  // The name for client::show_grading().
+  bool is_gate = false;   // It is then an error if a name lacks one of its jobs.
   bool names_jobs = false;  // A note says which job a model stands for.
 };
 

@@ -12,6 +12,7 @@
 
 #include "cli/runs/run_store.h"
 #include "eval/metric.h"
+#include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
@@ -23,7 +24,8 @@ struct DrawnAnswer {
   int question = 0;
   std::string topic, target, reply;
 
-  [[nodiscard]] bool is_right() const { return reply == target; }
+  [[nodiscard]] bool is_exact() const { return reply == target; }
+  [[nodiscard]] bool is_right() const { return reply.find(target) != std::string::npos; }
 };
 
 using DrawnTasks = std::map<std::string, std::vector<DrawnAnswer>>;
@@ -42,12 +44,21 @@ inline pb::TaskResult drawn_result(const std::string& name, const std::vector<Dr
   task.set_task_digest(task.documents_digest() + std::to_string(shots));
   pb::Metric& metric = *task.add_metrics();
   metric.set_name("exact_match");
-  metric.set_value(static_cast<double>(std::ranges::count_if(answers, &DrawnAnswer::is_right)) /
+  metric.set_value(static_cast<double>(std::ranges::count_if(answers, &DrawnAnswer::is_exact)) /
                    static_cast<double>(answers.size()));
   metric.mutable_traits()->set_is_main(true);
   metric.mutable_traits()->set_is_mean(true);
   metric.mutable_traits()->set_is_proportion(true);
   metric.mutable_traits()->set_value_index(0);
+  if (name == "sentences") return task;  // As in a run that no scorer has graded.
+  pb::Metric& own = *task.add_metrics() = task.metrics(0);
+  own.set_name("muster_acc,contains");
+  own.set_value(static_cast<double>(std::ranges::count_if(answers, &DrawnAnswer::is_right)) /
+                static_cast<double>(answers.size()));
+  own.mutable_traits()->set_is_main(false);
+  own.mutable_traits()->set_is_of_scorer(true);
+  own.mutable_traits()->set_rules_edition(wire::kRulesEdition);
+  own.mutable_traits()->set_value_index(1);
   return task;
 }
 
@@ -73,9 +84,12 @@ inline pb::ItemChunk drawn_chunk(const std::string& name, const std::vector<Draw
   chunk.set_task(name);
   for (const DrawnAnswer& answer : answers) {
     pb::ItemResult& item = *chunk.add_results();
-    item.set_marks(wire::item_mark::kSettled | (answer.is_right() ? wire::item_mark::kRight : 0));
+    item.set_marks(wire::item_mark::kSettled | (answer.is_exact() ? wire::item_mark::kRight : 0));
     item.add_responses()->set_text(answer.reply);
+    item.add_values(answer.is_exact() ? 1 : 0);
+    if (name == "sentences") continue;
     item.add_values(answer.is_right() ? 1 : 0);
+    item.mutable_grade()->set_miss(answer.is_right() ? pb::MISS_NONE : pb::MISS_WRONG_ANSWER);
   }
   return chunk;
 }

@@ -75,8 +75,7 @@ std::vector<std::string> scored_task_names(const std::vector<pb::JobRow>& rows) 
 class FurtherJobs {
  public:
   // The arguments must outlive the object.
-  FurtherJobs(ComparedSide& side, const std::optional<std::string>& grading)
-      : side_(side), grading_(grading) {}
+  FurtherJobs(ComparedSide& side, const std::string& grading) : side_(side), grading_(grading) {}
 
   // Those in the caller's experiments, and the selected one, the latest first.
   [[nodiscard]] Result<std::vector<pb::JobRow>> own_rows() const {
@@ -102,7 +101,7 @@ class FurtherJobs {
     if (!run && run.error().code == Code::kNotFound) return nullptr;
     MUSTER_TRY_STATUS(run);
     // A named grading covers only some jobs.
-    const Status graded = grading_ ? side_.store->show_grading(*grading_, run->row) : Status();
+    const Status graded = side_.store->show_grading(grading_, run->row);
     if (!graded && graded.error().code != Code::kNotFound) return fail(graded.error());
     return &opened_.emplace(row.job(), Opened{*std::move(run)}).first->second.run;
   }
@@ -141,7 +140,7 @@ class FurtherJobs {
   };
 
   ComparedSide& side_;
-  const std::optional<std::string>& grading_;
+  const std::string& grading_;
   std::map<std::string, Opened> opened_;  // By job.
   TaskNames taken_;
 };
@@ -189,8 +188,8 @@ Result<std::optional<Omission>> take_further_task(const std::vector<RunPair>& pa
   return omission;
 }
 
-Status take_further_tasks(const std::optional<std::string>& grading, ComparedSide& a,
-                          ComparedSide& b, results::UncheckedTasks& unchecked) {
+Status take_further_tasks(const std::string& grading, ComparedSide& a, ComparedSide& b,
+                          results::UncheckedTasks& unchecked) {
   FurtherJobs in_a(a, grading), in_b(b, grading);
   MUSTER_TRY(const auto rows_a, in_a.own_rows());
   MUSTER_TRY(const auto rows_b, in_b.own_rows());
@@ -232,8 +231,8 @@ results::UncheckedTasks drop_unshared_tasks(ComparedSide& a, ComparedSide& b) {
   return dropped;
 }
 
-Status add_further_tasks(const std::optional<std::string>& grading, ComparedSide& a,
-                         ComparedSide& b, results::UncheckedTasks& unchecked) {
+Status add_further_tasks(const std::string& grading, ComparedSide& a, ComparedSide& b,
+                         results::UncheckedTasks& unchecked) {
   if (a.is_model && b.is_model) MUSTER_TRY_STATUS(take_further_tasks(grading, a, b, unchecked));
   const TaskNames covered = asked_tasks(a.parts);
   const std::vector<std::string> of_b = scored_task_names(b.candidates);

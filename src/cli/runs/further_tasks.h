@@ -17,7 +17,7 @@ results::UncheckedTasks drop_unshared_tasks(ComparedSide& a, ComparedSide& b);
 // If both sides are models, it adds each task in the caller's experiments that both have answered
 // on the same questions, and that `a` lacks so far. It records in `unchecked` what stays left out.
 // `grading` is as in SideRequest. Errors are those of the stores.
-Status add_further_tasks(const std::optional<std::string>& grading, ComparedSide& a,
-                         ComparedSide& b, results::UncheckedTasks& unchecked);
+Status add_further_tasks(const std::string& grading, ComparedSide& a, ComparedSide& b,
+                         results::UncheckedTasks& unchecked);
 
 }  // namespace muster::cli

@@ -12,7 +12,9 @@
 #include "cli/runs/drawn_runs_for_test.h"
 #include "cli/runs/found_runs.h"
 #include "cli/runs/judged_pair.h"
+#include "results/comparison/comparison_json.h"
 #include "results/comparison/comparison_words.h"
+#include "results/comparison/overall_difference.h"
 #include "results/summary/summary_words.h"
 
 namespace muster::cli {
@@ -84,6 +86,8 @@ class World {
     constexpr int kSkills[] = {-1, 0, 0, 20, 50, 60, 60, 70, 70, 90, 90, 100};
     const std::string key = fmt::format("{} {} {} {}", model, versions[model], task, shots);
     const int skill = skills_.try_emplace(key, kSkills[below(std::size(kSkills))]).first->second;
+    // exact_match counts all answers of such a model as wrong.
+    const bool is_wordy = task != "sentences" && std::hash<std::string>()(key) % 2 == 0;
     Answers answers;
     for (int question = 0; question < 24; ++question) {
       if (subset > 0 && std::cmp_equal(question % 3, subset)) continue;
@@ -92,7 +96,7 @@ class World {
           std::cmp_less(std::hash<std::string>()(key + std::to_string(question)) % 100, skill);
       answers.push_back({question, question % 4 == 0 ? "fraud" : "other", target,
                          skill < 0  ? " \n"
-                         : is_right ? target
+                         : is_right ? (is_wordy ? "It is " + target + "." : target)
                                     : "Rome"});
     }
     return answers;
@@ -216,8 +220,40 @@ void check_verdict(FoundModels& found, const JudgedPair& judged, const DrawnTask
   }
 }
 
+// `muster compare --json`, and so Python, against the summary that a terminal shows.
+void check_json(FoundModels found, const DrawnTasks& base, const DrawnTasks& changed) {
+  const auto shown = judge_pair(found, {.is_for_people = true}), read = judge_pair(found, {});
+  ASSERT_TRUE(shown && read);
+  EXPECT_EQ(results::verdict_text(read->summary), results::verdict_text(shown->summary));
+  Json worse = Json::array();
+  for (const results::TaskComparison& one : read->tests.tasks) {
+    if (!one.result || one.a_wrote_nothing) continue;
+    const Json json = results::comparison_json(one);
+    const auto row =
+        std::ranges::find(shown->summary.tasks, one.task, &results::SummaryScore::task);
+    ASSERT_TRUE(row != shown->summary.tasks.end() && row->cells[1].change);
+    const Trend trend = row->cells[1].change->trend;
+    EXPECT_EQ(json["trend"] == "worse", trend == Trend::kWorse);
+    EXPECT_EQ(json["trend"] == "better", trend == Trend::kBetter);
+    if (trend == Trend::kWorse) worse.push_back(one.task);
+    if (one.task == "sentences" || one.left_out_a() + one.left_out_b() > 0) continue;
+    for (const auto& [key, side] : {std::pair("score_a", &base), std::pair("score_b", &changed)}) {
+      const Answers& answers = side->at(one.task);
+      const auto right = std::ranges::count_if(answers, &DrawnAnswer::is_right);
+      EXPECT_NEAR(json[key].get<double>() * static_cast<double>(answers.size()),
+                  static_cast<double>(right), 1e-9);
+      outcomes["unlike exact_match"] +=
+          right > std::ranges::count_if(answers, &DrawnAnswer::is_exact) ? 1 : 0;
+    }
+  }
+  if (const auto overall = results::overall_difference(found.models[0].parts, read->tests.tasks)) {
+    EXPECT_EQ(overall->json("")["worse"], worse);
+  }
+}
+
 results::Gate check_pair(World& world, FoundModels found, const DrawnTasks& base,
                          const DrawnTasks& changed) {
+  check_json(found, base, changed);
   const double limit = std::array{0.0, 0.02, 0.125, 0.5, 0.9}[world.below(5)];
   PairRequest request{.limits = results::DropLimits{limit}, .is_for_people = world.below(2) == 0};
   const std::string grouped = world.below(3) == 0 ? base.begin()->first : "";
@@ -340,7 +376,7 @@ TEST(GateProperty, DrawnExperimentsGetTheOutcomeOfTheirAnswers) {
   }
   if (count < 100 || HasFailure()) return;
   for (const char* outcome : {"passed", "failed", "clearly worse", "silent baseline", "imported",
-                              "left out", "several jobs"}) {
+                              "left out", "several jobs", "unlike exact_match"}) {
     RecordProperty(outcome, outcomes[outcome]);
     EXPECT_GT(outcomes[outcome], count / 20) << outcome;
   }

@@ -54,6 +54,7 @@ Json comparison_json(const TaskComparison& one) {
   json["left_out_a"] = one.left_out_a();
   json["left_out_b"] = one.left_out_b();
   json["targets_differ"] = one.targets_differ;
+  if (one.changed_targets > 0) json["changed_targets"] = one.changed_targets;
   if (one.task_of_b != one.task) json["task_b"] = one.task_of_b;
   if (one.score_a && one.score_b)
     json.update({{"score_a", *one.score_a}, {"score_b", *one.score_b}});

@@ -101,6 +101,11 @@ std::string p_in_words(double p) {
   return p < 0.001 ? "p < 0.001" : text;
 }
 
+std::string changed_targets_in_words(const TaskComparison& comparison) {
+  if (comparison.changed_targets == 1) return "1 question whose target has changed";
+  return in_thousands(comparison.changed_targets) + " questions whose targets have changed";
+}
+
 std::string sentence_of(const TaskComparison& comparison, const SideNames& names) {
   const auto counted = [&](int64_t count) {
     return in_thousands(count) + (comparison.has_samples ? " document" : " item") +

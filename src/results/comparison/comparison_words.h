@@ -26,4 +26,7 @@ std::string sentence_of(const TaskComparison& comparison, const SideNames& names
 // The sentences below that one: the bits per byte of the right answers, and then `notes`.
 std::vector<std::string> notes_of(const TaskComparison& comparison);
 
+// "6 questions whose targets have changed".
+std::string changed_targets_in_words(const TaskComparison& comparison);
+
 }  // namespace muster::results

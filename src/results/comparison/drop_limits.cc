@@ -84,6 +84,7 @@ Result<std::vector<LimitedValue>> values_named(const std::string& name, size_t c
   std::vector<std::string> known;
   for (const TaskColumn& column : columns) {
     if (task != column.task && !limit_names_task(task, column.task)) continue;
+    if (!column.obstacle.empty()) matching.push_back({&column, typed, limit, name});
     for (const std::string& value : column.cells.groups) {
       known.push_back(value_label(value));
       if (typed == value_label(value) || typed == value) {

@@ -129,6 +129,10 @@ void check_accuracy_too(const TaskComparison& one, const GateRule& rule, TaskGat
 void check_task_gate(const TaskComparison& one, const pb::Metric* leading, const GateRule& rule,
                      TaskGate& gate) {
   gate.metric = one.metric;
+  if (one.needs_new_baseline) {
+    gate.failures.push_back(one.obstacle);
+    return;
+  }
   if (one.common == 0) {
     gate.failures.push_back(one.obstacle.empty()
                                 ? "the runs have no question in common"
@@ -139,7 +143,6 @@ void check_task_gate(const TaskComparison& one, const pb::Metric* leading, const
     gate.failures.push_back("the new run lacks " + std::to_string(one.left_out_a()) +
                             " of the baseline's " + std::to_string(one.items_a) + " questions");
   }
-  if (one.targets_differ) gate.failures.emplace_back("the target of a question has changed");
   // lm-eval's exact_match is often 0 in both runs, and would pass any model.
   if (rule.follows_leading && leading != nullptr &&
       !one.metric.starts_with(leading->name().starts_with(wire::kOverlapMetric)
@@ -217,6 +220,11 @@ void check_value_gates(const std::vector<LimitedValue>& limited,
     const auto task = std::ranges::find(comparisons, column.task, &TaskComparison::task);
     if (task == comparisons.end()) {
       checked.failures.emplace_back("the runs have no score of it in common");
+      continue;
+    }
+    if (std::string why = why_parts_are_missing(*task, column, rule.parts_of_new); !why.empty()) {
+      checked.failures.push_back(
+          fmt::format("the {}s cannot be read: {}", part_name(column.part), why));
       continue;
     }
     if (!by_column.contains(&column))

@@ -15,11 +15,13 @@ namespace {
 using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
+using testing::IsEmpty;
 
 // A finished run of one task. Its documents are named by their number.
 struct GatedRun {
   RunItems run;
   std::vector<double> values;
+  uint64_t corrected = 0;  // So many of the first questions have another target.
 
   explicit GatedRun(std::vector<double> all, const std::string& name = "acc")
       : values(std::move(all)) {
@@ -64,8 +66,13 @@ Gate gate_of(const GatedRun& base, const GatedRun& changed, double max_drop) {
       },
       .questions = [&](const RunItems& run, const pb::TaskResult&) -> Result<TaskQuestions> {
         TaskQuestions questions;
-        for (uint64_t i = 0; i < values_of(run).size(); ++i)
-          questions.documents.push_back({.document = i, .prompt = i, .question = i, .in_run = i});
+        const uint64_t corrected = (&run == &base.run ? base : changed).corrected;
+        for (uint64_t i = 0; i < values_of(run).size(); ++i) {
+          const uint64_t target = i < corrected ? 2 : 1;
+          QuestionKeys keys{.document = (2 * i) + target, .prompt = i, .question = i, .in_run = i};
+          keys.target = target;
+          questions.documents.push_back(keys);
+        }
         return questions;
       },
       .lead = wire::Lead::kScorer};
@@ -137,12 +144,21 @@ TEST(Gate, WhatCannotBeCheckedFails) {
               ElementsAre(HasSubstr("cannot be compared: a run lacks acc")));
 }
 
-TEST(Gate, AChangedTargetFails) {
-  GatedRun base(right_of(2, 4)), changed(right_of(4, 4));
-  base.task().set_questions_digest("same");
-  changed.task().set_questions_digest("same");
-  changed.task().set_documents_digest("other");
-  EXPECT_THAT(gate_of(base, changed, 0.9).all_failures(), ElementsAre(HasSubstr("target")));
+TEST(Gate, LeavesOutChangedTargetsUpToATenth) {
+  const auto failures = [](uint64_t corrected, size_t lost) {
+    std::vector<double> before(40, 1), after(40, 1);
+    std::fill_n(before.begin(), corrected, 0);
+    std::fill_n(after.rbegin(), lost, 0);
+    GatedRun base(before), changed(after);
+    base.task().set_questions_digest("same");
+    changed.task().set_questions_digest("same");
+    changed.task().set_documents_digest("other");
+    changed.corrected = corrected;
+    return gate_of(base, changed, 0.05).all_failures();
+  };
+  EXPECT_THAT(failures(4, 0), IsEmpty());
+  EXPECT_THAT(failures(4, 4), ElementsAre(HasSubstr("worse"))) << "corrections hide no loss";
+  EXPECT_THAT(failures(5, 0), ElementsAre(HasSubstr("make a new baseline")));
 }
 
 TEST(Gate, AnotherMetricDoesNotStandInForTheLeadingOne) {

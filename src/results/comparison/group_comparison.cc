@@ -103,6 +103,7 @@ void add_group_part(const TaskComparison& part, TaskComparison& out) {
   out.has_own_forms |= part.has_own_forms;
   out.generation_differs |= part.generation_differs;
   out.targets_differ |= part.targets_differ;
+  out.changed_targets += part.changed_targets;
   out.a_wrote_nothing |= part.a_wrote_nothing;
   out.b_wrote_nothing |= part.b_wrote_nothing;
   out.fits_no_rule |= part.fits_no_rule;
@@ -113,7 +114,10 @@ void add_group_part(const TaskComparison& part, TaskComparison& out) {
   out.lower_is_better |= part.lower_is_better;
   out.direction_is_unknown |= part.direction_is_unknown;
   if (out.judge_warning.empty()) out.judge_warning = part.judge_warning;
-  if (out.settings_difference.empty()) out.settings_difference = part.settings_difference;
+  if (out.settings_difference.empty()) {
+    out.settings_difference = part.settings_difference;
+    out.varies_only_input = part.varies_only_input;
+  }
 }
 
 void test_group(const GroupParts& parts, GroupWeights weights, TaskComparison& out) {

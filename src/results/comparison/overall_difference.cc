@@ -101,10 +101,10 @@ std::optional<OverallDifference> overall_difference(
   const std::vector<const TaskComparison*> named = outermost_comparisons(a, comparisons);
   for (const TaskComparison* one : named) {
     if (std::string rise = rise_of_bits(*one, named.size());
-        !rise.empty() && (!one->differs_by_holm() || one->is_better()))
+        !rise.empty() && one->trend != Trend::kWorse)
       overall.with_more_bits.push_back(std::move(rise));
-    if (one->differs_by_holm() && !one->direction_is_unknown)
-      (one->is_better() ? overall.better : overall.worse).push_back(one->task);
+    if (one->trend == Trend::kBetter) overall.better.push_back(one->task);
+    if (one->trend == Trend::kWorse) overall.worse.push_back(one->task);
     (can_be_averaged(*one) ? overall.averaged : overall.not_averaged).push_back(one->task);
     if (!can_be_averaged(*one)) continue;
     values.push_back(&one->tested);

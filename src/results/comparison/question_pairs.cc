@@ -368,6 +368,10 @@ TaskQuestions read_questions(const eval::TaskData& task, const pb::TaskResult& r
   return questions;
 }
 
+bool has_other_target(const QuestionKeys& a, const QuestionKeys& b) {
+  return a.document != b.document && a.target && b.target && a.target != b.target;
+}
+
 QuestionPairs pair_questions(const TaskQuestions& a, const TaskQuestions& b) {
   QuestionMatcher matcher(a, b);
   for (const auto member :
@@ -395,7 +399,7 @@ QuestionPairs pair_questions(const TaskQuestions& a, const TaskQuestions& b) {
     const QuestionKeys &of_a = a.documents[i], &of_b = b.documents[partner];
     found.pairs.push_back({i, partner});
     found.prompts_differ |= of_a.prompt != of_b.prompt;
-    found.targets_differ |= of_a.document != of_b.document && of_a.target != of_b.target;
+    found.targets_differ |= has_other_target(of_a, of_b);
   }
   return found;
 }

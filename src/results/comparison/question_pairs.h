@@ -45,6 +45,9 @@ struct TaskQuestions {
 TaskQuestions read_questions(const eval::TaskData& task, const pb::TaskResult& result,
                              const std::string& prompt_template);
 
+// Whether both have a target for the same question, and those differ.
+bool has_other_target(const QuestionKeys& a, const QuestionKeys& b);
+
 // The positions of one question among the documents of two runs.
 struct DocumentPair {
   // A run may have more rows of a question than the other. Each further row stands beside the

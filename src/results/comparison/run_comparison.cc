@@ -109,6 +109,19 @@ bool have_own_forms(const ComparedTask& plain, const ComparedTask& chat) {
          wire::is_asked_plainly(plain.run.row, plain.result);
 }
 
+// Two models got the same messages of a file, each in another template.
+bool have_own_templates(const ComparedTask& a, const ComparedTask& b) {
+  const auto has_template = [](const ComparedTask& side) {
+    const pb::JobRequest& request = side.run.row.request();
+    return wire::has_files(request) && request.lm_eval().apply_chat_template();
+  };
+  const pb::ModelPin &of_a = a.run.row.model(), &of_b = b.run.row.model();
+  return has_template(a) && has_template(b) &&
+         a.result.definition_digest() == b.result.definition_digest() &&
+         score_settings(a.run.row, a.result) == score_settings(b.run.row, b.result) &&
+         of_a.tokenizer_traits().template_digest() != of_b.tokenizer_traits().template_digest();
+}
+
 // Without the settings in which a plain prompt must differ from a chat.
 Json without_form(Json settings) {
   for (const char* key :
@@ -142,6 +155,61 @@ void leave_out_failed_pairs(const ComparedTask& a, const ComparedTask& b, TaskCo
   if (out.common == 0) out.obstacle = "each has failed in one of the runs";
 }
 
+// Two runs that are scored by different targets differ even if their answers are equal.
+void leave_out_changed_targets(const ComparedTask& a, const ComparedTask& b,
+                               const CompareSources& sources, TaskComparison& out) {
+  constexpr int64_t kMaxChangedOneIn = 10;
+  const std::string remedy = "; make a new baseline with the current targets";
+  if (!out.targets_differ) return;
+  if (has_no_targets(a.result) || has_no_targets(b.result)) {
+    out.targets_differ = false;
+    return;
+  }
+  if (!a.questions(sources) || !b.questions(sources)) {
+    const Error& error = (a.questions(sources) ? b : a).questions(sources).error();
+    out.needs_new_baseline = true;
+    out.obstacle =
+        "some targets have changed, and it is not known which (" + error.message + ")" + remedy;
+    return;
+  }
+  std::vector<QuestionKeys>&of_a = a.known_questions->value().documents,
+  &of_b = b.known_questions->value().documents;
+  std::vector<DocumentPair> kept;
+  for (size_t i = 0; i < out.pair_count(); ++i) {
+    const DocumentPair pair = out.pair(i);
+    if (!has_other_target(of_a[pair.a], of_b[pair.b])) {
+      kept.push_back(pair);
+      continue;
+    }
+    out.changed_in_a.push_back(pair.a);
+    // Like a failed row, it must not return as a sample of its question.
+    of_a[pair.a].in_run = pair.a;
+    of_b[pair.b].in_run = pair.b;
+  }
+  out.changed_targets = std::ssize(out.changed_in_a);
+  out.targets_differ = out.changed_targets > 0;
+  if (!out.targets_differ) return;
+  out.needs_new_baseline = out.changed_targets * kMaxChangedOneIn > out.common;
+  if (out.needs_new_baseline) {
+    out.obstacle = in_thousands(out.changed_targets) + " of " + in_thousands(out.common) +
+                   " targets have changed, which is more than a tenth" + remedy;
+  } else {
+    out.notes.push_back("Left out: " + changed_targets_in_words(out) + ".");
+  }
+  out.same_items = false;
+  out.common = std::ssize(kept);
+  out.pairs = std::move(kept);
+}
+
+// Without the settings that an experiment on prompts varies.
+Json without_prompts(Json settings) {
+  for (const char* key : {kPromptSetting, "system_instruction"}) settings.erase(key);
+  return settings;
+}
+
+constexpr const char* kOtherInputs =
+    "Some questions pair although their passages or earlier turns differ.";
+
 class RunComparer {
  public:
   explicit RunComparer(const CompareSources& sources) : sources_(sources) {}
@@ -158,7 +226,7 @@ class RunComparer {
     out.reported = a.result.reported() || b.result.reported();
     out.task_of_b = b.result.task();
     out.names = sources_.names;
-    out.has_own_forms = have_own_forms(a, b) || have_own_forms(b, a);
+    out.has_own_forms = have_own_forms(a, b) || have_own_forms(b, a) || have_own_templates(a, b);
     const Json settings_a = score_settings(a.run.row, a.result),
                settings_b = score_settings(b.run.row, b.result);
     if (wire::route_of(a.run.row).records_settings() &&
@@ -166,6 +234,9 @@ class RunComparer {
         (!out.has_own_forms || without_form(settings_a) != without_form(settings_b)))
       out.settings_difference =
           describe_difference(settings_a, settings_b, out.names.a, out.names.b);
+    // Anything that is added to these sentences was not meant to differ.
+    std::string varied =
+        without_prompts(settings_a) == without_prompts(settings_b) ? out.settings_difference : "";
     const std::string mode_a = wire::thinking_mode(a.result),
                       mode_b = wire::thinking_mode(b.result);
     if (!mode_a.empty() && !mode_b.empty() && mode_a != mode_b) {
@@ -174,22 +245,23 @@ class RunComparer {
                    out.settings_difference);
     }
     pair_documents(a, b, out);
+    if (out.settings_difference.ends_with(kOtherInputs)) add_sentence(kOtherInputs, varied);
     // Imported samples do not say that they are a subset, so only other questions show a
     // difference.
     if (const std::string extents = extent_difference(a, b, out.names);
         !extents.empty() && !out.same_items)
       add_sentence(extents, out.settings_difference);
     leave_out_failed_pairs(a, b, out);
+    leave_out_changed_targets(a, b, sources_, out);
     if (const std::string ways = choosing_difference(a.result, b.result, out.names);
         !ways.empty() && out.obstacle.empty())
       add_sentence(ways, out.common == 0 ? out.obstacle : out.settings_difference);
-    if (out.common == 0) return out;
-    if (out.task != out.task_of_b)
-      add_sentence("In " + out.names.b + ", the task is named " + printable(out.task_of_b) + ".",
-                   out.settings_difference);
-    if (out.targets_differ) {
-      add_sentence("The questions are the same, but each run is scored by its own targets.",
-                   out.settings_difference);
+    if (out.common == 0 || out.needs_new_baseline) return out;
+    if (out.task != out.task_of_b) {
+      const std::string renamed =
+          "In " + out.names.b + ", the task is named " + printable(out.task_of_b) + ".";
+      add_sentence(renamed, out.settings_difference);
+      if (!varied.empty()) add_sentence(renamed, varied);
     }
     out.lacks_targets = has_no_targets(a.result) || has_no_targets(b.result);
     if (const Status measured = measure_models(a, b, out); !measured) {
@@ -214,6 +286,7 @@ class RunComparer {
                        printable(out.metric_of_b) + ".",
                    out.settings_difference);
     }
+    out.varies_only_input = !varied.empty() && varied == out.settings_difference;
     if (out.metric.starts_with(wire::kScorerMetric)) {
       out.judge_warning = wire::judge_warning(a.result);
       if (out.judge_warning.empty()) out.judge_warning = wire::judge_warning(b.result);
@@ -281,10 +354,7 @@ class RunComparer {
       if (const auto& read = side->questions(sources_); !read) return fail(read.error());
     }
     QuestionPairs found = pair_questions(*a.questions(sources_), *b.questions(sources_));
-    if (found.inputs_differ) {
-      add_sentence("Some questions pair although their passages or earlier turns differ.",
-                   out.settings_difference);
-    }
+    if (found.inputs_differ) add_sentence(kOtherInputs, out.settings_difference);
     out.common = std::ssize(found.pairs);
     out.same_items = out.common > 0 && out.common == out.items_a && out.common == out.items_b;
     out.pairs = std::move(found.pairs);
@@ -413,7 +483,7 @@ std::vector<TaskComparison> compare_runs(std::span<const RunItems> a, std::span<
         (in_b == nullptr || !in_b->traits().is_of_scorer() || in_b->name() == sources.metric))
       return;
     TaskComparison one = comparer.compare_task(of_a, of_b);
-    if (one.common == 0 && one.task != one.task_of_b) return;
+    if (one.common + one.changed_targets == 0 && one.task != one.task_of_b) return;
     find_empty_scores(of_a, of_b, sources, one);
     all.push_back(std::move(one));
     sides.emplace_back(std::move(of_a), std::move(of_b));

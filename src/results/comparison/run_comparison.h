@@ -98,7 +98,7 @@ struct TaskComparison {
   // The common documents in A's order, and then the further rows of their questions. Empty if they
   // are the first ones of both runs.
   std::vector<DocumentPair> pairs{};
-  bool targets_differ = false;  // On some common question.
+  bool targets_differ = false;  // On some question that both runs have.
   // Each run's score on the common documents, in the metric's own unit, if that is known. A metric
   // such as BLEU has these without a `result`.
   std::optional<double> score_a{}, score_b{};
@@ -130,9 +130,22 @@ struct TaskComparison {
   // One model got its chat template, and the other has none. Their prompts differ as they should.
   bool has_own_forms = false;
   std::optional<Trend> trend{};  // Set by adopt_trends(), if the summary has a row for it.
+  // The questions whose target has changed, which are not `common`, and a task's positions in A.
+  int64_t changed_targets = 0;
+  std::vector<size_t> changed_in_a{};
+  // Too many targets have changed, or it is not known which. `obstacle` says so.
+  bool needs_new_baseline = false;
+  // `settings_difference` has only what an experiment varies: the prompt, or a retriever's
+  // passages.
+  bool varies_only_input = false;
 
-  [[nodiscard]] int64_t left_out_a() const { return items_a - common - further_a; }
-  [[nodiscard]] int64_t left_out_b() const { return items_b - common - further_b; }
+  // Those that only one run has answered.
+  [[nodiscard]] int64_t left_out_a() const {
+    return items_a - common - further_a - changed_targets;
+  }
+  [[nodiscard]] int64_t left_out_b() const {
+    return items_b - common - further_b - changed_targets;
+  }
   [[nodiscard]] size_t pair_count() const {
     return static_cast<size_t>(common + further_a + further_b);
   }

@@ -167,7 +167,7 @@ TEST(RunComparison, SaysWhenTheThinkingDiffers) {
   EXPECT_EQ(compare_runs(off, run_of({{"t", "101"}})).at(0).settings_difference, "");
 }
 
-TEST(RunComparison, TheSameQuestionsWithOtherTargetsAreComparedWithARemark) {
+TEST(RunComparison, OtherTargetsGiveNoTestIfItIsUnknownWhichHaveChanged) {
   RunItems a = run_of({{"t", "101"}}), b = run_of({{"t", "110"}});
   task_of(a).set_documents_digest("a");
   task_of(b).set_documents_digest("b");
@@ -177,9 +177,9 @@ TEST(RunComparison, TheSameQuestionsWithOtherTargetsAreComparedWithARemark) {
   EXPECT_EQ(compare_runs(a, b).at(0).common, 0);
   task_of(b).set_questions_digest("q");
   EXPECT_EQ(compare_runs(a, b).at(0).common, 3);
-  EXPECT_EQ(compare_runs(a, b).at(0).settings_difference,
-            "The questions are the same, but each run is scored by its own targets.");
-  EXPECT_EQ(compare_runs(a, a).at(0).settings_difference, "");
+  EXPECT_TRUE(compare_runs(a, b).at(0).needs_new_baseline);
+  EXPECT_FALSE(compare_runs(a, b).at(0).result);
+  EXPECT_FALSE(compare_runs(a, a).at(0).needs_new_baseline);
 }
 
 TEST(RunComparison, AShorterRunIsComparedIfItHasTheFirstDocumentsOfTheLonger) {

@@ -219,7 +219,9 @@ TEST(OverallDifference, FindsWhatNoSmallTaskShows) {
     texts.mutable_metrics()->DeleteSubrange(0, 1);
     texts.mutable_metrics(0)->mutable_traits()->set_is_main(true);
   }
-  EXPECT_EQ(overall_difference(parts_of(a), compare_tables(a, b)).value().mean_sentence(),
+  auto compared = compare_tables(a, b);
+  std::ranges::find(compared, "texts", &TaskComparison::task)->trend = Trend::kWorse;
+  EXPECT_EQ(overall_difference(parts_of(a), compared).value().mean_sentence(),
             "Overall, B scores 0.2000 lower than A on the mean of 6 equally weighted tasks (95% "
             "interval of B - A: -0.2800 to -0.1200; p < 0.001); the mean leaves out texts.");
 }

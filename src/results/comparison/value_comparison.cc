@@ -45,6 +45,7 @@ TaskComparison without_pairs(const TaskComparison& task) {
   out.is_share = task.is_share;
   out.direction_is_unknown = task.direction_is_unknown;
   out.names = task.names;
+  out.needs_new_baseline = task.needs_new_baseline;
   return out;
 }
 
@@ -73,6 +74,14 @@ void add_own_scores(const TaskComparison& task, const ColumnCells& a, const Colu
 
 }  // namespace
 
+std::string why_parts_are_missing(const TaskComparison& task, const TaskColumn& column,
+                                  std::span<const TaskColumn> of_b) {
+  const TaskColumn* other = find_parts(of_b, task.task_of_b, column.part);
+  // A label's rows need only the baseline's texts.
+  const bool needs_other = other != nullptr && !column.cells.own_scores.empty();
+  return column.obstacle.empty() && needs_other ? other->obstacle : column.obstacle;
+}
+
 std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& task,
                                                        const TaskColumn& column,
                                                        std::span<const TaskColumn> of_b) {
@@ -80,6 +89,10 @@ std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& tas
   std::vector<ValuePairs> values(cells.groups.size(), {without_pairs(task)});
   for (const std::vector<size_t>& of_document : cells.values) {
     for (const size_t value : of_document) ++values[value].out.items_a;
+  }
+  for (const size_t document : task.changed_in_a) {
+    if (document >= cells.values.size()) continue;
+    for (const size_t value : cells.values[document]) ++values[value].out.changed_targets;
   }
   if (const TaskColumn* other = find_parts(of_b, task.task_of_b, column.part);
       other != nullptr && !cells.own_scores.empty())
@@ -93,11 +106,12 @@ std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& tas
   // A perplexity does not follow from the log-likelihoods alone, so it is scaled from A's own.
   if (task.by_loglikelihood && task.metric == column.metric && !cells.words.empty()) {
     for (const ValueScore& own : scores_by_value(cells, column.scores)) {
-      if (TaskComparison& one = all.at(own.value); one.left_out_a() == 0) one.score_a = own.score;
+      if (TaskComparison& one = all.at(own.value); one.left_out_a() + one.changed_targets == 0)
+        one.score_a = own.score;
     }
   }
   for (auto& [value, one] : all) {
-    one.items_b = one.common + one.further_b;
+    one.items_b = one.common + one.further_b + one.changed_targets;
     if (!task.result || one.common == 0) continue;
     average_by_question(one);
     if (const Status tested = test_questions(one, /*may_resample=*/false); !tested)

@@ -18,4 +18,8 @@ std::map<std::string, TaskComparison> compare_by_value(const TaskComparison& tas
                                                        const TaskColumn& column,
                                                        std::span<const TaskColumn> of_b);
 
+// The TaskColumn::obstacle that keeps compare_by_value() from using the column, or nothing.
+std::string why_parts_are_missing(const TaskComparison& task, const TaskColumn& column,
+                                  std::span<const TaskColumn> of_b);
+
 }  // namespace muster::results

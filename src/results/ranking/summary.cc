@@ -112,16 +112,30 @@ void add_incomplete_notes(const SummaryRow& row, std::vector<std::string>& lines
                   " incomplete tasks and groups; its own table and results file list them");
 }
 
-// The key in JSON of one of muster's own metrics.
-const char* own_metric_key(const pb::Metric& metric) {
+constexpr const char* kLmEvalKey = "lm_eval";
+
+// The key in JSON of a metric that is not in the task's own column.
+const char* json_key_of(const pb::Metric& metric) {
+  if (!metric.traits().is_of_scorer()) return kLmEvalKey;
   return metric.name().starts_with(wire::kOverlapMetric) ? wire::kOverlapMetric
                                                          : wire::kScorerMetric;
 }
 
-std::string column_name(const MainScore& score) {
-  return score.task.task() + (score.metric.traits().is_of_scorer()
-                                  ? std::string(" ") + own_metric_key(score.metric)
-                                  : "");
+std::string column_name(const MainScore& score, const std::string& json_key) {
+  if (json_key.empty()) return score.task.task();
+  return score.task.task() + " " +
+         (json_key == kLmEvalKey ? wire::split_metric_name(score.metric.name()).metric : json_key);
+}
+
+// In the order of the run's tasks.
+std::vector<MainScore> scores_of_own_columns(const pb::JobRow& run, wire::Lead lead) {
+  std::vector<MainScore> scores = main_scores(run);
+  for (MainScore& leading : leading_scores(run, lead)) {
+    const auto same = std::ranges::find(scores, leading.task.task(),
+                                        [](const MainScore& one) { return one.task.task(); });
+    *(same == scores.end() ? scores.emplace(same) : same) = std::move(leading);
+  }
+  return scores;
 }
 
 std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::string>> cells) {
@@ -141,31 +155,50 @@ const MainScore* Summary::Column::find(size_t row) const {
   return found == scores.end() ? nullptr : &found->second;
 }
 
-Summary::Summary(std::vector<SummaryRow> rows) : rows_(std::move(rows)) {
-  for (const auto scores_of_run : {main_scores, scorer_scores}) {
+Summary::Summary(std::vector<SummaryRow> rows, wire::Lead lead) : rows_(std::move(rows)) {
+  for (size_t row = 0; row < rows_.size(); ++row) {
+    const pb::JobRow& run = rows_[row].run;
+    for (const MainScore& score : summarized_scores(run, scores_of_own_columns(run, lead)))
+      column_for(score, "").scores[row] = score;
+  }
+  for (const auto scores_of_run : {scorer_scores, main_scores}) {
     for (size_t row = 0; row < rows_.size(); ++row) {
       const pb::JobRow& run = rows_[row].run;
-      for (const MainScore& score : summarized_scores(run, scores_of_run(run)))
-        column_for(score).scores[row] = score;
+      for (const MainScore& score : summarized_scores(run, scores_of_run(run))) {
+        const pb::Metric* leading = wire::leading_metric(score.task, lead);
+        if (score.metric.traits().is_of_scorer() ||
+            (leading != nullptr && leading->traits().is_of_scorer()))
+          column_for(score, json_key_of(score.metric)).scores[row] = score;
+      }
     }
   }
 }
 
-Summary::Column& Summary::column_for(const MainScore& score) {
-  std::vector<size_t>& namesakes = columns_by_task_[column_name(score)];
+Summary::Column& Summary::column_for(const MainScore& score, const std::string& json_key) {
+  const std::string name = column_name(score, json_key);
+  std::vector<size_t>& namesakes = columns_by_task_[name];
   for (const size_t index : namesakes) {
     if (columns_[index].first().key == score.key) return columns_[index];
   }
   namesakes.push_back(columns_.size());
-  Column& added = columns_.emplace_back();
-  added.name = column_name(score);
+  Column& added = columns_.emplace_back(Column{name, name, json_key, {}});
   if (namesakes.size() > 1) added.name += " (" + std::to_string(namesakes.size()) + ")";
   return added;
 }
 
+std::vector<const Summary::Column*> Summary::shown_columns() const {
+  std::vector<const Column*> shown;
+  std::set<std::string> keys;
+  for (const Column& column : columns_) {
+    if (keys.insert(column.first().key).second) shown.push_back(&column);
+  }
+  return shown;
+}
+
 std::vector<std::vector<std::string>> Summary::table() const {
   std::vector<std::vector<std::string>> cells = {{"Model"}};
-  for (const Column& column : columns_) cells.front().push_back(column.name);
+  const std::vector<const Column*> shown = shown_columns();
+  for (const Column* column : shown) cells.front().push_back(column->name);
   cells.front().insert(cells.front().end(), {"votes", "Job", "State"});
   for (size_t i = 0; i < rows_.size(); ++i) {
     const SummaryRow& row = rows_[i];
@@ -174,20 +207,21 @@ std::vector<std::vector<std::string>> Summary::table() const {
     std::set<std::string> incomplete;
     for (const pb::TaskResult& task : wire::incomplete_entries(row.run.partial()))
       incomplete.insert(task.task());
-    for (const Column& column : columns_) {
-      const MainScore* score = column.find(i);
-      const char* gap = incomplete.contains(column.name) ? "incomplete" : "";
+    for (const Column* column : shown) {
+      const MainScore* score = column->find(i);
+      const char* gap = incomplete.contains(column->name) ? "incomplete" : "";
       line.push_back(score != nullptr ? value_with_stderr(score->metric) : gap);
     }
     line.insert(line.end(), {fewest_votes(row.run), row.run.job(), row.state});
   }
-  if (columns_.size() > kMaxTableColumns) return transposed(std::move(cells));
+  if (shown.size() > kMaxTableColumns) return transposed(std::move(cells));
   return cells;
 }
 
 std::vector<std::string> Summary::legend() const {
   std::vector<std::string> lines;
-  for (const Column& column : columns_) {
+  for (const Column* shown : shown_columns()) {
+    const Column& column = *shown;
     const pb::TaskResult& task = column.first().task;
     const pb::Metric& metric = column.first().metric;
     std::string line = column.name + ": " + metric.name() + " ± standard error, " +
@@ -199,8 +233,8 @@ std::vector<std::string> Summary::legend() const {
     if (!column.first().settings.empty()) line += "; " + column.first().settings;
     if (task.reported()) line += "; reported by the submitter";
     if (metric.traits().lower_is_better()) line += "; lower is better";
-    if (const std::string first = column_name(column.first()); column.name != first) {
-      line += "; its items or settings differ, so it is not comparable with " + first;
+    if (column.name != column.first_name) {
+      line += "; its items or settings differ, so it is not comparable with " + column.first_name;
     }
     lines.push_back(std::move(line));
   }
@@ -209,20 +243,6 @@ std::vector<std::string> Summary::legend() const {
   for (std::string& line : protocols.lines(rows_.size(), "All")) lines.push_back(std::move(line));
   for (const SummaryRow& row : rows_) add_incomplete_notes(row, lines);
   return lines;
-}
-
-std::string Summary::metric_warning() const {
-  for (const SummaryRow& row : rows_) {
-    for (const MainScore& main : main_scores(row.run)) {
-      const pb::Metric* leading = wire::own_leading_metric(main.task);
-      if (leading == nullptr || leading->value() == main.metric.value()) continue;
-      const std::string& task = main.task.task();
-      return "the summary's column '" + task + "' and its key 'scores' follow " +
-             main.metric.name() + "; the leading score is in the column '" + task + " " +
-             own_metric_key(*leading) + "' and under the key '" + own_metric_key(*leading) + "'";
-    }
-  }
-  return "";
 }
 
 std::vector<std::string> Summary::notes() const {
@@ -237,8 +257,7 @@ Json Summary::json() const {
   for (const Column& column : columns_) {
     const MainScore& score = column.first();
     // A program may expect one entry of `columns` and `scores` for each task and its settings.
-    const bool is_main = !score.metric.traits().is_of_scorer();
-    out[is_main ? "columns" : own_metric_key(score.metric)].push_back(
+    out[column.json_key.empty() ? "columns" : column.json_key].push_back(
         {{"name", column.name},
          {"task", score.task.task()},
          {"settings", score.settings},
@@ -251,8 +270,7 @@ Json Summary::json() const {
     for (const Column& column : columns_) {
       const MainScore* score = column.find(i);
       if (score == nullptr) continue;
-      const char* key =
-          score->metric.traits().is_of_scorer() ? own_metric_key(score->metric) : "scores";
+      const std::string key = column.json_key.empty() ? "scores" : column.json_key;
       Json& entry = row[key][column.name] = summary_score_json(*score);
       entry["note"] = wire::join_notes(wire::notes_of(score->task));
       entry["cut_texts"] = score->task.cut_texts();

@@ -25,13 +25,13 @@ struct SummaryRow {
   [[nodiscard]] std::string label() const;
 };
 
-// The main scores of several runs, with a row per model and a column per task or group, followed
-// by a column "TASK muster_acc" for each that has that metric. Scores that
-// are not comparable (see MainScore::key) never share a column. A run that failed or was cancelled
-// contributes only its complete, final scores.
+// The leading scores of several runs, with a row per model and a column per task or group. A task's
+// other metrics follow as columns such as "TASK exact_match". Scores that are not comparable (see
+// MainScore::key) never share a column. A run that failed or was cancelled contributes only its
+// complete, final scores.
 class Summary {
  public:
-  explicit Summary(std::vector<SummaryRow> rows);
+  explicit Summary(std::vector<SummaryRow> rows, wire::Lead lead = wire::Lead::kScorer);
 
   [[nodiscard]] const std::vector<SummaryRow>& rows() const { return rows_; }
   // The cells for a terminal, beginning with the header. Beyond 256 columns, the table has a column
@@ -41,22 +41,23 @@ class Summary {
   [[nodiscard]] std::vector<std::string> legend() const;
   // The runs' notes. One that several share is given once.
   [[nodiscard]] std::vector<std::string> notes() const;
-  // Empty unless a column that is named after its task alone has other values than the task's
-  // muster_acc, which leads everywhere else.
-  [[nodiscard]] std::string metric_warning() const;
   // docs/reference/result-files.md describes both formats.
   [[nodiscard]] Json json() const;
   [[nodiscard]] std::string csv() const;
 
  private:
   struct Column {
-    std::string name;  // The task, followed by " (2)" and so on if it has several columns.
+    std::string name;        // The task, followed by " (2)" and so on if it has several columns.
+    std::string first_name;  // The same without that number.
+    std::string json_key;    // Empty for the task's own column.
     std::map<size_t, MainScore> scores;  // By row; never empty.
 
     [[nodiscard]] const MainScore& first() const { return scores.begin()->second; }
     [[nodiscard]] const MainScore* find(size_t row) const;
   };
-  Column& column_for(const MainScore& score);
+  Column& column_for(const MainScore& score, const std::string& json_key);
+  // Without those that repeat a task's own column.
+  [[nodiscard]] std::vector<const Column*> shown_columns() const;
 
   std::vector<SummaryRow> rows_;
   std::vector<Column> columns_;

@@ -54,6 +54,7 @@ class Summarizer {
     add_mean();
     for (size_t model = 1; model < models_.size(); ++model) test_model(model);
     summary_.warnings = summary_warnings(models_, pairs_, summary_);
+    summary_.variations = summary_variations(pairs_, summary_);
     for (SummaryScore& row : summary_.tasks) {
       row.task = printable(row.task);
       row.metric = printable(row.metric);
@@ -69,14 +70,20 @@ class Summarizer {
         .task = task, .metric = "", .cells = std::vector<SummaryScore::Cell>(models_.size())});
   }
 
-  // Null unless the task has both scores. `name` is the member that holds the task's name.
-  [[nodiscard]] const TaskComparison* paired(
+  // Null unless both models have the task. `name` is the member that holds the task's name.
+  [[nodiscard]] const TaskComparison* compared(
       size_t model, const std::string& task,
       std::string TaskComparison::*name = &TaskComparison::task) const {
     if (model == 0 || !pairs_[model - 1]) return nullptr;
     const std::vector<TaskComparison>& all = *pairs_[model - 1];
     const auto found = std::ranges::find(all, task, name);
-    return found != all.end() && found->score_a && found->score_b ? &*found : nullptr;
+    return found != all.end() ? &*found : nullptr;
+  }
+
+  // Null unless the task has both scores.
+  [[nodiscard]] const TaskComparison* paired(size_t model, const std::string& task) const {
+    const TaskComparison* one = compared(model, task);
+    return one != nullptr && one->score_a && one->score_b ? one : nullptr;
   }
 
   void add_own_scores(size_t model, wire::Lead lead) {
@@ -84,7 +91,7 @@ class Summarizer {
       for (const MainScore& score : leading_scores(part.row, lead)) {
         if (score.task.provisional() || score.task.listed_tokens() > 0) continue;
         const TaskComparison* renamed =
-            paired(model, score.task.task(), &TaskComparison::task_of_b);
+            compared(model, score.task.task(), &TaskComparison::task_of_b);
         SummaryScore& row = row_of(renamed != nullptr ? renamed->task : score.task.task());
         if (row.metric.empty()) {
           row.metric = score.metric.name();
@@ -149,6 +156,9 @@ class Summarizer {
       const TaskComparison* one = paired(model, row.task);
       if (one == nullptr || one->metric != row.metric) {
         is_whole = false;
+        if (const TaskComparison* other = compared(model, row.task);
+            other != nullptr && other->needs_new_baseline)
+          summary_.models[model].with_other_targets.push_back(printable(row.task));
         continue;
       }
       row.cells[model].change =

@@ -63,11 +63,15 @@ struct ExperimentSummary {
     std::vector<std::string> wrote_nothing{};  // The tasks with only white space.
     // The labels, fields and tools that have clearly fallen, although their task has not.
     std::vector<std::string> lost_parts{};
+    std::vector<std::string> with_other_targets{};  // The tasks that need a new baseline.
   };
   std::vector<Model> models;
   std::vector<SummaryScore> tasks;
-  std::optional<SummaryScore> mean;   // Of the tasks that are shares, if there are several.
-  std::vector<std::string> warnings;  // Each says why a score may mislead.
+  std::optional<SummaryScore> mean;       // Of the tasks that are shares, if there are several.
+  std::vector<std::string> warnings;      // Each says why a score may mislead.
+  std::vector<std::string> variations{};  // Sentences on what the experiment has varied.
+  // The rows that could not be read, such as "the labels of tickets: REASON".
+  std::vector<std::string> missing_parts{};
 
   // Whether there are two models, and some task has their loss ratio.
   [[nodiscard]] bool has_losses() const;

@@ -138,7 +138,7 @@ TEST(SummaryVerdict, IsTheOnlyRuleThatSentencesFollow) {
     const Json overall =
         overall_difference(models[0].parts, *pairs[0])->json(verdict_text(summary));
     EXPECT_THAT(overall["sentence"].get<std::string>(), StartsWith(verdict_of(summary)));
-    EXPECT_EQ(overall["worse"].size(), right <= 43 ? 1U : 0U) << right;
+    EXPECT_EQ(overall["worse"].size(), right <= 42 ? 1U : 0U) << right;
   }
 }
 

@@ -48,7 +48,10 @@ ExperimentSummary pair_and_summarize(std::span<ModelResult> models, const Answer
   }
   ExperimentSummary summary = summarize(models, pairs, lead);
   const auto parts_of = [&](const ModelResult& model) {
-    return reader.read_parts ? reader.read_parts(model).value_or(TaskColumns()) : TaskColumns();
+    auto parts = reader.read_parts ? reader.read_parts(model) : TaskColumns();
+    if (!parts)
+      summary.missing_parts.push_back("some rows: " + printable(parts.error().message, 300));
+    return parts.value_or(TaskColumns());
   };
   const auto is_part = [](const TaskColumn& column) { return column.part != Part::kNone; };
   // An earlier edition knew no parts.

@@ -99,7 +99,8 @@ Json summary_json(std::span<const ModelResult> models, const ExperimentSummary& 
             {"verdicts", Json::array()}};
   std::vector<RunsByTask> runs;
   for (size_t i = 0; i < models.size(); ++i) {
-    const auto& [name, state, trend, variant, wrote_nothing, lost_parts] = summary.models[i];
+    const auto& [name, state, trend, variant, wrote_nothing, lost_parts, with_other_targets] =
+        summary.models[i];
     json["models"].push_back({{"name", name},
                               {"model", models[i].name},
                               {"variant", variant.is_object() ? variant : Json::object()},

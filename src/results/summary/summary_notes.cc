@@ -19,6 +19,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/subset_score.h"
 #include "wire/results/task_notes.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/runs/file_facts.h"
 
 namespace muster::results {
@@ -40,12 +41,15 @@ std::vector<std::string> pairing_warnings(const TaskComparison& one, bool are_va
   if (one.common == 0 && one.obstacle.empty()) return {"no question is common"};
   std::vector<std::string> lines;
   if (!one.obstacle.empty()) lines.push_back("not tested: " + one.obstacle);
+  if (one.needs_new_baseline) return lines;
+  if (one.changed_targets > 0) lines.push_back("left out: " + changed_targets_in_words(one));
   if (one.common > 0 && one.left_out_a() + one.left_out_b() > 0)
     lines.push_back("only the " + in_thousands(one.common) +
                     " questions that both answered are compared");
   if (one.is_reweighted)
     lines.emplace_back("the change is a mean over the questions, and not over the rows");
-  if (are_variants) return lines;  // Their user has asked for different settings.
+  // Their user has asked for different settings.
+  if (are_variants || one.varies_only_input) return lines;
   if (!one.settings_difference.empty()) {
     lines.push_back(one.settings_difference);
   } else if (one.prompts_differ && !one.has_own_forms) {
@@ -160,7 +164,7 @@ std::string plain_form_words(const ModelResult& model) {
   return words;
 }
 
-// States each model's form, if --apply_chat_template auto has chosen it.
+// States each model's form, if muster has chosen it.
 std::string form_sentences(std::span<const ModelResult> models, const ExperimentSummary& summary) {
   constexpr const char* kTemplate = "its chat template";
   std::vector<std::pair<std::string, std::vector<std::string>>> forms;
@@ -186,6 +190,29 @@ std::string form_sentences(std::span<const ModelResult> models, const Experiment
   for (const auto& [form, names] : forms) {
     text += fmt::format(" {}: {}.", forms.size() == 1 ? "Prompts" : names_in_words(names),
                         form == kTemplate && names.size() > 1 ? "their chat templates" : form);
+  }
+  return text;
+}
+
+std::string thinking_sentences(std::span<const ModelResult> models,
+                               const ExperimentSummary& summary) {
+  std::map<std::string, std::vector<std::string>> names;
+  for (size_t i = 0; i < models.size(); ++i) {
+    std::string words;
+    for (const RunItems& part : models[i].parts) {
+      for (const pb::TaskResult& task : wire::scores_of(part.row).tasks()) {
+        if (words.empty()) words = wire::thinking_in_words(task);
+      }
+    }
+    if (!words.empty()) names[words].push_back(summary.models[i].name);
+  }
+  std::string text;
+  for (const auto& [words, thinkers] : names) {
+    text += fmt::format(" {} {}.",
+                        models.size() == 1    ? "It"
+                        : thinkers.size() > 1 ? "Each of " + names_in_words(thinkers)
+                                              : thinkers.front(),
+                        words);
   }
   return text;
 }
@@ -252,6 +279,21 @@ std::vector<std::string> summary_warnings(std::span<const ModelResult> models,
   return lines;
 }
 
+std::vector<std::string> summary_variations(std::span<const PairedTasks> pairs,
+                                            const ExperimentSummary& summary) {
+  std::vector<std::string> sentences;
+  for (size_t model = 1; model <= pairs.size(); ++model) {
+    // The names of variants say it already.
+    if (!pairs[model - 1] || summary.models[model].variant != summary.models[0].variant) continue;
+    for (const TaskComparison& one : *pairs[model - 1]) {
+      const std::string text = printable(one.settings_difference, 1000);
+      if (one.varies_only_input && std::ranges::count(sentences, text) == 0)
+        sentences.push_back(text);
+    }
+  }
+  return sentences;
+}
+
 std::string summary_caption(std::span<const ModelResult> models, const ExperimentSummary& summary,
                             bool shows_checks) {
   std::vector<std::string> phrases;
@@ -277,6 +319,8 @@ std::string summary_caption(std::span<const ModelResult> models, const Experimen
   if (phrases.empty()) return "";
   std::string text = fmt::format("{}.", fmt::join(phrases, "; "));
   text += form_sentences(models, summary);
+  text += thinking_sentences(models, summary);
+  for (const std::string& sentence : summary.variations) text += " " + sentence;
   if (std::ranges::any_of(summary.tasks, [](const auto& row) {
         return row.metric.starts_with(wire::kOverlapMetric);
       }))

@@ -13,6 +13,10 @@ std::vector<std::string> summary_warnings(std::span<const ModelResult> models,
                                           std::span<const PairedTasks> pairs,
                                           const ExperimentSummary& summary);
 
+// For ExperimentSummary::variations.
+std::vector<std::string> summary_variations(std::span<const PairedTasks> pairs,
+                                            const ExperimentSummary& summary);
+
 // The metrics, and what the user asked for, such as "100 random questions each". With
 // `shows_checks`, it also says how a pool checked the answers. It is printable.
 std::string summary_caption(std::span<const ModelResult> models, const ExperimentSummary& summary,

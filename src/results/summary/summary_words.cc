@@ -105,6 +105,8 @@ std::string why_no_verdict(const ExperimentSummary& summary, size_t model) {
   }
   if (const std::string silence = silence_in_words(summary, 0); !silence.empty())
     return summary.models.front().name + " " + silence;
+  if (const auto& changed = summary.models[model].with_other_targets; !changed.empty())
+    return "the targets of " + names_in_words(changed) + " have changed";
   std::vector<std::string> tasks;
   for (const SummaryScore& row : summary.tasks) {
     if (!row.cells[model].change) tasks.push_back(row.task);
@@ -205,10 +207,14 @@ std::string summary_range(const eval::Interval& interval, bool is_share) {
 std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary) {
   constexpr size_t kMaxOwnSentences = 3;
   if (summary.tasks.empty()) return {};
-  if (summary.models.size() - 1 > kMaxOwnSentences) return sentences_by_outcome(summary);
+  const bool is_grouped = summary.models.size() - 1 > kMaxOwnSentences;
   std::vector<VerdictSentence> sentences;
-  for (size_t i = 1; i < summary.models.size(); ++i)
+  if (is_grouped) sentences = sentences_by_outcome(summary);
+  for (size_t i = 1; !is_grouped && i < summary.models.size(); ++i)
     sentences.push_back(sentence_on_model(summary, i));
+  const char* subject = summary.models.size() > 1 ? "The verdict" : "The table";
+  for (size_t i = 0; i < std::min(summary.missing_parts.size(), kMaxOwnSentences); ++i)
+    sentences.push_back({fmt::format("{} lacks {}.", subject, summary.missing_parts[i])});
   return sentences;
 }
 

@@ -1,5 +1,7 @@
 #include "results/summary/value_rows.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <tuple>
 #include <utility>
@@ -39,7 +41,8 @@ void add_paired_values(const TaskComparison& task, const TaskColumn& column,
     const TaskComparison& one = compared.at(value.value);
     if (!one.score_a || !one.score_b) continue;
     // As for a task, two models show the scores of their common questions.
-    if (value.cells.size() == 2 || one.left_out_a() == 0) value.cells[0].score = one.score_a;
+    if (value.cells.size() == 2 || one.left_out_a() + one.changed_targets == 0)
+      value.cells[0].score = one.score_a;
     value.cells[model] = {one.score_b, score_change(one, task.a_wrote_nothing ? 0 : level)};
     if (parts != nullptr && parts->remarks.contains(value.value))
       value.cells[model].remark = parts->remarks.at(value.value).never;
@@ -53,6 +56,24 @@ void note_lost_parts(const SummaryScore& row, const SummaryScore::Column& rows, 
     if (const auto& change = value.cells[model].change; change && change->trend == Trend::kWorse)
       summary.models[model].lost_parts.push_back((summary.tasks.size() > 1 ? row.task + ":" : "") +
                                                  value_label(value.value));
+  }
+}
+
+void note_missing_parts(const TaskColumn& column, const SummaryScore& row,
+                        std::span<const PairedTasks> pairs, std::span<const TaskColumns> later,
+                        ExperimentSummary& summary) {
+  const auto note = [&](const std::string& why) {
+    const std::string text =
+        fmt::format("the {}s of {}: {}", part_name(column.part), row.task, printable(why, 300));
+    if (!why.empty() && std::ranges::count(summary.missing_parts, text) == 0)
+      summary.missing_parts.push_back(text);
+  };
+  note(column.obstacle);
+  for (size_t model = 1; model <= later.size(); ++model) {
+    if (!row.cells[model].change) continue;
+    const TaskComparison& task =
+        *std::ranges::find(*pairs[model - 1], column.task, &TaskComparison::task);
+    note(why_parts_are_missing(task, column, later[model - 1]));
   }
 }
 
@@ -85,7 +106,7 @@ Result<TaskColumns> read_model_columns(
       const Status added = open(part, task.task()).and_then([&](AnswerSource&& source) {
         return reader.add(std::move(source));
       });
-      if (!added && !reader.can_do_without(added.error())) return fail(added.error());
+      if (!added) MUSTER_TRY_STATUS(reader.do_without(task, added.error()));
     }
   }
   return std::move(reader).finish();
@@ -97,9 +118,11 @@ void add_value_rows(std::span<const TaskColumn> columns, std::span<const PairedT
   for (const TaskColumn& column : columns) tests += column.cells.groups.size() * pairs.size();
   for (const TaskColumn& column : columns) {
     const auto row = std::ranges::find(summary.tasks, printable(column.task), &SummaryScore::task);
-    if (row == summary.tasks.end() ||
-        (column.part != Part::kNone && printable(column.metric) != row->metric))
-      continue;
+    if (row == summary.tasks.end()) continue;
+    const bool is_shown = column.part == Part::kNone || printable(column.metric) == row->metric;
+    if (is_shown || !column.obstacle.empty())
+      note_missing_parts(column, *row, pairs, later, summary);
+    if (!is_shown) continue;
     SummaryScore::Column& rows = row->columns.emplace_back(own_value_rows(column, *row));
     bool lower_is_better = column.lower_is_better;
     for (size_t model = 1; model <= pairs.size(); ++model) {

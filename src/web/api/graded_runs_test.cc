@@ -90,7 +90,8 @@ TEST_P(GradedRunsTest, MustersMetricIsOfferedBesideTheMainOneAndScorersStayApart
   const auto compared = [&](const char* other, const char* more) {
     return get(std::string("/compare?a=") + kFirst + ".1&b=" + other + ".1" + more).json();
   };
-  EXPECT_EQ(compared(kSecond, "")["counts"]["both_wrong"], 2);
+  EXPECT_EQ(compared(kSecond, "&verdict=lm_eval")["counts"]["both_wrong"], 2);
+  EXPECT_EQ(compared(kSecond, "")["a"]["score"]["metric"], "muster_acc");
   const Json by_own = compared(kSecond, "&by=muster&only=only_b");
   EXPECT_EQ(by_own["a"]["score"]["metric"], "muster_acc");
   EXPECT_EQ(by_own["a"]["score"]["notes"], notes);

@@ -116,9 +116,12 @@ TEST_P(VerdictsTest, AJudgeLeadsForTheOwnerAndIsHiddenFromOthers) {
         run_path("/files/results.json"), std::string("/jobs"), std::string("/models/org/aa"),
         std::string("/checkpoints")}) {
     EXPECT_THAT(get(path + "?verdict=leading", ada).body, HasSubstr("judge")) << path;
-    EXPECT_THAT(get(path, ada).body, Not(HasSubstr("judge"))) << path;
-    for (const Browser& other : {bob, Browser()})
+    EXPECT_EQ(get(path, ada).body.find("judge") != std::string::npos, path == "/checkpoints")
+        << path;
+    for (const Browser& other : {bob, Browser()}) {
       EXPECT_THAT(get(path + "?verdict=leading", other).body, Not(HasSubstr("judge"))) << path;
+      EXPECT_THAT(get(path, other).body, Not(HasSubstr("judge"))) << path;
+    }
   }
   EXPECT_EQ(get(run_path("?verdict=judge"), bob).status, 404);
 
@@ -132,7 +135,7 @@ TEST_P(VerdictsTest, TwoRunsAreComparedOnlyByTheSameGrading) {
   save(done_run(kFirst), {graded_sums({kHit, kMiss})});
   save(done_run(kSecond), {graded_sums({kHit, kHit})});
   const auto compared = [&](const char* rest) { return get(compare_path(rest), ada).json(); };
-  EXPECT_EQ(compared("")["counts"]["both_wrong"], 2);
+  EXPECT_EQ(compared("&verdict=lm_eval")["counts"]["both_wrong"], 2);
   EXPECT_EQ(compared("&verdict=leading&only=changed")["items"].at(0)["number"], 1);
 
   judge(done_run(kFirst), {kHit, kHit});

@@ -13,10 +13,12 @@
 #include "results/comparison/run_comparison.h"
 #include "results/summary/model_pairs.h"
 #include "results/summary/summary_words.h"
+#include "results/summary/value_rows.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/comparison/summary_route.h"
 #include "web/http/json_reply.h"
+#include "web/items/stored_parts.h"
 #include "web/items/stored_task.h"
 #include "web/json/grade_json.h"
 #include "web/json/job_json.h"
@@ -66,9 +68,12 @@ CompareQuery read_compare_query(Parameters& parameters) {
     parameters.refuse("only", "Use one of: both_right, only_a, only_b, both_wrong, changed.");
   }
   query.by_scorer = parameters.word("by", {"main", "muster"}) == "muster";
-  query.verdict = read_verdict(parameters);
-  if (query.by_scorer && query.verdict.is_asked)
+  const VerdictChoice verdict = read_verdict(parameters);
+  if (query.by_scorer && verdict.is_asked)
     parameters.refuse("by", "This parameter cannot be combined with verdict.");
+  query.verdict = or_leading(verdict);
+  // `by` names a metric of the job itself.
+  if (!verdict.is_asked && parameters.text("by", kMostText)) query.verdict = {.is_asked = true};
   query.cursor = parameters.text("cursor", kMostCursor);
   query.size = static_cast<size_t>(page_size(parameters));
   return query;
@@ -316,9 +321,8 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
   if (wire::items_per_document(of_a.outline.result) == 0 ||
       wire::items_per_document(of_b.outline.result) == 0)
     return {};
-  if (query.by_scorer && !what.result && !query.verdict.is_asked) return {};
   const bool has_values = query.by_scorer && what.result.has_value();
-  const bool has_credit = has_values && query.verdict.is_asked && !what.has_samples;
+  const bool has_credit = has_values && !what.has_samples;
   Pair tasks = paired_tasks(std::move(of_a), std::move(of_b), what, has_values, has_credit);
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
@@ -358,6 +362,7 @@ void add_result(const TaskComparison& what, Json& json) {
   json["settings_difference"] = what.settings_difference;
   json["left_out_a"] = what.left_out_a();
   json["left_out_b"] = what.left_out_b();
+  if (what.changed_targets > 0) json["changed_targets"] = what.changed_targets;
   json["notes"] = results::notes_of(what);
   if (what.bits) json[results::kBitsMetric] = results::bits_json(*what.bits);
   if (!what.result) return;
@@ -398,7 +403,8 @@ Json nothing_in_common() {
 // The task that is asked for, or the first; null: there is none with items in common.
 const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::string& task) {
   for (const TaskComparison& one : all) {
-    if (one.common > 0 && !one.is_group && (task.empty() || one.task == task)) return &one;
+    if (one.common + one.changed_targets > 0 && !one.is_group && (task.empty() || one.task == task))
+      return &one;
   }
   return nullptr;
 }
@@ -488,22 +494,30 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
     return task == shown ? results::Insight::kNotes : results::Insight::kNone;
   };
   results::PairedTasks paired = results::compare_runs(a, b, compared);
-  const auto summary = results::summarize(sides, {&paired, 1}, compared.lead, query.by_scorer);
+  auto summary = results::summarize(sides, {&paired, 1}, compared.lead, query.by_scorer);
+  // Only `overall` has the verdict's sentence, which names the labels that have fallen.
+  if (paired->size() > 1) {
+    MUSTER_ANSWER(const auto of_first,
+                  read_stored_columns(sources.archive, sides[0], {}, compared.lead, may_read));
+    MUSTER_ANSWER(const auto of_second,
+                  read_stored_columns(sources.archive, sides[1], {}, compared.lead, may_read));
+    results::add_value_rows(of_first, {&paired, 1}, {&of_second, 1}, summary);
+  }
   std::vector<TaskComparison>& all = *paired;
   results::adopt_trends(summary, all);
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
   json["tasks"] = Json::array();
   for (const TaskComparison& one : all) {
-    if (one.common > 0 && !one.is_group) json["tasks"].push_back(one.task);
+    if (one.common + one.changed_targets > 0 && !one.is_group) json["tasks"].push_back(one.task);
   }
   if (const auto overall = results::overall_difference({&a, 1}, all))
     json["overall"] = overall->json(results::verdict_text(summary));
-  if (query.verdict.is_asked) json["gradings"] = common_gradings_json(gradings_a, gradings_b);
+  json["gradings"] = common_gradings_json(gradings_a, gradings_b);
   if (what != nullptr) {
     add_result(*what, json);
     for (const std::string& note : about_editions) json["notes"].push_back(note);
-    if (query.verdict.is_asked) follow_verdict(a.row, *what, query, json);
+    follow_verdict(a.row, *what, query, json);
     const auto added = add_items(sources, query, a, b, *what, json);
     if (!added) return tl::make_unexpected(added.error());
   }

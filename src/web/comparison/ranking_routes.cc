@@ -34,7 +34,7 @@ RankingQuery read_ranking_query(Parameters& parameters) {
   RankingQuery query{.runs = parameters.list("runs", kMaxRankedRuns),
                      .task = parameters.text("task", kMostTask).value_or(""),
                      .baseline = parameters.text("baseline", kMostText),
-                     .verdict = read_verdict_of_list(parameters)};
+                     .verdict = or_leading(read_verdict_of_list(parameters))};
   if (query.runs.empty() || !std::ranges::all_of(query.runs, [](const std::string& name) {
         return read_run_name(name).has_value();
       }))

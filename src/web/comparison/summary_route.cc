@@ -12,10 +12,10 @@
 #include "results/summary/model_entries.h"
 #include "results/summary/model_pairs.h"
 #include "results/summary/summary_json.h"
-#include "results/summary/value_rows.h"
 #include "web/api/find_run.h"
 #include "web/experiments/listed_runs.h"
 #include "web/http/json_reply.h"
+#include "web/items/stored_parts.h"
 #include "web/items/stored_task.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
@@ -98,28 +98,19 @@ class SummarizedModels {
       compared.insight = [](const std::string&) { return results::Insight::kBits; };
       return results::PairedTasks(results::compare_runs(a.parts, b.parts, compared));
     };
-    const StoredAnswers stored = stored_answers(sources_.archive, may_read);
     const auto read_columns = [&](const results::ModelResult& model,
                                   const std::vector<std::string>& names) {
-      const StoredAnswers own = is_local() ? stored_answers(sources_.archive, may_read) : stored;
-      return results::read_model_columns(
-          model, names, verdict_.lead,
-          [&](const results::RunItems& run,
-              const std::string& task) -> Result<results::AnswerSource> {
-            MUSTER_TRY(results::AnswerSource source, own(run.row, task));
-            // These are the verdicts of the current edition, if another has scored the run.
-            const auto scores = std::ranges::find(run.scores, task, &pb::ItemScores::task);
-            if (scores != run.scores.end()) source.answers.overlay(*scores);
-            return source;
-          });
+      return read_stored_columns(sources_.archive, model, names, verdict_.lead, may_read);
     };
     const auto columns = read_columns(
         models_.front(), group_by ? std::vector{*group_by} : std::vector<std::string>());
     const auto read_parts = [&](const results::ModelResult& model) {
       return read_columns(model, {});
     };
-    auto whole = results::pair_and_summarize(models_, {regrade, compare, read_parts}, verdict_.lead,
-                                             columns.value_or(results::TaskColumns()));
+    auto whole =
+        results::pair_and_summarize(models_, {regrade, compare, read_parts}, verdict_.lead,
+                                    (columns || !group_by ? columns : read_parts(models_.front()))
+                                        .value_or(results::TaskColumns()));
     if (!columns) whole.warnings.push_back(printable(columns.error().message, 1000));
     Json json = results::summary_json(models_, whole, !is_local());
     if (const auto names = column_names(may_read); !names.empty()) json["columns"] = names;
@@ -236,7 +227,7 @@ Answer get_summary(const ApiSources& sources, RegradedRuns& regraded, const Requ
   const auto a = parameters.text("a", kMostText), b = parameters.text("b", kMostText);
   if (id ? a || b || !is_id(*id) : !a || !b)
     parameters.refuse("experiment", "Give either an experiment's id, or the runs a and b.");
-  const VerdictChoice verdict = read_verdict_of_list(parameters);
+  const VerdictChoice verdict = or_leading(read_verdict_of_list(parameters));
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
   SummarizedModels models(sources, request, viewer, verdict);

@@ -98,7 +98,7 @@ Json checkpoint_table_json(const std::vector<pb::JobRow>& runs,
 
 Answer get_checkpoints(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"verdict"});
-  const VerdictChoice verdict = read_verdict_of_list(parameters);
+  const VerdictChoice verdict = or_leading(read_verdict_of_list(parameters));
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
   io::Archive::Filter filter;

@@ -160,7 +160,7 @@ void add_experiment_scores(const pb::Experiment& experiment, const RunsByName& r
 
 Answer get_experiment(const ApiSources& sources, const Request& request, const std::string& id) {
   Parameters parameters(request, {"verdict"});
-  const VerdictChoice verdict = read_verdict_of_list(parameters);
+  const VerdictChoice verdict = or_leading(read_verdict_of_list(parameters));
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const Caller caller, sources.accounts.somebody(request));
   std::vector<pb::Experiment> found;

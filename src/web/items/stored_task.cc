@@ -103,6 +103,27 @@ Result<pb::ItemChunk> read_compared_chunk(io::Archive& archive, const pb::JobRow
   return *chunk;
 }
 
+StoredAnswers answers_within(const ReadBudget& limits, io::Archive& archive,
+                             const std::function<bool(const pb::TaskResult&)>& may_read) {
+  return [&archive, may_read, budget = std::make_shared<ReadBudget>(limits)](
+             const pb::JobRow& run, const std::string& name) -> Result<results::AnswerSource> {
+    const auto task = std::ranges::find(run.result().tasks(), name, &pb::TaskResult::task);
+    if (task == run.result().tasks().end() || !may_read(*task))
+      return fail(Code::kPermission, "you may not read the answers of this task");
+    MUSTER_TRY(eval::TaskData data,
+               read_stored_task(archive, run, name, static_cast<size_t>(task->items()),
+                                budget->question_bytes, task->task_digest()));
+    const auto read = [&archive, &run, name, budget](uint32_t item) -> Result<pb::ItemChunk> {
+      if (budget->result_bytes == 0)
+        return fail(Code::kUnsupported, "the answers are too long for the website");
+      MUSTER_TRY(pb::ItemChunk chunk, read_chunk(archive, run, name, item));
+      budget->result_bytes -= std::min(budget->result_bytes, chunk.ByteSizeLong());
+      return chunk;
+    };
+    return results::AnswerSource{std::move(data), *task, {name, read}};
+  };
+}
+
 }  // namespace
 
 Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
@@ -200,23 +221,12 @@ results::CompareSources verdict_sources(
 
 StoredAnswers stored_answers(io::Archive& archive,
                              const std::function<bool(const pb::TaskResult&)>& may_read) {
-  return [&archive, may_read, budget = std::make_shared<ReadBudget>()](
-             const pb::JobRow& run, const std::string& name) -> Result<results::AnswerSource> {
-    const auto task = std::ranges::find(run.result().tasks(), name, &pb::TaskResult::task);
-    if (task == run.result().tasks().end() || !may_read(*task))
-      return fail(Code::kPermission, "you may not read the answers of this task");
-    MUSTER_TRY(eval::TaskData data,
-               read_stored_task(archive, run, name, static_cast<size_t>(task->items()),
-                                budget->question_bytes, task->task_digest()));
-    const auto read = [&archive, &run, name, budget](uint32_t item) -> Result<pb::ItemChunk> {
-      if (budget->result_bytes == 0)
-        return fail(Code::kUnsupported, "the answers are too long for the website");
-      MUSTER_TRY(pb::ItemChunk chunk, read_chunk(archive, run, name, item));
-      budget->result_bytes -= std::min(budget->result_bytes, chunk.ByteSizeLong());
-      return chunk;
-    };
-    return results::AnswerSource{std::move(data), *task, {name, read}};
-  };
+  return answers_within({}, archive, may_read);
+}
+
+StoredAnswers whole_stored_answers(io::Archive& archive,
+                                   const std::function<bool(const pb::TaskResult&)>& may_read) {
+  return answers_within({.result_bytes = SIZE_MAX, .question_bytes = SIZE_MAX}, archive, may_read);
 }
 
 }  // namespace muster::web

@@ -50,5 +50,9 @@ using StoredAnswers =
     std::function<Result<results::AnswerSource>(const pb::JobRow& run, const std::string& task)>;
 StoredAnswers stored_answers(io::Archive& archive,
                              const std::function<bool(const pb::TaskResult&)>& may_read);
+// The same without a limit. Pages and answers are read one at a time, and the items wait in a
+// temporary file, so memory does not grow with their texts.
+StoredAnswers whole_stored_answers(io::Archive& archive,
+                                   const std::function<bool(const pb::TaskResult&)>& may_read);
 
 }  // namespace muster::web

@@ -63,9 +63,9 @@ class RegradedRunsTest : public PagedRunsStage {
 
 TEST_P(RegradedRunsTest, TheEarlierRunIsScoredAgainOnceAndStaysAsItIs) {
   save_both(done_run(kFirst), done_run(kSecond));
-  EXPECT_EQ(compared("")["counts"]["both_wrong"], 2);
+  EXPECT_EQ(compared("&verdict=lm_eval")["counts"]["both_wrong"], 2);
   EXPECT_EQ(calls_, 0) << "lm-eval's metric has no editions";
-  for (const char* more : {"&verdict=leading", "&by=muster&only=only_a"}) {
+  for (const char* more : {"", "&verdict=leading", "&by=muster&only=only_a"}) {
     Json said = compared(more);
     EXPECT_EQ(said["counts"]["only_a"], 2) << said;
     EXPECT_EQ(said["a"]["score"]["value"], 1);

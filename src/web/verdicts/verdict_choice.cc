@@ -35,6 +35,11 @@ bool VerdictChoice::has_verdicts(const TaskOutline& task) const {
   return !awaits_scorer && has_right_answers(task.scoring, task.result);
 }
 
+VerdictChoice or_leading(VerdictChoice choice) {
+  if (choice.is_asked) return choice;
+  return {.is_asked = true, .lead = wire::Lead::kScorer, .grading = ""};
+}
+
 VerdictChoice read_verdict(Parameters& parameters) {
   const auto name = parameters.text("verdict", kMaxVerdictNameBytes);
   if (!name) return {};

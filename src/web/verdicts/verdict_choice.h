@@ -13,8 +13,8 @@
 
 namespace muster::web {
 
-// The parameter `verdict`, which says what decides whether an answer is right. Without it, replies
-// follow lm-eval's metric and show no stored grading.
+// The parameter `verdict`, which says what decides whether an answer is right. Without it, a run
+// and its items have lm-eval's keys and show no stored grading.
 struct VerdictChoice {
   bool is_asked = false;
   wire::Lead lead = wire::Lead::kLmEval;
@@ -26,6 +26,9 @@ struct VerdictChoice {
   // until its task is scored, because the scorer may reverse lm-eval's.
   [[nodiscard]] bool has_verdicts(const TaskOutline& task) const;
 };
+
+// For a reply that compares or summarizes runs: without the parameter, the leading verdict.
+VerdictChoice or_leading(VerdictChoice choice);
 
 VerdictChoice read_verdict(Parameters& parameters);
 // The same for many runs. It refuses the name of a grading.

@@ -11,7 +11,7 @@ namespace muster::wire {
 
 enum class Lead : uint8_t {
   kScorer,  // own_leading_metric(), and otherwise lm-eval's main metric.
-  kLmEval,  // lm-eval's main metric. Interfaces for programs default to it.
+  kLmEval,  // lm-eval's main metric.
 };
 
 // muster_chrf, or else muster_acc. Null if the task has neither.

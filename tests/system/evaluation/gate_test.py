@@ -11,12 +11,10 @@ import random
 import re
 import sys
 import unittest
-import urllib.request
 from pathlib import Path
 from unittest import mock
 
 from tests.support.byte_model import write_byte_model
-from tests.support.processes import Process
 from tests.support.programs import BIN, ROOT
 from tests.support.terminal import on_terminal, render
 from tests.support.test_cases import PoolTest
@@ -52,7 +50,7 @@ class GateTest(PoolTest):
         rows = [{"question": question(task, n), "answer": "Paris", "topic": f"t{n % topics}"} for n in range(count)]
         self.write(f"{task}.jsonl", rows)
 
-    def add_model(self, name, skills, count=QUESTIONS):
+    def add_model(self, name, skills, count=QUESTIONS, answer="Paris"):
         """`skills` has for each task the numbers of the right answers, or SILENT."""
         self.models += 1
         Path(name).parent.mkdir(parents=True, exist_ok=True)
@@ -60,7 +58,7 @@ class GateTest(PoolTest):
         config = json.loads((folder / "config.json").read_text())
         (folder / "config.json").write_text(json.dumps(config | {"model_type": "not_native"}))
         replies = {
-            question(task, n): " \n" if right == SILENT else "Paris" if n in right else "Rome"
+            question(task, n): " \n" if right == SILENT else answer if n in right else "Rome"
             for task, right in skills.items()
             for n in range(count)
         }
@@ -70,19 +68,8 @@ class GateTest(PoolTest):
         shown = on_terminal([self.program, *words], self.folder, self.environment | env)
         self.assertEqual(shown.code, code, shown.text)
         self.assertEqual(shown.rows, render(shown.written, 300), "the terminal had to wrap a line")
-        self.assertNotRegex(shown.text, r"\b(A|B)\b|p [=<]|\d\.\d{4}|[0-9a-f]{16}")
+        self.assertNotRegex(shown.text, r"\b(A|B)\b(?!:\")|p [=<]|\d\.\d{4}|[0-9a-f]{16}")
         return shown
-
-    def viewer(self):
-        view = Process([self.program, "view"], env={**self.environment, "SSH_CONNECTION": "", "BROWSER": "true"})
-        self.daemons.append(view)
-        view.wait_until(lambda: view.printed, "no link was printed")
-
-        def get(path):
-            with urllib.request.urlopen(f"{view.printed[0]}api/v1/{path}") as reply:
-                return json.load(reply)
-
-        return get
 
 
 class DrawnExperiments(GateTest):
@@ -95,7 +82,8 @@ class DrawnExperiments(GateTest):
         choices = [SILENT, *(set(draw.sample(range(QUESTIONS), count)) for count in (0, 10, 22, 24, 36, 38))]
         skills = {model: {task: draw.choice(choices) for task in tasks} for model in typed}
         for model in typed:
-            self.add_model(model, skills[model])
+            # exact_match counts the longer answer as wrong.
+            self.add_model(model, skills[model], answer="It is Paris." if model == typed[seed % 2] else "Paris")
         for task in tasks:
             self.add_task(task)
         limit = draw.choice([0.05, 0.3, 0.7])
@@ -123,10 +111,15 @@ class DrawnExperiments(GateTest):
         compared = muster.compare(name, local=True, max_drop=limit)
         self.assertEqual((compared.verdict, bool(compared)), (verdict, passes(tasks[0])))
         self.assertEqual((compared.gate.baseline, compared.gate.candidate), (Path(base).name, Path(tuned).name))
-        summary = get(f"summary?experiment={get('experiments')['items'][0]['id']}&verdict=leading")
+        summary = get(f"summary?experiment={get('experiments')['items'][0]['id']}")
         self.assertEqual([sentence["text"] for sentence in summary["verdicts"]], [verdict])
         a, b = (cell["run"] for cell in summary["tasks"][0]["cells"])
-        self.assertEqual(get(f"compare?a={a}&b={b}&verdict=leading").get("trend"), compared[tasks[0]].trend)
+        self.assertEqual(get(f"compare?a={a}&b={b}").get("trend"), compared[tasks[0]].trend)
+        (printed,) = json.loads(self.out("compare", "--local", name, "--json"))["tasks"]
+        self.assertEqual(printed.get("trend"), compared[tasks[0]].trend)
+        self.assertEqual(printed.get("trend") == "worse", " is worse than " in verdict)
+        right = [0 if skills[model][tasks[0]] == SILENT else len(skills[model][tasks[0]]) for model in (base, tuned)]
+        self.assertEqual([round(printed[key] * QUESTIONS) for key in ("score_a", "score_b")], right)
 
         # Two models' names also cover a later command.
         self.out("run", "--local", *reversed(typed), "--tasks", f"{tasks[1]}.jsonl")
@@ -139,6 +132,25 @@ class DrawnExperiments(GateTest):
         for seed in range(first, first + count):
             with self.subTest(MUSTER_GATE_SEED=seed):
                 self.check_experiment(seed, get)
+
+
+class ChangedFiles(GateTest):
+    def test_corrected_targets_make_no_model_better(self):
+        self.add_model("./m", {"quiz": set(range(100))}, 100)
+        for name, wrong in (("few", 8), ("many", 30), ("fixed", 0)):
+            rows = [{"question": question("quiz", n), "answer": "Oslo" if n < wrong else "Paris"} for n in range(100)]
+            self.out("run", "--local", "./m", "--tasks", self.write("quiz.jsonl", rows), "--name", name)
+        few = self.screen("compare", "--local", "few", "fixed", "--max_drop", "0").text
+        self.assertRegex(few, r"(?s)100\.0 +100\.0 .*8 questions whose targets have changed")
+        self.assertNotIn("is better", few)
+        many = self.screen("compare", "--local", "many", "fixed", "--max_drop", "0.5", code=1).text
+        self.assertRegex(" ".join(many.split()), "No verdict.*make a new baseline")
+        with self.assertRaisesRegex(muster.MusterError, "30 of 100 targets have changed"):
+            muster.compare("many", "fixed", local=True)
+        get = self.viewer()
+        a, b = (self.json_lines("results", "--local", one)[-1]["results"]["muster"]["job"] for one in ("few", "fixed"))
+        self.assertEqual(get(f"compare?a={a}.1&b={b}.1")["common"], 92)
+        self.assertEqual(muster.compare(a, b, local=True)["quiz"].items, 92)
 
 
 class Screens(GateTest):

@@ -67,7 +67,7 @@ class OwnColumns(ChatPoolTest, PagesTest):
         self.assertNotIn("Lima", self.out("compare", "one", "two", "--show", "worse"))
         for flag in ("--verdict", "--grading"):
             self.assertIn("same correct answers", self.out("compare", "one", "two", flag, "lm_eval", "--verbose"))
-        self.assertEqual(self.last_line("compare", "one", "two")["tasks"][0]["metric"], "exact_match")
+        self.assertEqual(self.last_line("compare", "one", "two")["tasks"][0]["metric"], "muster_acc,contains")
 
     def check_misses_in_the_terminal(self) -> None:
         elsewhere = self.env | {"MUSTER_SERVER": f"127.0.0.1:{free_port()}"}
