@@ -99,7 +99,8 @@ int main(int argc, char** argv) {
   muster::cli::add_machine_commands(app, commands);
   muster::cli::add_token_commands(app, commands);
   muster::cli::add_login_commands(app, commands);
-  muster::cli::add_requests_command(app, commands, muster::apps::open_data_source);
+  muster::cli::add_requests_command(app, commands, muster::apps::open_data_source,
+                                    muster::apps::pin_on_hub);
   muster::apps::add_daemon_commands(app, commands);
   std::vector<std::string> words(argv + 1, argv + argc);
   muster::apps::add_service_commands(app, commands, muster::apps::take_service_flags(words));

@@ -25,6 +25,8 @@ class OwnFiles(ChatPoolTest):
         self.write("replies.json", json.dumps(REPLIES))
         self.start_stand_in_pool("scripted_engine")
         self.check_dates_rounding_and_groups()
+        shown = self.out("requests", self.path("m.csv"), "--llm_name", "lab/chat", "--limit", "1")
+        self.assertRegex(json.loads(shown)["context"], r"(?s)user.*What is the margin\?.*assistant")
         self.check_assertions()
         self.check_questions_without_targets()
 

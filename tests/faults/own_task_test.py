@@ -101,10 +101,16 @@ class OwnTask(ServedTest):
             self.assertIn("exact_match with", self.muster("requests", "own.csv", "--gold_column", column).stderr)
 
     def test_examples_leave_room_in_a_small_context(self):
-        for text, examples in (("Why? ", 2), ("word " * 150, 2), ("7 " * 150, 1), ("7 " * 350, 0)):
+        for text, examples in (("Why? ", 2), ("word " * 150, 2), ("7 " * 150, 1)):
             self.write("own.csv", [{"question": f"{text}{n}", "answer": n} for n in range(4)])
             first = self.prompts("own.csv", "--llm_name", NEOX, "--system_instruction", "Be brief.")[0]
             self.assertEqual((first.count("Q: ") - 1, first[:14]), (examples, "Be brief.\n\nQ: "))
+
+    def test_a_prompt_without_examples_gets_no_frame(self):
+        for row in ({"prompt": "Once upon a time"}, {"question": "7 " * 350 + "?", "answer": "x"}):
+            text = next(iter(row.values()))
+            rows = [row, *(dict.fromkeys(row, f"Other {n}") for n in range(3))]
+            self.assertEqual(self.prompts(self.write("own.jsonl", rows), "--predict_only")[0], text)
 
     def test_a_call_that_is_saved_as_text_gets_its_tools(self):
         row = {"prompt": "Go!", "tools": [{"name": "ping"}], "completion": '{"name": "ping", "arguments": {}}'}

@@ -134,7 +134,7 @@ Status print_model_requests(const RequestsOptions& options) {
     if (plan.files.empty())
       MUSTER_TRY_STATUS(client::check_has_lm_eval("lm-eval builds these requests"));
     MUSTER_TRY(PinnedJob job, pin_job(plan, plan.models.front()));
-    client::LocalLmEval& local = plan.chat.local;
+    client::LocalLmEval local = plan.local_lm_eval();
     local.data_dir = options.data.data_dir;
     MUSTER_TRY(const auto tasks,
                plan.files.empty()
@@ -178,10 +178,12 @@ Status print_requests(const RequestsOptions& options) {
 
 }  // namespace
 
-void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open_data) {
+void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open_data,
+                          client::HubPin pin) {
   auto options = std::make_shared<RequestsOptions>();
   options->only_prints = true;
   options->open_data = std::move(open_data);
+  options->lm_eval.chat.local.pin = std::move(pin);
   auto* command = app.add_subcommand(
       "requests", "Print the requests of a task or a benchmark file as JSON lines");
   command

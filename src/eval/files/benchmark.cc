@@ -379,10 +379,14 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                     ", but that of the fewshot_file is " + task_type_name(examples->type));
   }
   TaskOptions options = given;
-  const QuestionForm form = form_for(file, settings, options);
+  QuestionForm form = form_for(file, settings, options);
   const bool is_plain = form.plain != FileFacts::Form::kAsTyped;
   options.num_fewshot =
       given.num_fewshot.value_or(default_examples(file, examples, form, settings));
+  // After a lone "A:", many base models write an empty line, which ends their answer.
+  if (is_plain && settings.use.asking == Asking::kDefault && !file.has_conversations &&
+      options.num_fewshot == 0 && (!given.num_fewshot || file.lacks_targets))
+    form = plain_form(file.form, file.documents, /*adds_frame=*/false);
   const std::vector<Document>& pool = (examples != nullptr ? *examples : file).documents;
   const size_t available = pool.size() - (examples != nullptr ? 0 : 1);
   if (examples != nullptr && examples->lacks_targets)
