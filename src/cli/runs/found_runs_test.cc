@@ -50,6 +50,16 @@ TEST(Lookup, TakesEveryPrintedName) {
   EXPECT_THAT(jobs_called(store, "m-1"), ElementsAre(0));
 }
 
+TEST(Lookup, TakesAShortNameAfterItsExperiment) {
+  MemoryRunStore store;
+  record_models(store, "pick", {"lab/m", "ext/step-1"});
+  record_models(store, "later", {"other/m", "ext/step-1"});
+  EXPECT_THAT(jobs_called(store, "pick/m"), ElementsAre(1));
+  EXPECT_THAT(jobs_called(store, "pick/step-1"), ElementsAre(2));
+  EXPECT_THAT(jobs_called(store, "later/m"), ElementsAre(3));
+  EXPECT_THAT(jobs_called(store, "pick/step-2"), ElementsAre(0));
+}
+
 TEST(Lookup, RefusesAShortNameOfTwoModelsAndPrefersAWholeName) {
   MemoryRunStore store;
   record_models(store, "", {"lab/m", "other/m", "lab/x", "./x"});

@@ -59,7 +59,9 @@ Result<std::optional<pb::ExperimentEntry>> entry_printed_as(
     for (size_t i = 0; i < models.size(); ++i) {
       const pb::ExperimentEntry& entry = experiment.entries(static_cast<int>(i));
       const std::string label = results::label_with_variant(entry.model(), models[i].variant);
-      const bool by_label = is_printed_as(printed[i], text) || is_printed_as(label, text);
+      const bool by_label =
+          is_printed_as(printed[i], text) || is_printed_as(label, text) ||
+          (!experiment.name().empty() && text == experiment.name() + "/" + printed[i]);
       if (!by_label && !entry.name().ends_with("/" + text)) continue;
       const std::string& name = by_label ? label : entry.name();
       if (std::ranges::count(names, name) == 0) names.push_back(name);

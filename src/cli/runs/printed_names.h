@@ -17,8 +17,9 @@ namespace muster::cli {
 Result<std::optional<pb::Experiment>> experiment_printed_as(
     std::span<const pb::Experiment> experiments, const std::string& text);
 
-// By its name in its summary, such as `num_fewshot=5`, or by the end of its run name, such as v2.
-// If several experiments have the same model under that name, the latest counts.
+// By its name in its summary, such as `num_fewshot=5`, which may follow its experiment's name and a
+// slash, or by the end of its run name, such as v2. If several experiments have the same model
+// under that name, the latest counts.
 Result<std::optional<pb::ExperimentEntry>> entry_printed_as(
     std::span<const pb::Experiment> experiments, const std::string& text);
 
