@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "eval/generation_kwargs.h"
 #include "results/run_settings.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
@@ -12,6 +13,7 @@
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 #include "wire/task_options.h"
 
 namespace muster::results {
@@ -46,8 +48,18 @@ void hash_questions(const pb::JobRow& run, const pb::TaskResult& task, Hasher& h
   hasher.add_field(std::to_string(options.sampling_seed));
 }
 
+// Examples count only if the user has asked for them, because a base model's form has its own.
+void hash_without_form(const pb::JobRow& run, const pb::TaskResult& task, Hasher& hasher) {
+  const eval::TaskOptions options = wire::task_options(run.request());
+  hasher.add_field(task.documents_digest());
+  hasher.add_field(std::to_string(task.items()));
+  hasher.add_field(std::to_string(options.fewshot_of(task.task()).value_or(-1)));
+  hasher.add_field(settings_id(without_form(score_settings(run, task))));
+  hasher.add_field(std::to_string(options.sampling_seed));
+}
+
 std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::TaskResult*>& tasks,
-                         const MainScore& score) {
+                         const MainScore& score, const auto& hash_task) {
   constexpr size_t kKeyDigits = 16;
   Hasher hasher;
   hasher.add_field(score.task.task());
@@ -55,11 +67,24 @@ std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::Task
   if (const uint32_t edition = wire::ranked_edition(score.metric))
     hasher.add_field(std::to_string(edition));
   for (const pb::TaskResult* task : tasks) {
-    hash_questions(run, *task, hasher);
+    hash_task(run, *task, hasher);
     const std::string& version = task->grading().version();
     if (score.metric.traits().is_of_scorer() && !version.empty()) hasher.add_field(version);
   }
   return hasher.finish_sha256().hex().substr(0, kKeyDigits);
+}
+
+std::optional<MainScore::Form> form_of_score(const pb::JobRow& run, const MainScore& score) {
+  const bool has_template = run.request().lm_eval().apply_chat_template();
+  if (!wire::has_files(run.request()) || !(has_template || wire::is_asked_plainly(run, score.task)))
+    return std::nullopt;
+  using enum MainScore::Form::Kind;
+  const bool is_short = score.task.generation().max_tokens() == eval::kDefaultGeneratedTokens;
+  return MainScore::Form{!has_template ? kPlain
+                         : is_short    ? kShortChat
+                                       : kChat,
+                         key_of_score(run, {&score.task}, score, hash_without_form),
+                         describe_settings(without_form(score_settings(run, score.task)))};
 }
 
 const pb::Metric* main_or_first_metric(const pb::TaskResult& task) {
@@ -85,12 +110,17 @@ std::vector<MainScore> scores_by(const pb::JobRow& run,
     score.settings = describe_settings(score_settings(run, score.task));
     if (wire::has_outdated_rules(score.metric))
       score.settings.append(score.settings.empty() ? "" : ", ").append("earlier rules");
-    score.key = key_of_score(run, members[score.task.task()], score);
+    score.key = key_of_score(run, members[score.task.task()], score, hash_questions);
+    score.form = form_of_score(run, score);
   }
   return scores;
 }
 
 }  // namespace
+
+bool differ_only_in_form(const MainScore& a, const MainScore& b) {
+  return a.form && b.form && a.form->kind != b.form->kind && a.form->key == b.form->key;
+}
 
 std::vector<MainScore> main_scores(const pb::JobRow& run) {
   return scores_by(run, main_or_first_metric);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,18 @@ struct MainScore {
   // generation settings. It does not depend on the model. 16 hex digits.
   std::string key;
   std::string settings;  // As describe_settings() gives them.
+  // Only of a file that was asked with a chat template, or in muster's form for a model without
+  // one.
+  struct Form {
+    // A chat model with a small context gets a base model's token limit.
+    enum class Kind { kPlain, kShortChat, kChat } kind = Kind::kPlain;
+    std::string key, settings;  // As above, without what differs between the kinds.
+  };
+  std::optional<Form> form{};
 };
+
+// Whether two models were each asked in its own way, and nothing else differs.
+bool differ_only_in_form(const MainScore& a, const MainScore& b);
 
 // One score for each requested group, and for each task that is in no such group.
 std::vector<MainScore> main_scores(const pb::JobRow& run);

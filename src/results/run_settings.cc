@@ -167,6 +167,13 @@ Json score_settings(const pb::JobRow& run, const pb::TaskResult& task) {
   return settings;
 }
 
+Json without_form(Json settings) {
+  for (const char* key :
+       {"apply_chat_template", "fewshot_as_multiturn", "chat_template_args", "lm_eval_version"})
+    settings.erase(key);
+  return settings;
+}
+
 std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task) {
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (option.comparison != wire::JobOption::Comparison::kUnranks || !option.applies_to(task))

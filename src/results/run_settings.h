@@ -31,6 +31,9 @@ Json stated_settings(const pb::JobRow& run);
 // a later correction may have changed has a further key.
 Json score_settings(const pb::JobRow& run, const pb::TaskResult& task);
 
+// Without the settings in which a plain prompt must differ from a chat.
+Json without_form(Json settings);
+
 // Why an option, such as a seed, keeps this score from being ranked. Empty if none does.
 std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task);
 

@@ -1,6 +1,7 @@
 """Each model is asked in its own way, and a template gets the tools of each row (docs/reference/chat.md)."""
 # ctest: LABELS needs.torch
 
+import csv
 import json
 import re
 import shutil
@@ -25,8 +26,8 @@ class OwnForms(ServedTest):
         super().setUp()
         self.environment |= WITH_LM_EVAL
 
-    def model(self, name, template=""):
-        folder = Path(write_byte_model(self.folder / name, context=4096))
+    def model(self, name, template="", context=4096):
+        folder = Path(write_byte_model(self.folder / name, context=context))
         if template:
             (folder / "chat_template.jinja").write_text(template)
         return str(folder)
@@ -57,6 +58,33 @@ class OwnForms(ServedTest):
         self.assertEqual([task["common"] for task in compared["tasks"]], [1, 3])
         self.assertIn('base: "Q: ... A:" with 2 examples. chat: its chat template.', compared["summary"]["caption"])
         self.assertEqual([one for one in compared["summary"]["warnings"] if "differ" in one], [])
+
+    def test_both_forms_share_the_column_of_a_sweep(self):
+        models = self.model("base"), self.model("chat", TURNS)
+        self.write("talk.jsonl", [asked(f"{n} + 1?", str(n + 1)) for n in range(4)])
+        self.write("asked.jsonl", [{"question": f"{n} + 1?", "answer": str(n + 1)} for n in range(4)])
+        self.write("labels.jsonl", [{"text": f"Mail {n}", "label": ("spam", "work")[n % 2]} for n in range(8)])
+        done = self.run_local(*models, "--tasks", "talk.jsonl,asked.jsonl,labels.jsonl", "-o", "out")
+        (summary,) = (self.folder / "out").glob("*.csv")
+        rows = list(csv.DictReader(summary.read_text().splitlines()))
+        self.assertEqual([name for name in rows[0] if "(2)" in name], [])
+        self.assertEqual([(row["talk_shots"], row["asked_shots"]) for row in rows], [("2", "2"), ("0", "0")])
+        self.assertNotIn("", [row[task] for row in rows for task in ("talk", "asked", "labels")])
+        self.assertIn("chat models with their templates and others with plain prompts", done.stdout)
+        self.assertNotIn("num_fewshot", done.stdout)
+
+        varied = ("--vary", "num_fewshot=3", "--vary", "num_fewshot=0", "--json")
+        done = self.run_local(*models, "--tasks", "asked.jsonl", *varied)
+        summary = json.loads(done.stdout.splitlines()[-1])
+        shots = [{name: score["shots"] for name, score in row["scores"].items()} for row in summary["models"]]
+        self.assertEqual(shots, [{"asked": 3}, {"asked (2)": 0}] * 2)
+
+    def test_a_small_context_makes_no_other_column(self):
+        models = self.model("large", TURNS, context=1200), self.model("small", TURNS, context=400)
+        self.write("own.jsonl", [{"question": "1 + 1?", "answer": "2"}])
+        done = self.muster("run", "--local", *models, "--tasks", "own.jsonl", "--json")
+        summary = json.loads(done.stdout.splitlines()[-1])
+        self.assertEqual([list(row["scores"]) for row in summary["models"]], [["own"], ["own"]])
 
     def test_what_is_sent_as_it_is(self):
         models = self.model("base"), self.model("chat", TURNS)

@@ -109,7 +109,7 @@ bool have_own_forms(const ComparedTask& plain, const ComparedTask& chat) {
          wire::is_asked_plainly(plain.run.row, plain.result);
 }
 
-// Two models got the same messages of a file, each in another template.
+// Two models got the same messages of a file, each in another template or with its own thinking.
 bool have_own_templates(const ComparedTask& a, const ComparedTask& b) {
   const auto has_template = [](const ComparedTask& side) {
     const pb::JobRequest& request = side.run.row.request();
@@ -119,15 +119,8 @@ bool have_own_templates(const ComparedTask& a, const ComparedTask& b) {
   return has_template(a) && has_template(b) &&
          a.result.definition_digest() == b.result.definition_digest() &&
          score_settings(a.run.row, a.result) == score_settings(b.run.row, b.result) &&
-         of_a.tokenizer_traits().template_digest() != of_b.tokenizer_traits().template_digest();
-}
-
-// Without the settings in which a plain prompt must differ from a chat.
-Json without_form(Json settings) {
-  for (const char* key :
-       {"apply_chat_template", "fewshot_as_multiturn", "chat_template_args", "lm_eval_version"})
-    settings.erase(key);
-  return settings;
+         (of_a.tokenizer_traits().template_digest() != of_b.tokenizer_traits().template_digest() ||
+          wire::has_thought(a.result) != wire::has_thought(b.result));
 }
 
 void note_repeated_rows(TaskComparison& out) {

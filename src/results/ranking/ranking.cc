@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "wire/job_options.h"
 #include "wire/results/document_count.h"
 #include "wire/route.h"
+#include "wire/runs/file_facts.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::results {
@@ -44,6 +46,14 @@ Json variant_settings(const pb::JobRow& run, const pb::TaskResult& task) {
       wire::route_of(run).records_settings() ? shown_settings(run) : stated_settings(run);
   settings.erase("lm_eval_version");  // It follows from the other settings.
   settings["num_fewshot"] = task.num_fewshot();
+  if (wire::has_files(run.request())) {
+    // Their defaults depend on the model.
+    const pb::LmEvalOptions& chat = run.request().lm_eval();
+    settings["apply_chat_template"] = chat.apply_chat_template();
+    settings.erase("fewshot_as_multiturn");
+    if (chat.apply_chat_template() && !chat.fewshot_as_multiturn())
+      settings["fewshot_as_multiturn"] = false;
+  }
   for (const wire::JobOption& option : wire::kJobOptions) {  // The seeds.
     if (option.comparison != wire::JobOption::Comparison::kUnranks || !option.applies_to(task))
       continue;
@@ -52,6 +62,16 @@ Json variant_settings(const pb::JobRow& run, const pb::TaskResult& task) {
       settings[option.key] = value;
   }
   return settings;
+}
+
+bool have_own_forms(const pb::JobRow& a, const pb::JobRow& b, const std::string& task) {
+  if (a.request().lm_eval().apply_chat_template() == b.request().lm_eval().apply_chat_template())
+    return false;
+  const std::vector<MainScore> of_a = main_scores(a), of_b = main_scores(b);
+  return std::ranges::any_of(of_a, [&](const MainScore& one) {
+    return one.task.task() == task &&
+           std::ranges::any_of(of_b, std::bind_front(differ_only_in_form, std::cref(one)));
+  });
 }
 
 void mark_unknown_settings(const pb::JobRow& run, Json& variant) {
@@ -332,6 +352,7 @@ bool has_divergence(std::span<const RankedRun> runs) {
 bool has_variants(std::span<const RankedRun> runs) {
   return any_later_task(runs, [](const pb::JobRow& a, const pb::TaskResult& of_a,
                                  const pb::JobRow& b, const pb::TaskResult& of_b) {
+    if (have_own_forms(a, b, of_a.task())) return false;
     const Json first = variant_settings(a, of_a), later = variant_settings(b, of_b);
     return std::ranges::any_of(kVariedSettings, [&](const char* key) {
       return get_or_null(first, key) != get_or_null(later, key);

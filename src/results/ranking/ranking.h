@@ -93,7 +93,8 @@ bool has_quantized_model(std::span<const RankedRun> runs);
 // Whether two runs have token lists of one task.
 bool has_divergence(std::span<const RankedRun> runs);
 
-// Whether two runs of one task differ in one of kVariedSettings.
+// Whether two runs of one task differ in one of kVariedSettings, apart from a base model's own
+// examples.
 bool has_variants(std::span<const RankedRun> runs);
 
 // The value of a setting that the files of an imported run do not state.

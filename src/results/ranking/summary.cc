@@ -155,6 +155,21 @@ const MainScore* Summary::Column::find(size_t row) const {
   return found == scores.end() ? nullptr : &found->second;
 }
 
+bool Summary::Column::admits(const MainScore& score) const {
+  return std::ranges::all_of(scores, [&](const auto& one) {
+    return one.second.key == score.key || differ_only_in_form(one.second, score);
+  });
+}
+
+bool Summary::Column::has_several_forms() const {
+  return std::ranges::any_of(scores,
+                             [&](const auto& one) { return one.second.key != first().key; });
+}
+
+const std::string& Summary::Column::settings() const {
+  return has_several_forms() ? first().form->settings : first().settings;
+}
+
 Summary::Summary(std::vector<SummaryRow> rows, wire::Lead lead) : rows_(std::move(rows)) {
   for (size_t row = 0; row < rows_.size(); ++row) {
     const pb::JobRow& run = rows_[row].run;
@@ -178,7 +193,7 @@ Summary::Column& Summary::column_for(const MainScore& score, const std::string& 
   const std::string name = column_name(score, json_key);
   std::vector<size_t>& namesakes = columns_by_task_[name];
   for (const size_t index : namesakes) {
-    if (columns_[index].first().key == score.key) return columns_[index];
+    if (columns_[index].admits(score)) return columns_[index];
   }
   namesakes.push_back(columns_.size());
   Column& added = columns_.emplace_back(Column{name, name, json_key, {}});
@@ -224,13 +239,15 @@ std::vector<std::string> Summary::legend() const {
     const Column& column = *shown;
     const pb::TaskResult& task = column.first().task;
     const pb::Metric& metric = column.first().metric;
-    std::string line = column.name + ": " + metric.name() + " ± standard error, " +
-                       std::to_string(task.num_fewshot()) + "-shot, " +
+    const std::string asked = column.has_several_forms()
+                                  ? "chat models with their templates and others with plain prompts"
+                                  : std::to_string(task.num_fewshot()) + "-shot";
+    std::string line = column.name + ": " + metric.name() + " ± standard error, " + asked + ", " +
                        std::to_string(wire::document_count(task)) + " of " +
                        std::to_string(task.documents()) +
                        (task.repeats() > 1 ? " documents" : " items");
     if (wire::is_subset(task)) line += " (a random subset)";
-    if (!column.first().settings.empty()) line += "; " + column.first().settings;
+    if (!column.settings().empty()) line += "; " + column.settings();
     if (task.reported()) line += "; reported by the submitter";
     if (metric.traits().lower_is_better()) line += "; lower is better";
     if (column.name != column.first_name) {
@@ -260,7 +277,7 @@ Json Summary::json() const {
     out[column.json_key.empty() ? "columns" : column.json_key].push_back(
         {{"name", column.name},
          {"task", score.task.task()},
-         {"settings", score.settings},
+         {"settings", column.settings()},
          {"reported", score.task.reported()},
          {"higher_is_better", !score.metric.traits().lower_is_better()}});
   }

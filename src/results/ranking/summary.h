@@ -27,8 +27,8 @@ struct SummaryRow {
 
 // The leading scores of several runs, with a row per model and a column per task or group. A task's
 // other metrics follow as columns such as "TASK exact_match". Scores that are not comparable (see
-// MainScore::key) never share a column. A run that failed or was cancelled contributes only its
-// complete, final scores.
+// MainScore::key) share a column only if they differ_only_in_form(). A run that failed or was
+// cancelled contributes only its complete, final scores.
 class Summary {
  public:
   explicit Summary(std::vector<SummaryRow> rows, wire::Lead lead = wire::Lead::kScorer);
@@ -54,6 +54,9 @@ class Summary {
 
     [[nodiscard]] const MainScore& first() const { return scores.begin()->second; }
     [[nodiscard]] const MainScore* find(size_t row) const;
+    [[nodiscard]] bool admits(const MainScore& score) const;
+    [[nodiscard]] bool has_several_forms() const;
+    [[nodiscard]] const std::string& settings() const;  // Those of all its scores.
   };
   Column& column_for(const MainScore& score, const std::string& json_key);
   // Without those that repeat a task's own column.
