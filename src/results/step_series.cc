@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "eval/tasks/task_group.h"
 #include "wire/model/model_label.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/route.h"
 
 namespace muster::results {
@@ -34,7 +35,7 @@ std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
   std::map<std::string, size_t> index_by_id;
   const auto add = [&](const pb::JobRow& run, bool is_anchor) {
     const auto step = find_step(run);
-    if (!step || run.state() != pb::JOB_STATE_DONE) return;
+    if (!step || run.state() != pb::JOB_STATE_DONE || wire::lacked_room_to_think(run)) return;
     std::vector<MainScore> scores = main_scores(run);
     for (MainScore& score : scorer_scores(run)) scores.push_back(std::move(score));
     for (MainScore& score : scores) {

@@ -64,6 +64,20 @@ class Thinking(ServedTest):
             self.assertEqual(self.ask(model, ["Capital?", "Name it."])[0], [1, 1])
             self.assertNotIn("warning", self.said)
 
+    def test_the_job_without_room_never_stands_for_the_fine_tune(self):
+        chat = write_chain_model(self.folder / "chat", {"?": ["Paris"]}, ECHO)
+        tuned = write_chain_model(self.folder / "tuned", {"?": ["<think>", *thought(1100)]}, ECHO)
+        (self.folder / "own.jsonl").write_text(json.dumps({"question": "Capital?", "answer": "Paris"}))
+        for name, models in (("pair", (chat, tuned)), ("pair", (chat, tuned)), ("alone", (tuned,))):
+            self.muster("run", "--local", *models, "--tasks", "own.jsonl", "--name", name)
+            for runs in ((name,) if len(models) == 2 else (chat, name), (chat, tuned)):
+                done = self.muster("compare", "--local", *runs, "--json")
+                compared = json.loads(done.stdout)
+                self.assertEqual([compared["tasks"][0][side] for side in ("score_a", "score_b")], [1, 1], runs)
+                self.assertEqual((compared["summary"]["warnings"], "several jobs" in done.stderr), ([], False))
+        self.muster("rm", "--local", "alone")
+        self.assertNotIn("tuned", self.muster("jobs", "--local", "--all").stdout)
+
     def test_a_model_that_never_thinks_is_asked_as_before(self):
         model = write_chain_model(self.folder / "m", {"?": ["Paris"]}, ECHO)
         self.assertEqual(self.ask(model, ["Capital?"])[0], [1])

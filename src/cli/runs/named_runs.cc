@@ -10,6 +10,7 @@
 #include "cli/flags/model_list.h"
 #include "cli/runs/run_lookup.h"
 #include "wire/model/model_label.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
@@ -30,6 +31,22 @@ Result<NamedJobs> list_selected(RunStore& store, const std::string& text) {
   if (rows.empty() || list.left_out() == 0) return rows;
   return fail(Code::kInvalidArgument,
               "'" + text + "' names more jobs than the server can list; give their names or ids");
+}
+
+// A command may submit another job in the place of one, and both then carry the name.
+NamedJobs without_replaced(NamedJobs rows) {
+  const auto may_be_replaced = [](const pb::JobRow& row) {
+    return wire::lacked_room_to_think(row) ||
+           (row.state() == pb::JOB_STATE_FAILED && row.total_items() == 0);
+  };
+  std::set<std::string> taken;
+  for (const pb::JobRow& row : rows) {
+    if (!may_be_replaced(row)) taken.insert(wire::own_run_name(row));
+  }
+  std::erase_if(rows, [&](const pb::JobRow& row) {
+    return may_be_replaced(row) && taken.contains(wire::own_run_name(row));
+  });
+  return rows;
 }
 
 // An unfinished local run never stands for a name that a finished run has.
@@ -155,7 +172,7 @@ Result<NamedRuns> runs_of_entries(RunStore& store, std::vector<pb::ExperimentEnt
 Result<NamedRuns> find_named_runs(RunStore& store, const std::string& text, bool as_training) {
   if (!wire::check_run_name(text)) return NamedRuns();
   // In this order, a run that is named meanwhile is not taken for one without an experiment.
-  MUSTER_TRY(const NamedJobs named, list_selected(store, text));
+  MUSTER_TRY(const NamedJobs named, list_selected(store, text).map(without_replaced));
   pb::GetExperiments asked;
   asked.set_name(text);
   MUSTER_TRY(const auto stored, store.experiments(asked));
@@ -242,7 +259,9 @@ Result<std::vector<pb::JobRow>> find_jobs_to_change(client::PoolClient& pool,
                                      "'; 'muster jobs' lists the runs");
   }
   std::map<std::string, std::string> job_of_name;
-  const bool has_one_job_per_name = std::ranges::all_of(rows, [&](const pb::JobRow& row) {
+  // The change also reaches a job that the same command has replaced.
+  const NamedJobs deciding = is_id ? rows : without_replaced(rows);
+  const bool has_one_job_per_name = std::ranges::all_of(deciding, [&](const pb::JobRow& row) {
     return job_of_name.emplace(wire::own_run_name(row), row.job()).first->second == row.job();
   });
   const bool is_group = !is_id && !job_of_name.contains(text);

@@ -23,6 +23,7 @@
 #include "wire/model/processor.h"
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/route.h"
 #include "wire/runs/unfinished_run.h"
 
@@ -171,6 +172,7 @@ Result<JobRows> latest_finished_runs(const pb::JobList& jobs, JobRows rows,
     return !wire::has_options(wire::without_processor(row.model().options()));
   });
   prefer_rows(rows, [](const auto& row) { return row.request().options().dtype().empty(); });
+  prefer_rows(rows, std::not_fn(wire::lacked_room_to_think));
   MUSTER_TRY_STATUS(check_one_model(rows, text));
   const std::string commit = rows.front().model().commit();
   std::erase_if(rows, [&](const auto& row) { return row.model().commit() != commit; });

@@ -17,6 +17,7 @@
 #include "results/summary/summary_words.h"
 #include "wire/model/model_label.h"
 #include "wire/results/judge_check.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/submitters.h"
 #include "wire/runs/unfinished_run.h"
@@ -61,6 +62,14 @@ ListedExperiment with_listed_runs(const pb::Experiment& experiment, const pb::Jo
   return listed;
 }
 
+bool is_replaced(const pb::JobRow& row, const pb::JobList& list) {
+  return wire::lacked_room_to_think(row) &&
+         std::ranges::any_of(list.rows(), [&](const auto& other) {
+           return other.model().commit() == row.model().commit() &&
+                  !other.request().lm_eval().found_think_end().empty();
+         });
+}
+
 // The latest first.
 std::vector<ListedExperiment> experiments_and_other_runs(
     std::span<const pb::Experiment> experiments, const pb::JobList& list) {
@@ -72,7 +81,7 @@ std::vector<ListedExperiment> experiments_and_other_runs(
     if (!listed.runs.empty()) all.push_back(std::move(listed));
   }
   for (const pb::JobRow& row : list.rows()) {
-    if (covered.contains(&row)) continue;
+    if (covered.contains(&row) || is_replaced(row, list)) continue;
     const results::ModelResult model{wire::model_label(row.model()), {{row, {}}}};
     all.push_back({wire::own_run_name(row), row.accepted_at_ms(), {model}, {&row}});
   }

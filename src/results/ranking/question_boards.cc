@@ -18,6 +18,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/result_outline.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/route.h"
 
 namespace muster::results {
@@ -43,6 +44,7 @@ std::string why_no_board_rank(const pb::JobRow& run, const MainScore& score) {
       run.result().tasks(), [](const auto& task) { return !task.grading().id().empty(); });
   if (has_kept_grading && score.metric.traits().is_of_scorer())
     return "The submitter graded these answers.";
+  if (wire::lacked_room_to_think(run)) return wire::kLackedRoomToThink;
   if (wire::has_outdated_rules(score.metric)) return "It was scored by earlier rules.";
   if (score.task.items_revoked() > 0 && score.task.least_votes() == 0)
     return "Some answers came only from machines that were later quarantined or removed.";

@@ -17,6 +17,7 @@
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/results/subset_score.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
 #include "wire/visibility.h"
@@ -75,6 +76,7 @@ std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
     return "The run's data has " + std::to_string(task.documents()) +
            " documents instead of the published " + std::to_string(published) + ".";
   }
+  if (wire::lacked_room_to_think(run)) return wire::kLackedRoomToThink;
   return results::why_not_default(run.request(), task);
 }
 

@@ -12,6 +12,7 @@
 #include "eval/thinking.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
+#include "wire/results/partial_result.h"
 #include "wire/route.h"
 
 namespace muster::wire {
@@ -194,6 +195,12 @@ std::string thinking_in_words(const pb::TaskResult& task) {
   if (eval::is_chat_task(task.task()) || !has_thought(task)) return "";
   return "thinks for up to " + std::to_string(task.generation().max_tokens()) +
          " tokens, and only its answer is scored";
+}
+
+bool lacked_room_to_think(const pb::JobRow& run) {
+  return std::ranges::any_of(scores_of(run).tasks(), [](const pb::TaskResult& task) {
+    return !task.unexpected_think_end().empty();
+  });
 }
 
 void add_thinking(const pb::JobRow& row, const eval::TaskData& task, const TaskAnswers& answers,

@@ -20,6 +20,11 @@ std::string thinking_mode(const pb::TaskResult& task);
 // Whether thinking_mode() says that the model thought.
 bool has_thought(const pb::TaskResult& task);
 
+// Whether its model thought unexpectedly. `muster run` then replaces the job, so its scores do not
+// stand for the model.
+bool lacked_room_to_think(const pb::JobRow& run);
+inline constexpr const char* kLackedRoomToThink = "The model had no room to think.";
+
 // What follows the model's name if it thought on this task, and otherwise nothing. It is empty for
 // a chat task, whose protocol_lines() say that.
 std::string thinking_in_words(const pb::TaskResult& task);
