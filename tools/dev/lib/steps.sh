@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Runs the steps of a command, and reports what stops one.
 
+# The Hub's client fails with an OverflowError if this exceeds 24 days. A day is as good as no limit.
+if [[ ${HF_HUB_ETAG_TIMEOUT:-} =~ ^[0-9]{6,}$ ]]; then export HF_HUB_ETAG_TIMEOUT=86400; fi
+
 run() {
   if [ -n "$DRY" ]; then printf '+ %s\n' "$*"; else "$@"; fi
 }
