@@ -1,7 +1,10 @@
 """muster-lm-eval answers bad input with one message, and on a coordinator does nothing of a researcher's choosing."""
 
 import json
+import os
 import shutil
+import subprocess
+import sys
 import uuid
 
 import pytest
@@ -90,6 +93,15 @@ def test_notes_on_a_dropped_system_message_and_on_the_date(child):
     template = "{{ raise_exception('no') if messages[1] }}{{ messages[0].content }}{{ strftime_now('%%') }}"
     reply = render(child, publish(child, chat_template=template))
     assert reply["prompts"] == ["U%"] and "without the system message" in reply["note"] and "date" in reply["note"]
+
+
+def test_a_huge_timeout_still_reaches_the_hub(child, tmp_path):
+    name = publish(child)["name"]
+    fetch = f"import huggingface_hub as hub; hub.hf_hub_download({name!r}, 'tokenizer_config.json')"
+    variables = {"HF_ENDPOINT": child.hub.url, "HF_HOME": str(tmp_path), "HF_HUB_ETAG_TIMEOUT": str(10**10)}
+    code = f"from muster.tasks import process; process.prepare(); {fetch}"
+    subprocess.run([sys.executable, "-c", code], env=os.environ | variables | {"HF_HUB_OFFLINE": "0"}, check=True)
+    assert list(tmp_path.rglob("tokenizer_config.json"))
 
 
 def test_only_a_404_means_that_a_file_is_absent(child):

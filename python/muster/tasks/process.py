@@ -27,6 +27,7 @@ ENVIRONMENT = {
     "TRANSFORMERS_VERBOSITY": "error",
 }
 _SOCKET_TIMEOUT_SECONDS = 20
+_MAX_HUB_TIMEOUT_SECONDS = 86_400  # The Hub's client fails with an OverflowError beyond 24 days.
 _hidden = {"torch", "torchaudio", "torchvision", "accelerate", "peft", "tensorflow", "jax"}
 
 
@@ -45,6 +46,9 @@ class _FilteredPathFinder(PathFinder):
 def prepare() -> None:
     """Makes PyTorch look absent, because transformers would spend seconds on importing it."""
     os.environ.update(ENVIRONMENT)
+    for name in ("HF_HUB_ETAG_TIMEOUT", "HF_HUB_DOWNLOAD_TIMEOUT"):
+        if os.environ.get(name, "").isdecimal():
+            os.environ[name] = str(min(int(os.environ[name]), _MAX_HUB_TIMEOUT_SECONDS))
     sys.meta_path[:] = [_FilteredPathFinder if finder is PathFinder else finder for finder in sys.meta_path]
     socket.setdefaulttimeout(_SOCKET_TIMEOUT_SECONDS)  # NLTK's download has no timeout of its own.
     with contextlib.suppress(OSError):
