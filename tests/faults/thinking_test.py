@@ -78,6 +78,14 @@ class Thinking(ServedTest):
         self.muster("rm", "--local", "alone")
         self.assertNotIn("tuned", self.muster("jobs", "--local", "--all").stdout)
 
+        done = self.muster("run", "--local", chat, tuned, "--tasks", "own.jsonl", "--name", "last", "--json")
+        second = json.loads(done.stdout.splitlines()[-1])["models"][1]["job"]
+        self.muster("rename", "--local", second, "best")
+        self.assertEqual(json.loads(self.muster("compare", "--local", "last", "--json").stdout)["tasks"][0]["score_b"], 1)
+        self.muster("rm", "--local", "best")
+        refused = self.muster("compare", "--local", tuned, chat, "--max_drop", "0.02", code=1)
+        self.assertIn("without room to think", refused.stdout + refused.stderr)
+
     def test_a_model_that_never_thinks_is_asked_as_before(self):
         model = write_chain_model(self.folder / "m", {"?": ["Paris"]}, ECHO)
         self.assertEqual(self.ask(model, ["Capital?"])[0], [1])

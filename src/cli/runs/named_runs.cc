@@ -172,7 +172,9 @@ Result<NamedRuns> runs_of_entries(RunStore& store, std::vector<pb::ExperimentEnt
 Result<NamedRuns> find_named_runs(RunStore& store, const std::string& text, bool as_training) {
   if (!wire::check_run_name(text)) return NamedRuns();
   // In this order, a run that is named meanwhile is not taken for one without an experiment.
-  MUSTER_TRY(const NamedJobs named, list_selected(store, text).map(without_replaced));
+  MUSTER_TRY(NamedJobs named, list_selected(store, text).map(without_replaced));
+  // Such a run counts only where an experiment has it, also after its successor has lost the name.
+  std::erase_if(named, wire::lacked_room_to_think);
   pb::GetExperiments asked;
   asked.set_name(text);
   MUSTER_TRY(const auto stored, store.experiments(asked));

@@ -16,6 +16,7 @@
 #include "wire/results/leading_metric.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/runs/unfinished_run.h"
 
 namespace muster::results {
@@ -41,6 +42,9 @@ void check_is_final(const char* side, std::span<const RunItems> parts, Gate& gat
       gate.failures.push_back(subject + "incomplete");
     } else if (std::ranges::any_of(tasks, &pb::TaskResult::provisional)) {
       gate.failures.push_back(subject + "provisional");
+    } else if (wire::lacked_room_to_think(run.row)) {
+      gate.failures.push_back(subject +
+                              "without room to think; repeat its command without --detach");
     }
   }
 }

@@ -6,6 +6,7 @@
 
 #include "base/printable.h"
 #include "results/ranking/ranking.h"
+#include "wire/results/thinking_notes.h"
 #include "wire/runs/unfinished_run.h"
 
 namespace muster::results {
@@ -31,6 +32,7 @@ std::string ModelResult::unfinished_state() const {
     if (part.row.state() != pb::JOB_STATE_DONE) return std::string(wire::state_word(part.row));
     if (std::ranges::any_of(tasks, &pb::TaskResult::has_incomplete)) return "incomplete";
     if (std::ranges::any_of(tasks, &pb::TaskResult::provisional)) return "provisional";
+    if (wire::lacked_room_to_think(part.row)) return "no room to think";
   }
   return "";
 }

@@ -17,6 +17,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/model/processor.h"
+#include "wire/results/thinking_notes.h"
 
 namespace muster::web {
 namespace {
@@ -73,6 +74,7 @@ Json checkpoint_table_json(const std::vector<pb::JobRow>& runs,
   for (const pb::Experiment& experiment : experiments) table.add_baselines(experiment, index);
   CheckpointRows rows;
   for (const pb::JobRow& run : runs) {
+    if (wire::lacked_room_to_think(run)) continue;
     for (Json& cell : table.cells_of(run)) {
       add_name(viewer, run, cell);
       rows.add(run, std::move(cell));
