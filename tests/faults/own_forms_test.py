@@ -79,6 +79,21 @@ class OwnForms(ServedTest):
         shots = [{name: score["shots"] for name, score in row["scores"].items()} for row in summary["models"]]
         self.assertEqual(shots, [{"asked": 3}, {"asked (2)": 0}] * 2)
 
+    def test_files_that_get_no_template_beside_one_that_does(self):
+        models = self.model("chat", TURNS), self.model("base")
+        self.write("asked.jsonl", [{"question": f"{n} + 1?", "answer": str(n + 1)} for n in range(3)])
+        self.write("raw.jsonl", [{"prompt": f"{n} + 1 =", "completion": str(n + 1)} for n in range(3)])
+        self.write("picks.jsonl", [{"question": "Snow is", "choices": ["white", "red"], "answer": "white"}])
+        done = self.run_local(*models, "--tasks", "asked.jsonl,raw.jsonl,picks.jsonl", "--json")
+        last = json.loads(done.stdout.splitlines()[-1])
+        self.assertEqual(sorted(column["name"] for column in last["columns"]), ["asked", "picks", "raw"])
+        self.assertNotIn("template", str(last["columns"]))
+        self.assertIn("no chat template for picks and raw", last["summary"]["caption"])
+        for name, tasks in (("both", "asked.jsonl,picks.jsonl"), ("alone", "picks.jsonl")):
+            self.run_local(models[0], "--tasks", tasks, "--name", name, "-o", name, "-s")
+            compared = json.loads(self.muster("compare", "--local", f"./{name}", name, "--json").stdout)
+            self.assertNotIn("sent without", str(compared["warnings"] + compared["summary"]["warnings"]))
+
     def test_a_small_context_makes_no_other_column(self):
         models = self.model("large", TURNS, context=1200), self.model("small", TURNS, context=400)
         self.write("own.jsonl", [{"question": "1 + 1?", "answer": "2"}])

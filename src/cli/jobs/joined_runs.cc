@@ -102,6 +102,9 @@ pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
     const auto duration_ms = run.ended_at_ms() - run.accepted_at_ms();
     joined.set_ended_at_ms(std::max(joined.ended_at_ms(), joined.accepted_at_ms() + duration_ms));
   }
+  if (runs.size() > 1 && joined.has_result() && joined.request().lm_eval().apply_chat_template())
+    wire::set_notes(wire::without_text(wire::notes_of(joined.result()), wire::kPlainFileNote),
+                    *joined.mutable_result());
   if (joined.has_result()) wire::join_full_runs(runs, *joined.mutable_result());
   return joined;
 }

@@ -88,6 +88,7 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs, wire::Lead l
                     .run = std::move(run),
                     .grouped = (deciding - job.part)->grouped(),
                     .variant = job.variant});
+    if (wire::is_over(job.row.state()) && runs.size() > 1) rows.back().parts = runs;
   }
   return results::Summary(std::move(rows), lead);
 }
@@ -95,6 +96,7 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs, wire::Lead l
 // A Summary has only the final scores of ended runs, as its files and JSON must. For the table, a
 // running job therefore poses as one that was stopped with its latest scores.
 void show_provisional_scores(results::SummaryRow& row) {
+  row.parts.clear();
   *row.run.mutable_partial() = wire::scores_so_far(row.run);
   for (pb::TaskResult& task : *row.run.mutable_partial()->mutable_tasks()) task.clear_provisional();
   row.run.set_state(pb::JOB_STATE_CANCELLED);

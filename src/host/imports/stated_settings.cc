@@ -57,9 +57,11 @@ void add_stated_settings(const Json& results, pb::JobRow& run) {
   if (results.contains("n-shot")) settings["num_fewshot"] = nullptr;  // Each task has its number.
   const std::string text = settings.dump(-1, ' ', false, Json::error_handler_t::replace);
   if (text.size() <= kMaxSettingsBytes) run.set_imported_settings(text);
-  wire::add_notes(
-      wire::notes_of_text(printable(get_string(own, "note").value_or(""), kMaxNoteBytes)),
-      *run.mutable_result());
+  // The file's notes have no levels, so a setting among them would become a warning.
+  const wire::Notes notes = wire::without_text(
+      compat::notes_in(printable(get_string(own, "note").value_or(""), kMaxNoteBytes)),
+      wire::kPlainFileNote);
+  wire::add_notes(wire::notes_of_text(wire::join_notes(notes)), *run.mutable_result());
 }
 
 }  // namespace muster::host

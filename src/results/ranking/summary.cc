@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <iterator>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "results/checkpoint_step.h"
@@ -89,7 +91,7 @@ std::string csv_record(const std::vector<Json>& fields) {
 }
 
 // A run that stopped early may have some subjects of a group. They get no columns of their own.
-std::vector<MainScore> summarized_scores(const pb::JobRow& run, std::vector<MainScore> scores) {
+std::vector<MainScore> final_scores(const pb::JobRow& run, std::vector<MainScore> scores) {
   if (!wire::is_over(run.state())) return {};
   if (run.state() == pb::JOB_STATE_DONE) return scores;
   const bool stopped_early = !wire::unfinished_tasks(run).empty();
@@ -98,6 +100,13 @@ std::vector<MainScore> summarized_scores(const pb::JobRow& run, std::vector<Main
   std::erase_if(scores, [&](const MainScore& score) {
     return score.task.provisional() || (stopped_early && !named.contains(score.task.task()));
   });
+  return scores;
+}
+
+std::vector<MainScore> summarized_scores(const SummaryRow& row, const auto& scores_of_run) {
+  std::vector<MainScore> scores;
+  for (const pb::JobRow& run : row.parts.empty() ? std::span(&row.run, 1) : std::span(row.parts))
+    std::ranges::move(final_scores(run, scores_of_run(run)), std::back_inserter(scores));
   return scores;
 }
 
@@ -171,15 +180,16 @@ const std::string& Summary::Column::settings() const {
 }
 
 Summary::Summary(std::vector<SummaryRow> rows, wire::Lead lead) : rows_(std::move(rows)) {
+  const auto own_scores = [lead](const pb::JobRow& run) {
+    return scores_of_own_columns(run, lead);
+  };
   for (size_t row = 0; row < rows_.size(); ++row) {
-    const pb::JobRow& run = rows_[row].run;
-    for (const MainScore& score : summarized_scores(run, scores_of_own_columns(run, lead)))
+    for (const MainScore& score : summarized_scores(rows_[row], own_scores))
       column_for(score, "").scores[row] = score;
   }
   for (const auto scores_of_run : {scorer_scores, main_scores}) {
     for (size_t row = 0; row < rows_.size(); ++row) {
-      const pb::JobRow& run = rows_[row].run;
-      for (const MainScore& score : summarized_scores(run, scores_of_run(run))) {
+      for (const MainScore& score : summarized_scores(rows_[row], scores_of_run)) {
         const pb::Metric* leading = wire::leading_metric(score.task, lead);
         if (score.metric.traits().is_of_scorer() ||
             (leading != nullptr && leading->traits().is_of_scorer()))

@@ -25,16 +25,35 @@
 namespace muster::results {
 namespace {
 
-bool has_setting(std::span<const ModelResult> models, wire::NoteKind kind) {
+bool job_has_setting(const RunItems& part, wire::NoteKind kind) {
   const auto is_it = [&](const wire::ResultNote& note) {
     return note.kind == kind && note.level == wire::NoteLevel::kSetting;
   };
+  return std::ranges::any_of(
+      wire::result_notes(wire::scores_of(part.row), wire::NoteLevel::kSetting), is_it);
+}
+
+bool has_setting(std::span<const ModelResult> models, wire::NoteKind kind) {
   return std::ranges::any_of(models, [&](const ModelResult& model) {
-    return std::ranges::any_of(model.parts, [&](const RunItems& part) {
-      return std::ranges::any_of(
-          wire::result_notes(wire::scores_of(part.row), wire::NoteLevel::kSetting), is_it);
-    });
+    return std::ranges::any_of(model.parts,
+                               [&](const auto& part) { return job_has_setting(part, kind); });
   });
+}
+
+// The tasks that a chat model got without its template, beside others that had it.
+std::string untemplated_tasks(std::span<const ModelResult> models) {
+  std::set<std::string> names;
+  bool generates = false;
+  for (const ModelResult& model : models) {
+    for (const RunItems& part : model.parts) {
+      if (!job_has_setting(part, wire::NoteKind::kUnusedTemplate)) continue;
+      for (const pb::TaskResult& task : wire::scores_of(part.row).tasks()) {
+        names.insert(printable(task.task()));
+        generates |= task.output_type() == eval::to_string(eval::Output::kGenerate);
+      }
+    }
+  }
+  return generates ? names_in_words({names.begin(), names.end()}) : "log-likelihoods";
 }
 
 std::vector<std::string> pairing_warnings(const TaskComparison& one, bool are_variants) {
@@ -140,7 +159,7 @@ std::vector<std::string> summary_settings(std::span<const ModelResult> models,
   };
   if (has_setting(models, wire::NoteKind::kUnusedTemplate))
     phrases.emplace_back(std::ranges::any_of(models, has_template)
-                             ? "no chat template for log-likelihoods"
+                             ? "no chat template for " + untemplated_tasks(models)
                              : "no chat template");
   return phrases;
 }

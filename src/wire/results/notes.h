@@ -13,6 +13,10 @@ namespace muster::wire {
 
 using Notes = std::vector<pb::Note>;
 
+// A setting of one job, which is not true of other jobs that a results file joins with it.
+inline constexpr const char* kPlainFileNote =
+    "the prompts were sent without the model's chat template";
+
 inline pb::Note make_note(pb::Note::Kind kind, const std::string& text) {
   pb::Note note;
   note.set_kind(kind);
@@ -28,6 +32,11 @@ inline std::string join_notes(const Notes& notes) {
 
 inline Notes without_kind(Notes notes, pb::Note::Kind kind) {
   std::erase_if(notes, [&](const pb::Note& note) { return note.kind() == kind; });
+  return notes;
+}
+
+inline Notes without_text(Notes notes, const std::string& text) {
+  std::erase_if(notes, [&](const pb::Note& note) { return note.text() == text; });
   return notes;
 }
 

@@ -110,8 +110,7 @@ pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
     return {};
   // A file gets the template by default, so here its user or its layout has decided against it.
   if (wire::has_files(row.request())) {
-    pb::Note note = wire::make_note(pb::Note::CHAT_TEMPLATE,
-                                    "the prompts were sent without the model's chat template");
+    pb::Note note = wire::make_note(pb::Note::CHAT_TEMPLATE, wire::kPlainFileNote);
     note.set_level(pb::Note::SETTING);
     return note;
   }
