@@ -81,7 +81,8 @@ class Thinking(ServedTest):
         done = self.muster("run", "--local", chat, tuned, "--tasks", "own.jsonl", "--name", "last", "--json")
         second = json.loads(done.stdout.splitlines()[-1])["models"][1]["job"]
         self.muster("rename", "--local", second, "best")
-        self.assertEqual(json.loads(self.muster("compare", "--local", "last", "--json").stdout)["tasks"][0]["score_b"], 1)
+        renamed = json.loads(self.muster("compare", "--local", "last", "--json").stdout)
+        self.assertEqual(renamed["tasks"][0]["score_b"], 1)
         self.muster("rm", "--local", "best")
         refused = self.muster("compare", "--local", tuned, chat, "--max_drop", "0.02", code=1)
         self.assertIn("without room to think", refused.stdout + refused.stderr)
