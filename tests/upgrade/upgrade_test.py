@@ -301,13 +301,17 @@ class Upgrade(ReleasedTest):
         repeated = self.run_job(*commands["choices"], model=MODEL)[0]
         self.assertEqual((repeated["job"], repeated["run"]), (jobs["choices"], 1))
         # Corrected rules may score the stored texts again, but nothing is generated.
-        rescored = self.run_job(*commands["texts"], model=MODEL)[-1]["results"]["muster"]
+        as_released = (*commands["texts"], "--apply_chat_template", "false")
+        rescored = self.run_job(*as_released, model=MODEL)[-1]["results"]["muster"]
         self.assertEqual(rescored["job"], jobs["texts"])
         self.assertIn((rescored["run"], rescored["reused"]["sums"]), [(1, 0), (2, 2)])
         longer = self.run_job(*choices, "3", "--name", "longer", model=MODEL)[-1]["results"]["muster"]
         self.assertEqual(longer["reused"]["tinyMMLU"], 2)
         self.assert_fails(self.muster("compare", "--local", "choices", "longer"), 0)
-        self.assert_fails(self.muster("rm", "--local", "choices", "texts"), 0)
+        self.run_job(*commands["texts"], "--name", "by-default", model=MODEL)
+        paired = self.muster("compare", "--local", "texts", "by-default", "--json")
+        self.assertEqual([task["common"] for task in json.loads(paired.stdout)["tasks"]], [2])
+        self.assert_fails(self.muster("rm", "--local", "choices", "texts", "by-default"), 0)
         self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
 
     @unittest.skipIf(RELEASE < 5, "this release lists no interrupted runs")
