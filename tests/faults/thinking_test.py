@@ -85,7 +85,7 @@ class Thinking(ServedTest):
         self.assertEqual(renamed["tasks"][0]["score_b"], 1)
         self.muster("rm", "--local", "best")
         refused = self.muster("compare", "--local", tuned, chat, "--max_drop", "0.02", code=1)
-        self.assertIn("without room to think", refused.stdout + refused.stderr)
+        self.assertIn("the baseline had no room to think", refused.stdout + refused.stderr)
 
     def test_a_model_that_never_thinks_is_asked_as_before(self):
         model = write_chain_model(self.folder / "m", {"?": ["Paris"]}, ECHO)

@@ -173,7 +173,7 @@ Result<NamedRuns> find_named_runs(RunStore& store, const std::string& text, bool
   if (!wire::check_run_name(text)) return NamedRuns();
   // In this order, a run that is named meanwhile is not taken for one without an experiment.
   MUSTER_TRY(NamedJobs named, list_selected(store, text).map(without_replaced));
-  // Such a run counts only where an experiment has it, also after its successor has lost the name.
+  // A replaced run must not inherit the name when its successor is renamed or removed.
   std::erase_if(named, wire::lacked_room_to_think);
   pb::GetExperiments asked;
   asked.set_name(text);

@@ -43,8 +43,8 @@ void check_is_final(const char* side, std::span<const RunItems> parts, Gate& gat
     } else if (std::ranges::any_of(tasks, &pb::TaskResult::provisional)) {
       gate.failures.push_back(subject + "provisional");
     } else if (wire::lacked_room_to_think(run.row)) {
-      gate.failures.push_back(subject +
-                              "without room to think; repeat its command without --detach");
+      gate.failures.push_back(std::string("the ") + side +
+                              " had no room to think; repeat its command without --detach");
     }
   }
 }

@@ -20,8 +20,8 @@ struct SummaryRow {
   pb::JobRow run;            // Empty: no job was accepted.
   Json grouped{};            // The results file's `muster.group_by`, or null.
   Json variant{};            // The values of --vary by key, or null.
-  std::vector<pb::JobRow>
-      parts{};  // Those that `run` joins, if several. Their settings may differ.
+  // The runs that `run` joins, if there are several. Their settings may differ.
+  std::vector<pb::JobRow> parts{};
 
   // The model, and its variant if it has one.
   [[nodiscard]] std::string label() const;

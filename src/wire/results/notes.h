@@ -13,7 +13,7 @@ namespace muster::wire {
 
 using Notes = std::vector<pb::Note>;
 
-// A setting of one job, which is not true of other jobs that a results file joins with it.
+// It describes one job, and may be untrue of the others in the same results file.
 inline constexpr const char* kPlainFileNote =
     "the prompts were sent without the model's chat template";
 
