@@ -38,7 +38,7 @@ from tests.support.programs import MODELS, MUSTER, WITH_LLAMA
 ORIGINAL = Path(MODELS, "SmolLM2-135M-Instruct")
 TYPES = ("Q8_0", "Q4_K_M", "Q4_0")
 VOTED_TEXTS = 50  # On each of the four paths.
-WIDENING = 1.5  # As in src/roles/coordinator/state/list_votes.cc.
+WIDENING = 1.5  # As in src/roles/coordinator/voting/list_votes.cc.
 Pairs = list[tuple[str, str]]
 
 

@@ -6,7 +6,7 @@
 
 #include "base/rng.h"
 #include "eval/item.h"
-#include "roles/coordinator/state/tolerance.h"
+#include "roles/coordinator/voting/tolerance.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
 

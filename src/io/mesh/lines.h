@@ -8,13 +8,13 @@
 #include <mutex>
 #include <string>
 
+#include "host/twins.h"
 #include "io/intake.h"
 #include "io/mesh/admissions.h"
 #include "io/mesh/half_said.h"
 #include "io/mesh/reply_budget.h"
 #include "io/mesh/seldom.h"
 #include "io/mesh/send_queue.h"
-#include "io/mesh/twins.h"
 
 namespace muster::io {
 
@@ -88,7 +88,7 @@ class Lines {
   std::map<const NodeLine*, std::shared_ptr<NodeLine>> open_;
   std::map<std::string, std::shared_ptr<NodeLine>> admitted_;
   std::map<std::string, std::shared_ptr<Call>> calls_;
-  Twins twins_;
+  host::Twins twins_;
   Admissions admissions_;
   uint64_t next_call_ = 0;
   std::atomic<uint64_t> refusals_ = 0;

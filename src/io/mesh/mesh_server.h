@@ -17,7 +17,7 @@ class WeightStore;
 // The server's end of every line: admits nodes that prove their key, passes envelopes on between
 // them, and serves researchers' calls (Pool) and health checks.
 //
-// One live line per key: the newer wins, unless two machines have the key (mesh/twins.h). Only
+// One live line per key: the newer wins, unless two machines have the key (host/twins.h). Only
 // nodes that joined as coordinators may speak as one. What strangers can do to it is bounded:
 // connections by address (mesh/listener.h), streams a connection, messages that do not end
 // (mesh/half_said.h), the time until a Hello, what a line may have waiting in the loop and in

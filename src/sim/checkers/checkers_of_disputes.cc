@@ -10,7 +10,7 @@
 #include "base/digest.h"
 #include "base/probe.h"
 #include "roles/coordinator/state/drafts.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 #include "roles/database.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/read_answers.h"

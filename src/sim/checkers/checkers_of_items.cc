@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "eval/tasks/evaluate.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 #include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_tasks.h"
 #include "sim/world/stand_in_text.h"

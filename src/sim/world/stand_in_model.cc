@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "base/rng.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 #include "sim/world/hash_keys.h"
 #include "sim/world/stand_in_text.h"
 

@@ -10,7 +10,7 @@
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/state/judging.h"
-#include "roles/coordinator/state/list_votes.h"
+#include "roles/coordinator/voting/list_votes.h"
 #include "wire/records/run_key.h"
 #include "wire/results/finished_task.h"
 #include "wire/results/merge_scores.h"

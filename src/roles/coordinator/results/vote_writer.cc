@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "roles/coordinator/state/first_votes.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 #include "wire/envelope.h"
 
 namespace muster::roles::coordinator {

@@ -12,7 +12,7 @@
 #include "base/time.h"
 #include "eval/item.h"
 #include "roles/coordinator/state/items.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 #include "roles/repeat.h"
 #include "roles/role.h"
 #include "wire/bounds.h"

@@ -9,7 +9,7 @@
 
 #include "base/time.h"
 #include "eval/item_list.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 #include "wire/job_limits.h"
 
 namespace muster::roles::coordinator {

@@ -1,11 +1,11 @@
-#include "roles/coordinator/state/tolerance.h"
+#include "roles/coordinator/voting/tolerance.h"
 
 #include <algorithm>
 #include <map>
 #include <string_view>
 #include <vector>
 
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 
 namespace muster::roles::coordinator {
 namespace {

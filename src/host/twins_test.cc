@@ -1,9 +1,9 @@
 // Two machines with one key are told from one that reconnects or restarts.
-#include "io/mesh/twins.h"
+#include "host/twins.h"
 
 #include <gtest/gtest.h>
 
-namespace muster::io {
+namespace muster::host {
 namespace {
 
 using std::chrono::seconds;
@@ -46,4 +46,4 @@ TEST_F(TwinsTest, SlowTurnsAreNoQuarrel) {
 }
 
 }  // namespace
-}  // namespace muster::io
+}  // namespace muster::host

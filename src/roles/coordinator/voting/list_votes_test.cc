@@ -1,4 +1,4 @@
-#include "roles/coordinator/state/list_votes.h"
+#include "roles/coordinator/voting/list_votes.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/token_lists_for_test.h"
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 
 namespace muster::roles::coordinator {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace muster::io {
+namespace muster::host {
 
 // Finds out that two machines have one key, as when a disk image was copied after a first start:
 // each new line of the one closes that of the other. Every process draws a name when it starts
@@ -33,4 +33,4 @@ class Twins {
   std::map<std::string, Machine> machines_;
 };
 
-}  // namespace muster::io
+}  // namespace muster::host

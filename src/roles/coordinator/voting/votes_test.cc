@@ -1,6 +1,6 @@
 // Votes agree bit for bit within a class and within tolerance across classes, ties included; the
 // value is of a reference class; the verdict does not depend on who came first.
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 
 #include <gtest/gtest.h>
 

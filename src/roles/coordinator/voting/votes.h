@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "roles/coordinator/state/tolerance.h"
+#include "roles/coordinator/voting/tolerance.h"
 #include "roles/role.h"
 #include "roles/text_store.h"
 

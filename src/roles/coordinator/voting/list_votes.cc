@@ -1,4 +1,4 @@
-#include "roles/coordinator/state/list_votes.h"
+#include "roles/coordinator/voting/list_votes.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,8 +1,8 @@
-#include "io/mesh/twins.h"
+#include "host/twins.h"
 
 #include <algorithm>
 
-namespace muster::io {
+namespace muster::host {
 namespace {
 
 constexpr size_t kMostInstances = 16;
@@ -28,4 +28,4 @@ void Twins::forget_old(Instant now) {
   std::erase_if(machines_, [&](const auto& known) { return now - known.second.last > kWindow; });
 }
 
-}  // namespace muster::io
+}  // namespace muster::host

@@ -1,11 +1,11 @@
-#include "roles/coordinator/state/votes.h"
+#include "roles/coordinator/voting/votes.h"
 
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
 
 #include "base/check.h"
-#include "roles/coordinator/state/list_votes.h"
+#include "roles/coordinator/voting/list_votes.h"
 #include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {

@@ -1,6 +1,6 @@
 // One machine can neither raise nor lower an item's tolerance, nor decide a near tie, nor get an
 // honest machine charged.
-#include "roles/coordinator/state/tolerance.h"
+#include "roles/coordinator/voting/tolerance.h"
 
 #include <gtest/gtest.h>
 
