@@ -142,7 +142,7 @@ Result<FoundModels> ComparedRunFinder::find_models(const Request& request) {
 
 Result<FoundModels> ComparedRunFinder::find(const Request& request) {
   MUSTER_TRY(FoundModels found, find_models(request));
-  MUSTER_TRY_STATUS(align_readable(found.models, request.sides.is_gate));
+  MUSTER_TRY_STATUS(align_readable(found.models));
   return found;
 }
 

@@ -109,8 +109,8 @@ Result<std::vector<results::TaskComparison>> compare_readable(
   return tasks;
 }
 
-Status align_readable(std::span<results::ModelResult> models, bool is_gate) {
-  MUSTER_TRY(const auto notes, results::align_rules_editions(models, {regrade_readable}, is_gate));
+Status align_readable(std::span<results::ModelResult> models) {
+  MUSTER_TRY(const auto notes, results::align_rules_editions(models, {regrade_readable}));
   std::ranges::for_each(notes, print_run_note);
   return {};
 }

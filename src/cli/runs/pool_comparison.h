@@ -29,7 +29,7 @@ Result<std::vector<results::TaskComparison>> compare_readable(
     KnownQuestions* known = nullptr, const results::SideNames& names = {});
 
 // results::align_rules_editions(), with its notes on stderr. The only error is an interruption.
-Status align_readable(std::span<results::ModelResult> models, bool is_gate = false);
+Status align_readable(std::span<results::ModelResult> models);
 
 // results::pair_and_summarize().
 results::ExperimentSummary summarize_readable(std::span<results::ModelResult> models,

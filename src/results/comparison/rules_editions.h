@@ -15,7 +15,7 @@ namespace muster::results {
 // Whether rules have scored both sides, and not all tasks by the same edition.
 bool differ_in_rules_edition(std::span<const RunItems> a, std::span<const RunItems> b);
 
-// Whether an edition without controls has scored an upload, so that a gate lacks its floor.
+// Whether an edition without controls has scored an upload, so that a comparison lacks its floor.
 bool lacks_floors_of_files(std::span<const RunItems> parts);
 
 // The tasks that another edition than the current one has scored.

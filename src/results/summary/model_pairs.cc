@@ -11,11 +11,11 @@
 namespace muster::results {
 
 Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> models,
-                                                      const AnswerReader& reader, bool is_gate) {
+                                                      const AnswerReader& reader) {
   std::vector<std::string> notes;
   const auto differs = [&](const ModelResult& model) {
     return differ_in_rules_edition(models.front().parts, model.parts) ||
-           (is_gate && lacks_floors_of_files(model.parts));
+           lacks_floors_of_files(model.parts);
   };
   if (std::ranges::none_of(models.subspan(1), differs)) return notes;
   const std::vector<std::string> names = short_names(models);

@@ -25,11 +25,10 @@ struct AnswerReader {
 };
 
 // If different editions of the rules have scored the models, it scores them by the current one, in
-// memory. A gate also needs that for the floors of files. It returns the printable sentences that
+// memory. It does the same if files lack their floors. It returns the printable sentences that
 // say so. Errors are those of the reader.
 Result<std::vector<std::string>> align_rules_editions(std::span<ModelResult> models,
-                                                      const AnswerReader& reader,
-                                                      bool is_gate = false);
+                                                      const AnswerReader& reader);
 
 // Aligns the editions, and pairs each model with the first. Errors become warnings.
 // `columns` are the first model's, as for add_value_rows().
