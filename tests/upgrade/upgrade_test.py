@@ -314,6 +314,20 @@ class Upgrade(ReleasedTest):
         self.assert_fails(self.muster("rm", "--local", "choices", "texts", "by-default"), 0)
         self.assertEqual([line["job"] for line in self.command_lines("jobs", "--local", "--json")], [longer["job"]])
 
+    @one_release_behind
+    def test_a_comparison_gives_kept_runs_their_floors(self) -> None:
+        sources = [f"Ferry {n} departs from harbour {n * 7} at noon." for n in range(20)]
+        self.program = RELEASED
+        for name in ("silent", "copying"):
+            rows = [
+                {"question": one, "target": one.replace("departs", "leaves"), "response": one * (name == "copying") or "No."}
+                for one in sources
+            ]
+            self.succeed("score", self.write(f"{name}/trips.jsonl", rows), "--name", name)
+        self.program = MUSTER
+        (task,) = json.loads(self.out("compare", "--local", "silent", "copying", "--json"))["tasks"]
+        self.assertEqual((task["trend"], task["floor_b"]["control"]), ("unclear", "input"))
+
     @unittest.skipIf(RELEASE < 5, "this release lists no interrupted runs")
     def test_an_interrupted_local_run_stays_listed_and_resumes(self) -> None:
         self.program = self.path("muster")  # An upgrade keeps the program's path, which is part of the folder's key.
